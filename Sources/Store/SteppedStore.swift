@@ -43,7 +43,7 @@ package final class SteppedStore {
     /// See `Store.outsideChanges`.
     package var outsideChanges: OutsideChanges { opened.rows.shared.outsideChanges }
     /// How often the writer has read all rows since the opening, other than for a new key of the tree.
-    package var readingCount: Int { opened.core.readingCount }
+    package var readingCount: Int { opened.core.context.readingCount }
     /// See `Store.summary`.
     package var summary: TreeSummary { opened.rows.shared.read { index, _ in index.tree.summary } }
     /// See `Store.cluster`.
@@ -62,7 +62,9 @@ package final class SteppedStore {
     package func knownMembers() throws(StoreError) -> [KnownMember] { try reader.knownMembers() }
 
     /// A row as the database has it, which may be a tombstone. Not to be called while a transaction is being made.
-    package func row(_ key: RowKey) throws(StoreError) -> EncodedRow? { try opened.core.rows.row(key)?.encoded }
+    package func row(_ key: RowKey) throws(StoreError) -> EncodedRow? {
+        try opened.core.database.rows.load(key)?.encoded
+    }
 
     /// The rescued copy of the record with this key.
     package func rescued(_ key: RowKey) throws(StoreError) -> UserRecord? {
@@ -119,7 +121,7 @@ package final class SteppedStore {
     package func endBulkLoad(then reply: @escaping (Result<Void, StoreError>) -> Void) {
         opened.rows.shared.isBulkLoadOver.set(true)
         opened.queue.submit(
-            chore: LocalWrite(bytes: 0, reply: reply) { (core) throws(StoreError) in try core.endBulkLoadIfDue() })
+            chore: Chore(reply: reply) { (core) throws(StoreError) in try core.endBulkLoadIfDue() })
     }
 
     /// See `Store.collect`.
@@ -127,19 +129,21 @@ package final class SteppedStore {
         _ request: GCRequest, then reply: @escaping (Result<GCAnswer, StoreError>) -> Void
     ) {
         opened.queue.submit(
-            LocalWrite(bytes: 0, reply: reply) { (core) throws(StoreError) in try core.rows.collect(request) })
+            LocalWrite(bytes: 0, reply: reply) { (transaction) throws(StoreError) in try transaction.collect(request) })
     }
 
     /// The first step of `Store.sweep`. `reply` also gets the records that it has tried to replace.
     package func sweep(upTo time: Int64, then reply: @escaping (Result<Void, StoreError>, [Attempt]) -> Void) {
         var attempts: [Attempt] = []
         opened.queue.submit(
-            LocalWrite(bytes: 0, reply: { reply($0, attempts) }) { (core: WriterCore) throws(StoreError) in
+            LocalWrite(bytes: 0, reply: { reply($0, attempts) }) {
+                (transaction: inout Transaction) throws(StoreError) in
                 let start = ExpiryPlace(milliseconds: .min)
-                let before = try core.rows.table.records.expiring(after: start, upTo: time).compactMap(\.record)
-                let count = core.rows.changes.local.count
-                _ = try core.rows.sweep(after: start, upTo: time)
-                attempts += core.rows.changes.local[count...].map { row in
+                let before = try transaction.database.rows.records.expiring(after: start, upTo: time).compactMap(
+                    \.record)
+                let count = transaction.changes.local.count
+                _ = try transaction.sweep(after: start, upTo: time)
+                attempts += transaction.changes.local[count...].map { row in
                     Attempt(before: before.first { $0.encoded.key == row.key }?.encoded, after: row)
                 }
             })
@@ -148,7 +152,7 @@ package final class SteppedStore {
     /// See `Store.adopt`.
     package func adopt(_ cluster: ClusterIdentity, then reply: @escaping (Result<Void, StoreError>) -> Void) {
         opened.queue.submit(
-            LocalWrite(bytes: 0, reply: reply) { (core) throws(StoreError) in try core.adopt(cluster) })
+            LocalWrite(bytes: 0, reply: reply) { (transaction) throws(StoreError) in try transaction.adopt(cluster) })
     }
 
     /// See `Store.saveKnownMembers`.
@@ -156,8 +160,8 @@ package final class SteppedStore {
         _ members: [KnownMember], then reply: @escaping (Result<Void, StoreError>) -> Void
     ) {
         opened.queue.submit(
-            LocalWrite(bytes: 0, reply: reply) { (core) throws(StoreError) in
-                try core.database.connection.replaceKnownMembers(with: members)
+            LocalWrite(bytes: 0, reply: reply) { (transaction) throws(StoreError) in
+                try transaction.database.connection.replaceKnownMembers(with: members)
             })
     }
 
@@ -171,13 +175,13 @@ package final class SteppedStore {
         do throws(StoreError) { write = try make() } catch { return reply(.failure(error), []) }
         var attempts: [Attempt] = []
         let request = LocalWrite(bytes: write.bytes, arrival: arrival ?? .max, reply: { reply($0, attempts) }) {
-            (core: WriterCore) throws(StoreError) -> Value in
-            let before: [EncodedRow?] = try keys.map { (key) throws(StoreError) in try core.rows.row(key)?.encoded }
-            let count = core.rows.changes.local.count
-            let value = try write.body(core)
+            (transaction: inout Transaction) throws(StoreError) -> Value in
+            let before: [EncodedRow?] = try keys.map { (key) throws(StoreError) in try transaction.row(key)?.encoded }
+            let count = transaction.changes.local.count
+            let value = try write.body(&transaction)
             for (key, before) in zip(keys, before) {
                 attempts.append(
-                    Attempt(before: before, after: core.rows.changes.local[count...].last { $0.key == key }))
+                    Attempt(before: before, after: transaction.changes.local[count...].last { $0.key == key }))
             }
             return value
         }
@@ -209,8 +213,8 @@ package final class SteppedStore {
         case .collect(let age):
             var hasMore = Result<Bool, StoreError>.failure(.closed)
             opened.queue.submit(
-                LocalWrite(bytes: 0, reply: { hasMore = $0 }) { [nodeID] (core) throws(StoreError) in
-                    try core.rows.collectAlone(age: age, as: nodeID)
+                LocalWrite(bytes: 0, reply: { hasMore = $0 }) { [nodeID] (transaction) throws(StoreError) in
+                    try transaction.collectAlone(age: age, as: nodeID)
                 })
             repeat { commitTransaction() } while beginTransaction()
             isDone = try !hasMore.get()

@@ -14,7 +14,7 @@ extension Store {
         }
         guard waitingEditCount > 0 else { return }
         try await inParts { (core) throws(StoreError) in
-            guard core.rows.tableWork.editCount > 0 else { return false }
+            guard core.state.tableWork.editCount > 0 else { return false }
             try core.advanceTables()
             return try core.database.connection.integer("SELECT min(rowid) <= \(last) FROM acs_edits") == 1
         }
@@ -26,6 +26,6 @@ extension Store {
         guard waitingEditCount > 0,
             try await readers.read(.short, { (reader) throws(StoreError) in try reader.hasWaitingEdit(of: key) })
         else { return }
-        try? await write { (core) throws(StoreError) in try core.rows.takeEdit(of: key) }
+        try? await write { (transaction) throws(StoreError) in try transaction.takeEdit(of: key) }
     }
 }

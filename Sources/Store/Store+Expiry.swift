@@ -13,10 +13,10 @@ extension Store {
     package func reportExpiries() async throws(StoreError) {
         guard nextExpiry != nil else { return }
         // The node that sweeps must get a renewal by SQL in time, however many edits wait before it.
-        var place: ExpiryPlace? = waitingEditCount > 0 ? try await chore { $0.rows.reportedExpiry } : nil
+        var place: ExpiryPlace? = waitingEditCount > 0 ? try await chore { $0.context.reportedExpiry } : nil
         while let start = place {
-            place = try? await write { [soon = wallMilliseconds + 1_000] (core) throws(StoreError) in
-                try core.rows.expiringAfterEdits(after: start, upTo: soon).last?.place
+            place = try? await write { [soon = wallMilliseconds + 1_000] (transaction) throws(StoreError) in
+                try transaction.expiringAfterEdits(after: start, upTo: soon).last?.place
             }
         }
         while try await chore({ (core) throws(StoreError) in try core.reportExpiries() }) {
@@ -31,7 +31,9 @@ extension Store {
         var place: ExpiryPlace? = ExpiryPlace(milliseconds: .min)
         while let start = place, !Task.isCancelled {
             let began = ContinuousClock.now
-            place = try await write { (core) throws(StoreError) in try core.rows.sweep(after: start, upTo: time) }
+            place = try await write { (transaction) throws(StoreError) in
+                try transaction.sweep(after: start, upTo: time)
+            }
             if place != nil { try? await Task.sleep(for: min((.now - began) * 2, .milliseconds(100))) }
         }
     }

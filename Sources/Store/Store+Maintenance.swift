@@ -77,9 +77,10 @@ extension Store {
             // Otherwise the backup would have a part of another program's transaction.
             try core.takeAllEdits()
             let label = BackupLabel(
-                fingerprint: summary.fingerprint, madeAtMilliseconds: core.rows.wallReading.shownMilliseconds,
+                fingerprint: summary.fingerprint, madeAtMilliseconds: core.context.wallReading.shownMilliseconds,
                 doubt: doubt)
-            return try Snapshot(of: core.database.files, label: label, keepsEdits: core.rows.hasWaitingEdits)
+            return try Snapshot(
+                of: core.database.files, label: label, keepsEdits: core.state.tableWork.hasUnadmittedEdits)
         }
     }
 }

@@ -18,7 +18,7 @@ extension Store {
                 maxJobs: configuration.maxWaitingRequests
             ) { [queue = opened.queue] done in
                 let reply: Reply<Bool> = { done($0 == .success(true)) }
-                queue.submit(chore: LocalWrite<Bool>(bytes: 0, reply: reply) { $0.database.emptyLogAfterQuickReads() })
+                queue.submit(chore: Chore(reply: reply) { $0.database.emptyLogAfterQuickReads() })
             }
             do throws(SystemThread.Refused) {
                 writer = try Writer(Handover(opened.core), queue: opened.queue, lock: opened.lock)

@@ -28,7 +28,7 @@ extension Store {
     /// When the record was deleted or last written, in milliseconds since 1970; `nil`: it has neither row nor tombstone.
     package func lastWrite(of key: RowKey) async throws(StoreError) -> Int64? {
         try await chore { (core) throws(StoreError) in
-            try core.rows.row(key)?.encoded.header.latestStamp.time.milliseconds
+            try core.database.rows.load(key)?.encoded.header.latestStamp.time.milliseconds
         }
     }
 

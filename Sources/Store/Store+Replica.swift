@@ -50,7 +50,7 @@ extension Store {
 
     /// See `WalkQuestion.adopt`. Writes wait meanwhile, for a second per million rows. Readers do not.
     package func adopt(_ cluster: ClusterIdentity) async throws(StoreError) {
-        try await write { (core) throws(StoreError) in try core.adopt(cluster) }
+        try await write { (transaction) throws(StoreError) in try transaction.adopt(cluster) }
     }
 
     /// Sums come from memory, and rows from the readers' threads.

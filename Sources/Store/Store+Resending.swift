@@ -6,12 +6,12 @@ extension Store {
 
     /// Puts the stored rows with these keys into `committed` as they are, tombstones too. It writes nothing.
     package func resend(_ keys: [RowKey]) async throws(StoreError) {
-        try await write { (core) throws(StoreError) in
+        try await write { (transaction) throws(StoreError) in
             var (seen, bytes): (Set<RowKey>, Int) = ([], 0)
             for key in keys where bytes <= Self.maxResentBytes && seen.insert(key).inserted {
-                guard let stored = try core.rows.row(key)?.encoded else { continue }
+                guard let stored = try transaction.row(key)?.encoded else { continue }
                 bytes += stored.bytes.count
-                core.rows.changes.local.append(stored)
+                transaction.changes.local.append(stored)
             }
         }
     }

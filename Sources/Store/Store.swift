@@ -98,8 +98,8 @@ package final class Store: Sendable {
 
     /// Replaces the saved members.
     package func saveKnownMembers(_ members: [KnownMember]) async throws(StoreError) {
-        try await write(bytes: members.count * 64) { (core) throws(StoreError) in
-            try core.database.connection.replaceKnownMembers(with: members)
+        try await write(bytes: members.count * 64) { (transaction) throws(StoreError) in
+            try transaction.database.connection.replaceKnownMembers(with: members)
         }
     }
 
@@ -134,36 +134,31 @@ package final class Store: Sendable {
     }
 
     func write<Value>(_ write: WriteRequest<Value>) async throws(StoreError) -> Value {
-        try await run(write.bytes, wallClock().milliseconds, needsRoom: write.needsRoom, write.body) {
-            writer.queue.submit($0)
-        }
+        try await self.write(
+            bytes: write.bytes, arrival: wallClock().milliseconds, needsRoom: write.needsRoom, write.body)
     }
 
     /// Runs `body` in a transaction that it may share with other requests, and waits until that is durable. `bytes`:
     /// the size of the data in `body`, for the limit of waiting bytes. `arrival`: see `LocalRequest.arrival`.
     func write<Value: Sendable>(
-        bytes: Int = 0, arrival: Int64? = nil, _ body: @escaping @Sendable (WriterCore) throws(StoreError) -> Value
+        bytes: Int = 0, arrival: Int64? = nil, needsRoom: Bool = false,
+        _ body: @escaping @Sendable (inout Transaction) throws(StoreError) -> Value
     ) async throws(StoreError) -> Value {
-        try await run(bytes, arrival, body) { writer.queue.submit($0) }
+        try await answer {
+            writer.queue.submit(LocalWrite(bytes: bytes, arrival: arrival, needsRoom: needsRoom, reply: $0, body))
+        }
     }
 
     /// Runs `body` on the writer's thread, between two transactions.
     func chore<Value: Sendable>(
         _ body: @escaping @Sendable (WriterCore) throws(StoreError) -> Value
     ) async throws(StoreError) -> Value {
-        try await run(0, nil, body) { writer.queue.submit(chore: $0) }
+        try await answer { writer.queue.submit(chore: Chore(reply: $0, body)) }
     }
 
-    private func run<Value: Sendable>(
-        _ bytes: Int, _ arrival: Int64?, needsRoom: Bool = false,
-        _ body: @escaping @Sendable (WriterCore) throws(StoreError) -> Value,
-        submit: (any LocalRequest) -> Void
-    ) async throws(StoreError) -> Value {
-        let result: Result<Value, StoreError> = await withCheckedContinuation { continuation in
-            submit(
-                LocalWrite(
-                    bytes: bytes, arrival: arrival, needsRoom: needsRoom, reply: FirstAnswer(continuation).take, body))
-        }
+    private func answer<Value: Sendable>(to submit: (@escaping Reply<Value>) -> Void) async throws(StoreError) -> Value
+    {
+        let result: Result<Value, StoreError> = await withCheckedContinuation { submit(FirstAnswer($0).take) }
         return try result.get()
     }
 }

@@ -6,10 +6,11 @@ struct StoreLayerTests {
         line.code.split { !$0.isLetter && !$0.isNumber && $0 != "_" }.map(String.init)
     }
 
-    @Test("Only RowTable, the migrations, and the code for files and writes of other programs have SQL of todos")
+    @Test("Only the tables, the migrations, and the code for files and writes of other programs have SQL of todos")
     func sql() throws {
         let owners = [
-            "Tables/RowTable", "Tables/RowColumns", "Tables/Schema", "Opening/Seed", "Tables/ChangeLog",
+            "Tables/RowTables", "Todos/TodoTable", "Tables/RowColumns", "Tables/Schema", "Opening/Seed",
+            "Tables/ChangeLog",
             "Repair/ChangedRows", "Collections/RecordTable",
         ]
         let tables = ["todos", "stamps", "tombstones", "removals", "rescued"]
@@ -35,9 +36,9 @@ struct StoreLayerTests {
         for line in lines { #expect(!words(line).contains(where: names.contains), "\(line)") }
     }
 
-    @Test("Only the scanner and RowTable judge a row by its checksum")
+    @Test("Only the scanner and TodoTable judge a row by its checksum")
     func scanner() throws {
         let files = try Sources.lines(of: "Store").filter { $0.code.contains(".finding(") }.map(\.file)
-        #expect(Set(files) == ["Store/Tables/RowScanner.swift", "Store/Tables/RowTable.swift"])
+        #expect(Set(files) == ["Store/Tables/RowScanner.swift", "Store/Todos/TodoTable.swift"])
     }
 }

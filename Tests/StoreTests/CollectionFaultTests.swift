@@ -39,10 +39,9 @@ struct CollectionFaultTests {
         let shop = try Shop()
         try await shop.write(.create, "a")
         let error = await failure {
-            try await shop.store.write { (core) throws(StoreError) in
-                try core.database.connection.execute("UPDATE acs_tables SET is_stale = 1")
-                try core.rows.table.collections.open(core.database.connection)
-                try core.rows.table.collections.reconcile(with: [], core.database.connection)
+            try await shop.store.write { (transaction) throws(StoreError) in
+                try transaction.database.connection.execute("UPDATE acs_tables SET is_stale = 1")
+                try transaction.declare([])
                 throw .stampsUsedUp
             }
         }

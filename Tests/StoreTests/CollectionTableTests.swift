@@ -61,8 +61,8 @@ struct CollectionTableTests {
         var expected = ["NULL", "NULL", "NULL", "NULL"]
         let faults = ["", "UPDATE products SET p = -1", "DELETE FROM products"]
         for changed in Int64(0)..<48 {
-            try await shop.store.write { (core) throws(StoreError) in
-                try core.database.connection.execute(faults[Int(changed) / 16])
+            try await shop.store.write { (transaction) throws(StoreError) in
+                try transaction.database.connection.execute(faults[Int(changed) / 16])
             }
             var values: [String: FieldValue.Content] = ["note": .integer(changed)]
             for place in names.indices where changed >> place & 1 == 1 {

@@ -31,8 +31,8 @@ struct DropTests {
     }
 
     private func marker(in shop: Shop) async throws -> EncodedRow {
-        let row = try await shop.store.write { (core) throws(StoreError) in
-            try core.rows.row(RowKey(.record, "acs_drops/products"))?.encoded
+        let row = try await shop.store.write { (transaction) throws(StoreError) in
+            try transaction.row(RowKey(.record, "acs_drops/products"))?.encoded
         }
         return try #require(row)
     }

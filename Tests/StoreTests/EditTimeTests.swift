@@ -47,8 +47,8 @@ struct EditTimeTests {
         func exchange() async throws {
             for (from, to) in [(store, peer), (peer, store)] {
                 for id in ["a", "b"] {
-                    let rows = try await from.write { (core) throws(StoreError) in
-                        [try core.rows.row(RowKey(.todo, ByteString(id))), try core.rows.row(productKey(id))]
+                    let rows = try await from.write { (transaction) throws(StoreError) in
+                        [try transaction.row(RowKey(.todo, ByteString(id))), try transaction.row(productKey(id))]
                     }
                     _ = try await to.merge(rows.compactMap { $0?.encoded })
                 }

@@ -274,16 +274,16 @@ struct StoreHistoryTests {
     @Test("a conflict that finds no room is only counted, until the conflicts are counted anew")
     func room() async throws {
         let (winner, loser) = try await race()
-        let room = try await winner.store.write { [now = clock.milliseconds] (core) throws(StoreError) in
+        let room = try await winner.store.write { [now = clock.milliseconds] (transaction) throws(StoreError) in
             var count = 0
-            while count <= RowWriter.maxConflictCount,
-                try core.rows.table.records.takeRoom(forConflictOf: "products", at: now)
+            while count <= Transaction.maxConflictCount,
+                try transaction.database.rows.records.takeRoom(forConflictOf: "products", at: now)
             {
                 count += 1
             }
             return count
         }
-        #expect(room == RowWriter.maxConflictCount)
+        #expect(room == Transaction.maxConflictCount)
         try await loser.send("tea", to: winner)
         #expect(try await conflicts(in: winner).isEmpty && winner.store.conflictCount == 1)
         clock.milliseconds += 10_001

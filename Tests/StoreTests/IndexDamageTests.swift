@@ -202,17 +202,17 @@ struct IndexDamageTests {
                     .local(
                         LocalWrite(
                             bytes: 0, reply: { if case .success(.created) = $0 { count += 1 } },
-                            { (core) throws(StoreError) in
-                                try core.rows.write(TodoWrite(.create, .externID(key), text: "text"))
+                            { (transaction) throws(StoreError) in
+                                try transaction.write(TodoWrite(.create, .externID(key), text: "text"))
                             }))
                 })
             return count
         }
         #expect(created("before") == 1)
-        let readingCount = opened.core.readingCount
+        let readingCount = opened.core.context.readingCount
         try OtherProgram(path).run("ALTER TABLE stamps RENAME TO hidden")
         #expect(created("a", "b", "c", "d") == 0)
-        #expect(opened.core.readingCount == readingCount + 1)
+        #expect(opened.core.context.readingCount == readingCount + 1)
         try OtherProgram(path).run("ALTER TABLE hidden RENAME TO stamps")
         #expect(created("a", "b", "c", "d") == 4)
     }
@@ -233,8 +233,8 @@ struct IndexDamageTests {
                 })
             let healthy = LocalWrite(
                 bytes: 0, reply: { if case .success(.created) = $0 { created += 1 } },
-                { (core) throws(StoreError) in
-                    try core.rows.write(TodoWrite(.create, .externID("\(number)"), text: "text"))
+                { (transaction) throws(StoreError) in
+                    try transaction.write(TodoWrite(.create, .externID("\(number)"), text: "text"))
                 })
             opened.core.process([.local(damaged), .local(healthy)])
         }

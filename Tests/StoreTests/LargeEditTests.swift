@@ -20,8 +20,8 @@ struct LargeEditTests {
         try await peer.send("2997", to: shop)
         #expect(try await shop.add(1, to: "2995") == .missing)
         _ = await failure {
-            try await shop.store.write { (core) throws(StoreError) in
-                for _ in 0..<3 { try core.rows.advanceTables(core.database.connection) }
+            try await shop.store.write { (transaction) throws(StoreError) in
+                for _ in 0..<3 { try transaction.advanceTables() }
                 throw .stampsUsedUp
             }
         }

@@ -151,8 +151,8 @@ struct OutsideChangeTests {
         _ = try await store.created("k", "the text as it was")
         let rows = try await allRows(of: store)
         try OtherProgram(path).run("PRAGMA wal_checkpoint(TRUNCATE)")
-        try await store.write { (core) throws(StoreError) in
-            try core.database.connection.execute("PRAGMA shrink_memory")
+        try await store.write { (transaction) throws(StoreError) in
+            try transaction.database.connection.execute("PRAGMA shrink_memory")
         }
         try flip("the text as it was", to: UInt8(ascii: "z"))
         #expect(try Reader(path: path).page(after: nil, maxBytes: 1_000).rows.isEmpty)

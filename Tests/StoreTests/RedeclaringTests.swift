@@ -55,8 +55,8 @@ struct RedeclaringTests {
         for id in ["101", "398"] { try await shop.write(.delete, id) }
         for id in ["0", "9"] { try await shop.write(.create, id, ["order": .integer(2)]) }
         _ = await failure {
-            try await shop.store.write { (core) throws(StoreError) in
-                _ = try core.rows.write([product(.delete, "102")], mode: .atomic, core.database.connection)
+            try await shop.store.write { (transaction) throws(StoreError) in
+                _ = try transaction.write([product(.delete, "102")], mode: .atomic)
                 throw .stampsUsedUp
             }
         }

@@ -47,8 +47,8 @@ struct SearchIndexTests {
                 _ = try shop.rows("REPLACE INTO products (id, name) VALUES ('\(id)', '\(value.filter { $0 != "\0" })')")
             case 4:
                 _ = await failure {
-                    try await shop.store.write { (core) throws(StoreError) in
-                        _ = try core.rows.write([product(.delete, id)], mode: .atomic, core.database.connection)
+                    try await shop.store.write { (transaction) throws(StoreError) in
+                        _ = try transaction.write([product(.delete, id)], mode: .atomic)
                         throw .stampsUsedUp
                     }
                 }

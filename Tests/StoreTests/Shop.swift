@@ -88,7 +88,9 @@ final class Shop {
 
     /// The stored row, which may be a tombstone.
     func row(_ id: String) async throws -> EncodedRow {
-        let row = try await store.write { (core) throws(StoreError) in try core.rows.row(productKey(id))?.encoded }
+        let row = try await store.write { (transaction) throws(StoreError) in
+            try transaction.row(productKey(id))?.encoded
+        }
         return try #require(row)
     }
 

@@ -128,8 +128,8 @@ extension Store {
 
     /// Limits the database to this many pages of 4 KiB. Beyond, SQLite reports a full disk.
     func limitPages(_ count: Int64) async throws {
-        try await write { (core) throws(StoreError) in
-            try core.database.connection.execute("PRAGMA max_page_count = \(count)")
+        try await write { (transaction) throws(StoreError) in
+            try transaction.database.connection.execute("PRAGMA max_page_count = \(count)")
         }
     }
 

@@ -71,8 +71,8 @@ struct WaitingWriteTests {
     func arrival() async throws {
         let store = try Store.open(.test(path, clock: clock))
         for key in ["updated", "deleted"] { _ = try await store.created(key) }
-        try await store.write { (core) throws(StoreError) in
-            try core.database.connection.execute(
+        try await store.write { (transaction) throws(StoreError) in
+            try transaction.database.connection.execute(
                 "INSERT INTO rescued VALUES (9, 'rescued', 'x', 0, '2026-01-01T00:00:00.000Z')")
         }
         clock.milliseconds += 60_000

@@ -9,7 +9,7 @@ extension Connection {
     /// Makes the edited rows of collections show their records again. Call this within a transaction.
     func revertLateEdits() throws(StoreError) {
         guard try integer("SELECT 1 FROM acs_edits") == 1 else { return }
-        let tables: CollectionTables = try CollectionTables(on: self)
+        var tables = try CollectionTables(on: self)
         let records: RowScanner = try RowScanner(.records, .key, on: self)
         try tables.open(self)
         func revert(_ edit: CollectionTables.Edit) throws(StoreError) -> Bool {

@@ -2,7 +2,7 @@ internal import ACSReplication
 
 /// Makes the file's tables those of the declarations. `acs_tables` names the tables that are this node's, each with the
 /// layout that it was made for. For the writer's thread, within its transaction, so a crash leaves the old tables whole.
-final class CollectionTables {
+struct CollectionTables {
     /// What other programs have made of one row.
     struct Edit {
         let key: RowKey
@@ -26,37 +26,42 @@ final class CollectionTables {
         var altered: TableReader?
     }
 
+    var declared: [CollectionLayout] = []
+    /// Whether the builds are those for the next declarations.
+    var isPreparing: Bool = false
+    /// Whether the file has tables of builds that were given up.
+    private(set) var isReconcileDue: Bool = false
     /// The tables that follow the records, by name.
     private(set) var tables: [String: CollectionTable] = [:]
-    /// Whether `tables` may be those of a transaction that was rolled back.
-    private(set) var isInDoubt = false
     /// Whether the transaction may have changed `Connection.mistypedCounts` or `undeclaredCollections`. Reset this at its
     /// end.
     var haveFiguresChanged: Bool = false
     private var made: [Made] = []
     /// The tables that follow the records and are not stale, each with whether it has rowids.
     private var sound: [String: Bool] = [:]
-    private var builds: (present: [String: TableBuild], committed: [String: TableBuild]) = ([:], [:])
+    private var builds: [String: TableBuild] = [:]
     let log: EditLog
-    private let addMistyped: Statement
+    private let addMistyped: PreparedQuery
 
     init(on connection: borrowing Connection) throws(StoreError) {
         log = try EditLog(on: connection)
-        addMistyped = try Statement("UPDATE acs_tables SET mistyped = mistyped + ?2 WHERE name = ?1", on: connection)
+        addMistyped = try PreparedQuery(
+            "UPDATE acs_tables SET mistyped = mistyped + ?2 WHERE name = ?1", on: connection)
     }
 
     /// Finds the tables that are as this node has made them. Another program may have dropped, altered or replaced one,
     /// or its triggers. Only the rows that triggers have noted count then, with the columns that are `declared` too.
-    func open(_ connection: borrowing Connection, declared: [CollectionLayout] = []) throws(StoreError) {
+    mutating func open(_ connection: borrowing Connection) throws(StoreError) {
         let select = try Statement("SELECT name, layout, is_stale FROM acs_tables", on: connection)
-        (made, sound, isInDoubt) = ([], [:], true)
+        made = []
+        sound = [:]
         while try select.step() {
             made.append(Made(name: select.text(0), text: select.text(1), isStale: select.isTrue(2)))
         }
-        guard !made.isEmpty || !builds.present.isEmpty else { return tables = [:] }
+        guard !made.isEmpty || !builds.isEmpty else { return tables = [:] }
         let found = Set(try connection.texts("SELECT sql FROM sqlite_schema WHERE type = 'table' OR name GLOB 'acs:*'"))
         let views: Set<String> = Set(try connection.texts("SELECT name FROM sqlite_schema WHERE type = 'view'"))
-        builds.present = builds.present.filter { found.contains($1.layout.next.createTable) }
+        builds = builds.filter { found.contains($1.layout.next.createTable) }
         var intact: [String: CollectionTable] = [:]
         for (index, each) in made.enumerated() {
             guard let layout = CollectionLayout(each.name, text: each.text) else { continue }
@@ -88,17 +93,9 @@ final class CollectionTables {
         do throws(StoreError) {
             guard try connection.text(columns + " WHERE pk = 1") == "id" else { return nil }
             return try TableReader(
-                layout, present: try connection.texts(columns), declared: declared, beside: addMistyped)
+                layout, present: try connection.texts(columns), declared: declared, beside: addMistyped.statement)
         } catch .failed {
             return nil
-        }
-    }
-
-    func endTransaction(isCommitted: Bool) {
-        if isCommitted {
-            (builds.committed, isInDoubt) = (builds.present, false)
-        } else {
-            builds.present = builds.committed
         }
     }
 
@@ -108,7 +105,7 @@ final class CollectionTables {
     func lacksRowids(_ name: String) -> Bool { sound[name] == false }
 
     /// Whether `reconcile` will leave all tables and triggers alone. Only then can edits wait in them.
-    func stay(under declared: [CollectionLayout]) -> Bool {
+    var willStay: Bool {
         made.allSatisfy { each in each.notesCounters && declared.contains { $0.name == each.name && fits($0) } }
     }
 
@@ -118,8 +115,8 @@ final class CollectionTables {
     }
 
     /// Makes the collection's table follow a change of a record.
-    func show(_ new: UserRecord?, after old: UserRecord?, key: RowKey) throws(StoreError) {
-        if !builds.present.isEmpty { try builds.present[key.collection]?.show(new, after: old, key: key) }
+    mutating func show(_ new: UserRecord?, after old: UserRecord?, key: RowKey) throws(StoreError) {
+        if !builds.isEmpty { try builds[key.collection]?.show(new, after: old, key: key) }
         guard let table = tables[key.collection] else {
             if (new?.isDeleted ?? true) != (old?.isDeleted ?? true) { haveFiguresChanged = true }
             return
@@ -129,13 +126,13 @@ final class CollectionTables {
     }
 
     /// The same for new living records.
-    func show(new records: [UserRecord], _ connection: borrowing Connection) throws(StoreError) {
+    mutating func show(new records: [UserRecord], _ connection: borrowing Connection) throws(StoreError) {
         var rest: ArraySlice<UserRecord> = records[...]
         while let name = rest.first?.key.collection {
             let part: ArraySlice<UserRecord> = rest.prefix { $0.key.collection == name }
             rest.removeFirst(part.count)
-            if builds.present[name] != nil {
-                for record in part { try builds.present[name]?.show(record, after: nil, key: record.key) }
+            if builds[name] != nil {
+                for record in part { try builds[name]?.show(record, after: nil, key: record.key) }
             }
             guard let table = tables[name] else {
                 haveFiguresChanged = true
@@ -149,24 +146,24 @@ final class CollectionTables {
 
     /// Does a part of the work that lets `reconcile` give these layouts new tables in a short time. Returns `false` if
     /// none was left. `isUrgent`: it may take the last room on the disk.
-    func buildPart(of layouts: [CollectionLayout], isUrgent: Bool = false, _ connection: borrowing Connection)
+    mutating func buildPart(of layouts: [CollectionLayout], isUrgent: Bool = false, _ connection: borrowing Connection)
         throws(StoreError) -> Bool
     {
         for layout in layouts where try !isPrepared(layout, connection) {
             // Nobody has asked for a table with the same fields, so it begins only if it is likely to fit.
-            let share: Double = builds.present[layout.name] == nil && fits(layout) ? 0.5 : 0
+            let share: Double = builds[layout.name] == nil && fits(layout) ? 0.5 : 0
             if !isUrgent { try connection.checkRoomForBuild(share: share) }
-            if builds.present[layout.name]?.layout != layout {
-                builds.present[layout.name] = try TableBuild(layout, adding: addedColumns(of: layout), on: connection)
+            if builds[layout.name]?.layout != layout {
+                builds[layout.name] = try TableBuild(layout, adding: addedColumns(of: layout), on: connection)
             }
-            try builds.present[layout.name]?.fillPart(connection)
+            try builds[layout.name]?.fillPart(connection)
             return true
         }
         return false
     }
 
     private func isPrepared(_ layout: CollectionLayout, _ connection: borrowing Connection) throws(StoreError) -> Bool {
-        if let build = builds.present[layout.name], build.layout == layout { return build.isComplete }
+        if let build = builds[layout.name], build.layout == layout { return build.isComplete }
         return try connection.isSmall(layout.name)
     }
 
@@ -179,23 +176,25 @@ final class CollectionTables {
     }
 
     /// The next `reconcile` drops their tables.
-    func abandonBuilds() { builds = ([:], [:]) }
+    mutating func abandonBuilds() {
+        builds = [:]
+        isReconcileDue = true
+    }
 
-    private func countMistyped(_ change: Int, in table: CollectionTable) throws(StoreError) {
+    private mutating func countMistyped(_ change: Int, in table: CollectionTable) throws(StoreError) {
         guard change != 0 else { return }
-        try addMistyped.run(table.layout.name, Int64(change))
+        try addMistyped.statement.run(table.layout.name, Int64(change))
         haveFiguresChanged = true
     }
 
-    /// Analyses the tables that have changed much. Returns whether that has changed the version of the schema.
-    func gatherStatistics(_ connection: borrowing Connection) throws(StoreError) -> Bool {
-        guard tables.values.contains(where: { $0.statistics.isDue }) else { return false }
+    /// Analyses the tables that have changed much.
+    func gatherStatistics(_ connection: borrowing Connection) throws(StoreError) {
+        guard tables.values.contains(where: { $0.statistics.isDue }) else { return }
         var hasChanged: Bool = false
         for table in tables.values.filter(\.statistics.isDue).sorted(by: { $0.layout.name < $1.layout.name }) {
             if try table.statistics.gather(for: table.layout, connection) { hasChanged = true }
         }
         if hasChanged { try connection.noteSchemaChange() }
-        return hasChanged
     }
 
     /// Sets the written rows aside that no record can stand for, and returns their number. Call this after `open`.
@@ -242,14 +241,16 @@ final class CollectionTables {
     /// were not as this node had made them, and what could not be put on the new ones. `renewing`: these get a new table if
     /// that takes only a short time. `withViews`: see `CollectionLayout.createTriggers`.
     @discardableResult
-    func reconcile(
-        with declared: [CollectionLayout], renewing: [CollectionLayout] = [], withViews: Bool = false,
+    mutating func reconcile(
+        renewing: [CollectionLayout] = [], withViews: Bool = false,
         _ connection: borrowing Connection
     ) throws(StoreError) -> OutsideChanges {
         var changes: OutsideChanges = OutsideChanges()
+        isReconcileDue = false
+        haveFiguresChanged = true
         changes.alteredTables = made.count { tables[$0.name] == nil }
         var (theirs, creates): ([ForeignSchema.Object], [String]) = ([], [])
-        try TableBuild.dropTables(besides: builds.present.values, connection)
+        try TableBuild.dropTables(besides: builds.values, connection)
         for layout in renewing where try isPrepared(layout, connection) { sound[layout.name] = nil }
         for each in made {
             let layout = declared.first { $0.name == each.name }
@@ -279,19 +280,20 @@ final class CollectionTables {
     }
 
     /// Adds the layout's last fields to its table, if the table is large and few records have a value for them.
-    private func addColumns(of layout: CollectionLayout, _ connection: borrowing Connection) throws(StoreError) {
+    private mutating func addColumns(of layout: CollectionLayout, _ connection: borrowing Connection) throws(StoreError)
+    {
         guard !addedColumns(of: layout).isEmpty else { return }
         // A start has prepared nothing.
-        while builds.present[layout.name]?.added != [], try buildPart(of: [layout], isUrgent: true, connection) {}
-        guard let build = builds.present[layout.name], build.layout == layout, !build.added.isEmpty else { return }
+        while builds[layout.name]?.added != [], try buildPart(of: [layout], isUrgent: true, connection) {}
+        guard let build = builds[layout.name], build.layout == layout, !build.added.isEmpty else { return }
         try build.addColumns(connection)
-        builds.present[layout.name] = nil
+        builds[layout.name] = nil
         try note(layout, mistypedCount: build.mistypedCount, connection)
     }
 
     /// Drops a table, and keeps a copy if it may have values that no record has. Returns the indexes and triggers that
     /// other programs had put on it.
-    private func retire(_ name: String, _ connection: borrowing Connection) throws(StoreError)
+    private mutating func retire(_ name: String, _ connection: borrowing Connection) throws(StoreError)
         -> [ForeignSchema.Object]
     {
         sound[name] = nil
@@ -313,9 +315,9 @@ final class CollectionTables {
         return theirs
     }
 
-    private func make(_ layout: CollectionLayout, _ connection: borrowing Connection) throws(StoreError) {
+    private mutating func make(_ layout: CollectionLayout, _ connection: borrowing Connection) throws(StoreError) {
         guard try connection.kind(of: layout.name).isEmpty, !CollectionLayout.isReserved(layout.name) else { return }
-        if let build = builds.present.removeValue(forKey: layout.name) {
+        if let build = builds.removeValue(forKey: layout.name) {
             if build.layout.fields == layout.fields, build.isComplete, build.added.isEmpty {
                 try build.rename(connection)
                 return try note(layout, mistypedCount: build.mistypedCount, connection)
@@ -327,7 +329,7 @@ final class CollectionTables {
         try note(layout, mistypedCount: filled.mistypedCount, connection)
     }
 
-    private func note(_ layout: CollectionLayout, mistypedCount: Int, _ connection: borrowing Connection)
+    private mutating func note(_ layout: CollectionLayout, mistypedCount: Int, _ connection: borrowing Connection)
         throws(StoreError)
     {
         try Statement("REPLACE INTO acs_tables VALUES (?1, ?2, 0, ?3)", on: connection)

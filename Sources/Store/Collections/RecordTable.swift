@@ -39,9 +39,7 @@ final class RecordTable: RowStorage {
     private let insertMany: MultiRowStatement = .init(
         into: "acs_records", columns: ["extern_id", "bytes", "checksum", "presence_time"])
     let oldTombstones: RowScanner
-    let collections: CollectionTables
-    let search: SearchIndexes = .init()
-    let history: HistoryTables
+    private let markGap: Statement
     private let countKeys: Statement
     /// For each collection, the conflicts that still find room, and when they were counted.
     private var conflictRoom: [String: (count: Int, countedAt: Int64)] = [:]
@@ -62,8 +60,7 @@ final class RecordTable: RowStorage {
             "REPLACE INTO acs_rescued SELECT extern_id, bytes FROM acs_records WHERE id = ?1", on: connection)
         markStale = try Statement("UPDATE acs_tables SET is_stale = 1", on: connection)
         oldTombstones = try RowScanner(.recordTombstones, .upToTime, on: connection)
-        collections = try CollectionTables(on: connection)
-        history = try HistoryTables(on: connection)
+        markGap = try Statement(HistoryTables.markGap, on: connection)
         countKeys = try Statement(
             "SELECT count(*) FROM acs_records WHERE extern_id > ?1 AND extern_id < ?1 || 'g'", on: connection)
     }
@@ -77,14 +74,10 @@ final class RecordTable: RowStorage {
     }
 
     func store(_ row: EncodedRow, replacing old: StoredRow?) throws(StoreError) -> RowReference {
-        let reference: RowReference = try store(row, at: old?.reference)
-        try collections.show(row.record, after: old?.encoded.record, key: row.key)
-        let living: RowReference = reference.space == .records ? reference : old?.reference ?? reference
-        try search.show(row.record, after: old?.encoded.record, id: living.id)
-        return reference
+        try store(row, at: old?.reference)
     }
 
-    /// Leaves the collection's table as it is. Returns the new reference.
+    /// Returns the new reference.
     func store(_ row: EncodedRow, at old: RowReference?) throws(StoreError) -> RowReference {
         let header = row.header
         let space = RowSpace(.record, isDeleted: header.isDeleted)
@@ -116,10 +109,7 @@ final class RecordTable: RowStorage {
             try bindEncoding(of: rows[index], to: insert, at: first + 1)
             try insert.bind(rows[index].record?.expiresAtMilliseconds, at: first + 3)
         }
-        let firstID: Int64 = connection.firstInsertedID(of: rows.count)
-        try collections.show(new: rows.compactMap(\.record), connection)
-        for (row, id) in zip(rows, firstID...) { try search.show(row.record, after: nil, id: id) }
-        return firstID
+        return connection.firstInsertedID(of: rows.count)
     }
 
     private func bindEncoding(of row: EncodedRow, to statement: borrowing Statement, at first: Int32 = 3)
@@ -158,25 +148,15 @@ final class RecordTable: RowStorage {
         try (row.space.isDeleted ? deleted : living).delete.run(row.id)
     }
 
-    func remove(_ row: StoredRow) throws(StoreError) {
-        try remove(row.reference)
-        guard let record = row.item?.record else { return }
-        try collections.show(nil, after: record, key: record.key)
-        try search.show(nil, after: record, id: row.reference.id)
-    }
-
     func rescue(_ row: RowReference) throws(StoreError) { try putRescued.run(row.id) }
 
-    /// Call this after each commit and each rollback.
-    func endTransaction(isCommitted: Bool) {
-        collections.endTransaction(isCommitted: isCommitted)
-        search.endTransaction(isCommitted: isCommitted)
-    }
+    /// Records have changed without a trace in the histories.
+    func noteGap() throws(StoreError) { try markGap.run() }
 
     /// A repair has changed records without their tables. `CollectionTables` then fills these anew.
     func noteRepair() throws(StoreError) {
         try markStale.run()
-        try history.noteGap()
+        try noteGap()
     }
 
     /// Whether the collection has room for another conflict. Its conflicts are counted at most every ten seconds.
@@ -185,7 +165,7 @@ final class RecordTable: RowStorage {
         if abs(now - room.countedAt) > 10_000 {
             defer { countKeys.reset() }
             try countKeys.bind("\(Conflict.collection)/\(Conflict.idPrefix(of: collection))", at: 1)
-            room = (RowWriter.maxConflictCount - (try countKeys.step() ? Int(countKeys.integer(0)) : 0), now)
+            room = (Transaction.maxConflictCount - (try countKeys.step() ? Int(countKeys.integer(0)) : 0), now)
         }
         conflictRoom[collection] = (room.count - 1, room.countedAt)
         return room.count > 0
@@ -196,7 +176,7 @@ final class RecordTable: RowStorage {
 /// the release before opens it.
 extension RecordTable {
     static let inKeyRange: String =
-        RowTable.select(.all, in: .records) + " WHERE extern_id >= ?1 AND extern_id < ?2 ORDER BY extern_id"
+        RowTables.select(.all, in: .records) + " WHERE extern_id >= ?1 AND extern_id < ?2 ORDER BY extern_id"
 
     /// Whether the record of the table's present row has expired by the time in the next parameter.
     static func hasExpired(in layout: CollectionLayout) -> String {
@@ -205,7 +185,7 @@ extension RecordTable {
             + " AND _r.extern_id = \(key) AND +_r.presence_time <= ?)"
     }
 
-    static let afterID: String = RowTable.select(.all, in: .records) + " WHERE id > ?1 ORDER BY id"
+    static let afterID: String = RowTables.select(.all, in: .records) + " WHERE id > ?1 ORDER BY id"
 
     /// The encoded record of the table's present row.
     static func encoding(in layout: CollectionLayout) -> String {

@@ -2,7 +2,7 @@ internal import ACSReplication
 
 /// Keeps an FTS5 index of trigrams for each collection that asks for one. See DESIGN.md, "Search". For the writer's
 /// thread, within its transaction.
-final class SearchIndexes {
+struct SearchIndexes {
     private struct Index {
         let write: PreparedQuery
         /// The index has the records whose id in `acs_records` is at most this; `.max`: all.
@@ -16,7 +16,6 @@ final class SearchIndexes {
         "CREATE TABLE IF NOT EXISTS acs_searches (name TEXT PRIMARY KEY, last_id INTEGER NOT NULL) WITHOUT ROWID"
 
     private var indexes: [String: Index] = [:]
-    private var committed: [String: Index] = [:]
     /// FTS5 writes a segment whenever an id descends, or another statement needs a savepoint. So changes wait here.
     private var pending: [Change] = []
     private var pendingBytes: Int = 0
@@ -27,7 +26,7 @@ final class SearchIndexes {
     var areComplete: Bool { indexes.values.allSatisfy { $0.lastID == .max } }
 
     /// Finds the indexes of these collections. Drops all others, and those that FTS5 cannot open.
-    func open(keeping names: [String], _ connection: borrowing Connection) throws(StoreError) {
+    mutating func open(keeping names: [String], _ connection: borrowing Connection) throws(StoreError) {
         let found: [String] = try connection.texts(
             """
             SELECT substr(name, 12, length(name) - 17) FROM sqlite_schema
@@ -57,7 +56,7 @@ final class SearchIndexes {
     }
 
     /// Makes those of these collections that are missing. `fillPart` adds their records.
-    func create(_ names: [String], _ connection: borrowing Connection) throws(StoreError) {
+    mutating func create(_ names: [String], _ connection: borrowing Connection) throws(StoreError) {
         for name in names where indexes[name] == nil {
             try connection.execute(
                 """
@@ -71,20 +70,20 @@ final class SearchIndexes {
         }
     }
 
-    private func add(_ name: String, lastID: Int64, _ connection: borrowing Connection) throws(StoreError) {
+    private mutating func add(_ name: String, lastID: Int64, _ connection: borrowing Connection) throws(StoreError) {
         let table: String = Self.table(of: name)
         indexes[name] = Index(
             write: try PreparedQuery("INSERT INTO \(table) (\(table), rowid, text) VALUES (?, ?, ?)", on: connection),
             lastID: lastID)
     }
 
-    private func advance(_ name: String, to id: Int64, _ connection: borrowing Connection) throws(StoreError) {
+    private mutating func advance(_ name: String, to id: Int64, _ connection: borrowing Connection) throws(StoreError) {
         try Statement("REPLACE INTO acs_searches VALUES (?1, ?2)", on: connection).run(name, id)
         indexes[name]?.lastID = id
     }
 
     /// Adds the next records to an index that is not complete.
-    func fillPart(_ connection: borrowing Connection) throws(StoreError) {
+    mutating func fillPart(_ connection: borrowing Connection) throws(StoreError) {
         guard let (name, index) = indexes.filter({ $0.value.lastID < .max }).min(by: { $0.key < $1.key }) else {
             return
         }
@@ -104,7 +103,7 @@ final class SearchIndexes {
     }
 
     /// Follows a change of the record that has, or had, this id in `acs_records`.
-    func show(_ new: UserRecord?, after old: UserRecord?, id: Int64) throws(StoreError) {
+    mutating func show(_ new: UserRecord?, after old: UserRecord?, id: Int64) throws(StoreError) {
         guard !indexes.isEmpty, let key = (new ?? old)?.key, let index = indexes[key.collection], id <= index.lastID
         else { return }
         let (before, after): ([ArraySlice<UInt8>], [ArraySlice<UInt8>]) = (Self.strings(of: old), Self.strings(of: new))
@@ -119,7 +118,8 @@ final class SearchIndexes {
         return record.values.compactMap { $0.value.type == .string ? $0.value.bytes : nil }
     }
 
-    private func append(_ strings: [ArraySlice<UInt8>], id: Int64, isRemoval: Bool, to index: Index) throws(StoreError)
+    private mutating func append(_ strings: [ArraySlice<UInt8>], id: Int64, isRemoval: Bool, to index: Index)
+        throws(StoreError)
     {
         guard !strings.isEmpty else { return }
         let text: String = SearchWord.indexedText(of: strings)
@@ -129,16 +129,12 @@ final class SearchIndexes {
     }
 
     /// Call this before each commit. The sort is stable, so the changes of one id keep their order.
-    func flush() throws(StoreError) {
+    mutating func flush() throws(StoreError) {
         guard !pending.isEmpty else { return }
         defer { (pending, pendingBytes) = ([], 0) }
         for change in pending.sorted(by: { $0.id < $1.id }) {
             let command: String? = change.isRemoval ? "delete" : nil
             try change.write.statement.run(command, change.id, change.text)
         }
-    }
-
-    func endTransaction(isCommitted: Bool) {
-        if isCommitted { committed = indexes } else { (indexes, pending, pendingBytes) = (committed, [], 0) }
     }
 }

@@ -19,15 +19,13 @@ package struct HistoryLimits: Hashable, Sendable {
 
 /// Keeps the replaced versions of records, in a table for each collection with history. For the writer's thread, within
 /// its transaction. See DESIGN.md, "History".
-final class HistoryTables {
+struct HistoryTables {
     /// The statements of one collection.
     private final class Table {
         let limits: HistoryLimits
         let append: Statement
         let annotate: Statement
         let ends: Statement
-        /// The latest `caught_up` among the notes.
-        var caughtUp: Int64 = 0
 
         init(_ collection: String, _ limits: HistoryLimits, on connection: borrowing Connection) throws(StoreError) {
             let table: String = HistoryTables.table(of: collection)
@@ -47,17 +45,15 @@ final class HistoryTables {
     /// `complete_since` is NULL from a gap in the history until the next `reconcile`.
     static let install: String =
         "CREATE TABLE IF NOT EXISTS acs_histories (name TEXT PRIMARY KEY, complete_since INTEGER) WITHOUT ROWID;"
+    static let markGap: String = "UPDATE acs_histories SET complete_since = NULL"
     /// What a row takes in the table and its index, besides its id and its version.
     static let rowOverheadBytes: Int = 64
     /// The most that one `trim` removes for its age.
     private static let maxAgedBytes: Int64 = 8 << 20
 
     private var tables: [String: Table] = [:]
-    private let gap: Statement
-
-    init(on connection: borrowing Connection) throws(StoreError) {
-        gap = try Statement("UPDATE acs_histories SET complete_since = NULL", on: connection)
-    }
+    /// For each collection, the latest `caught_up` among the notes.
+    private var caughtUp: [String: Int64] = [:]
 
     /// The quoted name of the table. `collection` is a valid name.
     static func table(of collection: String) -> String { "\"acs_history:\(collection)\"" }
@@ -70,7 +66,7 @@ final class HistoryTables {
     func limits(of key: RowKey) -> HistoryLimits? { tables.isEmpty ? nil : tables[key.collection]?.limits }
 
     /// Makes the tables of the declared histories, and drops the others.
-    func reconcile(with declared: [CollectionLayout], at now: Int64, _ connection: borrowing Connection)
+    mutating func reconcile(with declared: [CollectionLayout], at now: Int64, _ connection: borrowing Connection)
         throws(StoreError)
     {
         let found: [String] = try connection.texts(
@@ -101,6 +97,7 @@ final class HistoryTables {
         }
         try connection.execute("UPDATE acs_histories SET complete_since = \(now) WHERE complete_since ISNULL")
         tables = kept
+        caughtUp = [:]
     }
 
     /// Empties a collection's history, if it has one.
@@ -141,9 +138,6 @@ final class HistoryTables {
         }
     }
 
-    /// Records have changed without a trace here.
-    func noteGap() throws(StoreError) { try gap.run() }
-
     /// What `RecordChange` needs to know of a change, besides the versions.
     struct Note {
         let isOwn: Bool
@@ -155,7 +149,8 @@ final class HistoryTables {
     }
 
     /// A write of `origin` has replaced a living record; `nil`: there was none.
-    func note(replaced: EncodedRow?, of key: RowKey, by origin: NodeID, at now: Int64, _ note: Note) throws(StoreError)
+    mutating func note(replaced: EncodedRow?, of key: RowKey, by origin: NodeID, at now: Int64, _ note: Note)
+        throws(StoreError)
     {
         guard let table = tables[key.collection] else { return }
         let id: String = key.id
@@ -167,9 +162,9 @@ final class HistoryTables {
         try table.append.bind(replaced.map { Blob(bytes: $0.bytes) }, at: 5)
         try table.append.bind(replaced.map(RowChecksum.of), at: 6)
         try table.append.run()
-        guard note.isNeeded || note.caughtUp != table.caughtUp else { return }
+        guard note.isNeeded || note.caughtUp != caughtUp[key.collection, default: 0] else { return }
         try table.annotate.run(now, note.isOwn, note.caughtUp, note.tombstone.map { Blob(bytes: $0.bytes) })
-        table.caughtUp = note.caughtUp
+        caughtUp[key.collection] = note.caughtUp
     }
 
     /// For each collection with versions beyond its limits, the last place to remove. `isHeld`: an undo is under way,

@@ -17,8 +17,8 @@ extension Store {
     /// Deletes some records after `last`, and returns their keys; none at the end. Each call also makes every node remove
     /// the collection's history and conflicts. Throws `recordsNotAdmitted` like `write`.
     package func drop(_ collection: String, after last: RowKey?) async throws(StoreError) -> [RowKey] {
-        try await write(arrival: wallMilliseconds) { (core) throws(StoreError) in
-            try core.rows.drop(collection, after: last, core.database.connection)
+        try await write(arrival: wallMilliseconds) { (transaction) throws(StoreError) in
+            try transaction.drop(collection, after: last)
         }
     }
 }

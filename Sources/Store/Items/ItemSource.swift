@@ -17,7 +17,7 @@ extension Connection {
         // The least key that is greater.
         let start: String = last.map { $0.text.string + "\0" } ?? ""
         switch source {
-        case .todos: return try items(RowTable.valuesFromKey, [start], maxBytes) { $0.todo().map(Item.todo) }
+        case .todos: return try items(RowTables.valuesFromKey, [start], maxBytes) { $0.todo().map(Item.todo) }
         case .collection(let name):
             // The digit follows the slash.
             return try items(RecordTable.inKeyRange, [last == nil ? name + "/" : start, name + "0"], maxBytes) {
@@ -32,7 +32,7 @@ extension Connection {
 
     /// The rescued items of one kind, from the key with this text on.
     func rescued(_ kind: RowKey.Kind, from start: String, maxBytes: Int) throws(StoreError) -> [Item] {
-        try items(RowTable.rescuedFromKey(of: kind), [start], maxBytes) {
+        try items(RowTables.rescuedFromKey(of: kind), [start], maxBytes) {
             kind == .todo ? $0.todo().map(Item.todo) : $0.decodedRecord(0)?.record.map(Item.record)
         }
     }

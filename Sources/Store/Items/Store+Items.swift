@@ -18,8 +18,8 @@ extension Store {
     package func releaseRescued(_ keys: [RowKey]?, restores: Bool) async throws(StoreError) -> Int {
         let arrival: Int64 = wallMilliseconds
         func release(_ keys: [RowKey]) async throws(StoreError) -> Int {
-            try await write(arrival: arrival) { (core) throws(StoreError) in
-                try core.rows.releaseRescued(keys, restores: restores, core.database.connection)
+            try await write(arrival: arrival) { (transaction) throws(StoreError) in
+                try transaction.releaseRescued(keys, restores: restores)
             }
         }
         if let keys { return try await release(keys) }

@@ -83,7 +83,7 @@ package struct FileCheck: Sendable {
     package func todos(_ take: ([Item]) throws -> Void) throws {
         let revision = FileRevision(of: path)
         let connection = try Self.open(path)
-        let select = try Statement(RowTable.valuesInKeyOrder, on: connection)
+        let select = try Statement(RowTables.valuesInKeyOrder, on: connection)
         var todos: [Item] = []
         while try select.step() {
             if let todo = select.todo() { todos.append(.todo(todo)) }
@@ -172,7 +172,7 @@ extension FileCheck.Rows {
                 }
             }
         }
-        foreignCount += Int(try connection.integer("SELECT count(*) FROM (\(RowTable.removalTimes))"))
+        foreignCount += Int(try connection.integer("SELECT count(*) FROM (\(RowTables.removalTimes))"))
         if hasher != nil { fingerprint = tree.summary.fingerprint }
     }
 }

@@ -85,23 +85,23 @@ extension Restamping {
     /// A row that was edited by another program, or is damaged, keeps its checksum, so that the next start still finds
     /// it. The new stamps of an edit or a removal will follow the row's own ones, so these are moved too.
     private func restampRows(_ connection: borrowing Connection) throws(StoreError) -> Int {
-        let stamps = try Statement(RowTable.allStamps, on: connection)
+        let stamps = try Statement(RowTables.allStamps, on: connection)
         var references: [RowReference] = []
         while try stamps.step() {
             guard [1, 3, 5].contains(where: { moves(HybridTime(rawValue: stamps.unsigned($0))) }) else { continue }
             references.append(RowReference(stamps.isTrue(0) ? .todos : .tombstones, stamps.integer(7)))
         }
-        let (table, lookup) = (try RowTable(on: connection), try RowLookup(on: connection))
+        let (table, lookup) = (try RowTables(on: connection), try RowLookup(on: connection))
         for reference in references {
             switch (reference.space, try lookup.verifiedRow(reference).map { EncodedRow(row($0.row)) }) {
-            case (.todos, let row?): try table.insertStamps(of: row, id: reference.id)
-            case (.todos, nil): try RowTable.moveTimes(ofTodo: reference.id, connection, time)
+            case (.todos, let row?): try table.todos.insertStamps(of: row, id: reference.id)
+            case (.todos, nil): try RowTables.moveTimes(ofTodo: reference.id, connection, time)
             case (.tombstones, let row?): try table.rewrite(row, at: reference)
             // A damaged tombstone gets the least stamp at the next start.
             case (.tombstones, nil), (.records, _), (.recordTombstones, _): break
             }
         }
-        try RowTable.moveTimes(ofTodo: nil, connection, time)
+        try RowTables.moveTimes(ofTodo: nil, connection, time)
         return references.count
     }
 

@@ -77,7 +77,7 @@ package struct StampSurvey: Sendable {
         nodeID = NodeID(UInt64(bitPattern: try connection.integer("SELECT node_id FROM node")))
         clockBound = HybridTime(rawValue: UInt64(bitPattern: try connection.integer("SELECT clock_bound FROM node")))
         streamStart = try connection.integer("SELECT stream_start FROM node")
-        let rows = try Statement(RowTable.allStamps, on: connection)
+        let rows = try Statement(RowTables.allStamps, on: connection)
         var groups: [Kind: [NodeID: Group]] = [:]
         var (rowCount, laterCount, latest) = (0, 0, clockBound)
         while try rows.step() {
@@ -116,7 +116,7 @@ package struct StampSurvey: Sendable {
         }
         // The next start gives the deletes of other programs stamps after these.
         if schemaVersion >= 2 {
-            let removals = try Statement(RowTable.removalTimes, on: connection)
+            let removals = try Statement(RowTables.removalTimes, on: connection)
             while try removals.step() {
                 let time = HybridTime(rawValue: removals.unsigned(0))
                 latest = max(latest, time)

@@ -57,14 +57,15 @@ struct OpenedStore {
         let files = WatchedFiles(database: path, in: configuration.files)
         committed = BatchQueue<EncodedRow>(
             maxBytes: Self.maxCommittedBytes, maxCount: Self.maxCommittedRows, size: { $0.bytes.count })
-        let rows = try RowWriter(
-            on: connection, nodeID: nodeID, cluster: opening.cluster, configuration,
-            clock: opening.clock)
+        var state = WriterState(
+            cluster: opening.cluster, fence: Fence(try GCRecord.read(connection)),
+            recordVersion: try RecordTable.recordVersion(connection), tree: opening.keeper,
+            tables: try CollectionTables(on: connection))
+        state.tables.declared = configuration.collections
         let shared = SharedIndex(
-            opening.loaded.index, cluster: opening.cluster, changes: opening.loaded.changes, fence: rows.fence,
+            opening.loaded.index, cluster: opening.cluster, changes: opening.loaded.changes, fence: state.fence,
             rescuedCount: try connection.rescuedCount())
-        shared.noteRecords(of: rows.recordVersion)
-        shared.nextExpiry = try rows.table.records.nextExpiry()
+        shared.noteRecords(of: state.recordVersion)
         shared.asideTables = try AsideTables.names(connection)
         // A damaged index is no reason to refuse the file. Its repair reads the names again.
         shared.undeclared.value = (try? connection.undeclaredCollections(besides: configuration.collections)) ?? []
@@ -81,15 +82,15 @@ struct OpenedStore {
             try WriterConnection(
                 connection, files: files, bound: opening.clock.bound, dataVersion: opening.dataVersion,
                 vitals: queue.vitals),
-            rows: rows, cluster: opening.cluster, keeper: opening.keeper, hasAudit: configuration.hasAudit,
+            state: state, WriterContext(nodeID: nodeID, configuration, queue: queue, clock: opening.clock),
             recovery: FileRecovery(configuration, lock: lock, readers: source),
             news: CommitNews(
                 shared: shared, committed: committed, onCommit: configuration.onCommit,
                 onChanges: configuration.onChanges,
-                onOutsideChanges: configuration.onOutsideChanges),
-            queue: queue)
+                onOutsideChanges: configuration.onOutsideChanges))
         self.rows = IndexedRows(shared: shared)
         streamStart = opening.streamStart
+        shared.nextExpiry = try core.database.rows.records.nextExpiry()
         try core.declareCollections()
         try? core.endBulkLoadIfDue()
         // Each reader parses the schema. That is final now, and the writer has freed the memory of its comparison.

@@ -34,7 +34,7 @@ enum SeedDatabase {
 
     /// Throws `invalidRow` for the first row that cannot be taken over. Writes nothing.
     static func checkRows(of connection: borrowing Connection, path: String) throws(StoreError) {
-        let rows = try Statement(RowTable.values, on: connection)
+        let rows = try Statement(RowTables.values, on: connection)
         while try rows.step() { _ = try rows.foreignTodo(path: path) }
         // Two rows can have one extern_id if no index forbids it.
         let twice = try Statement(

@@ -30,7 +30,7 @@ struct PageScan {
 
     /// Adds the rows of one kind that other nodes may have, as far as there is room.
     mutating func add(_ kind: RowKey.Kind, after: RowKey?) throws(StoreError) {
-        let keys: Statement = try Statement(RowTable.keysInOrder(of: kind), on: reader.connection)
+        let keys: Statement = try Statement(RowTables.keysInOrder(of: kind), on: reader.connection)
         // The least key that is greater.
         try keys.bind(after.map { $0.text.string + "\0" } ?? "", at: 1)
         while page.isLast {

@@ -48,8 +48,8 @@ final class Reader {
         // A sort that outgrows the cache goes on in a file.
         let sorts: String = vfsName == nil && connection.temporaryDirectory != nil ? "FILE" : "MEMORY"
         try connection.execute("PRAGMA cache_size = -\(Self.cacheBytes >> 10); PRAGMA temp_store = \(sorts)")
-        todoByID = try Statement(RowTable.valuesByID, on: connection)
-        todoByExternID = try Statement(RowTable.valuesByKey, on: connection)
+        todoByID = try Statement(RowTables.valuesByID, on: connection)
+        todoByExternID = try Statement(RowTables.valuesByKey, on: connection)
         lookup = try RowLookup(on: connection)
         recordByKey = try RowScanner(.records, .key, on: connection)
         begin = try Statement("BEGIN", on: connection)
@@ -74,7 +74,7 @@ final class Reader {
     {
         try snapshot { () throws(StoreError) in
             var todos: [Todo] = []
-            for sql in RowTable.list(isCompleted: isCompleted, ties: ties, hasCursor: cursor != nil)
+            for sql in RowTables.list(isCompleted: isCompleted, ties: ties, hasCursor: cursor != nil)
             where todos.count < limit {
                 let list: PreparedQuery = try prepared(sql)
                 defer { list.statement.reset() }

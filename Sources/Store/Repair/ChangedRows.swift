@@ -57,7 +57,7 @@ final class ChangedRows {
         }
     }
 
-    let table: RowTable
+    let table: RowTables
     let lookup: RowLookup
     /// The creates that other programs have ended.
     private(set) var buried = VersionVector()
@@ -78,7 +78,7 @@ final class ChangedRows {
     init(
         on connection: borrowing Connection, path: String, nodeID: NodeID, wall: WallReading, isTakeOver: Bool
     ) throws(StoreError) {
-        table = try RowTable(on: connection)
+        table = try RowTables(on: connection)
         self.path = path
         self.nodeID = nodeID
         self.wall = wall
@@ -86,7 +86,7 @@ final class ChangedRows {
         let state = try GCRecord.read(connection)
         floorTime =
             state.floor.isEmpty && state.proposed == .zero ? nil : Fence(state).timeBeforeCreate(by: nodeID, at: wall)
-        foreign = try Statement(RowTable.valuesByID, on: connection)
+        foreign = try Statement(RowTables.valuesByID, on: connection)
         editTimes = try EditTimes(on: connection)
         earlierCreatedAt = try? PreparedQuery(ChangeLog.createdAt, on: connection)
         lookup = try RowLookup(on: connection)
@@ -110,7 +110,7 @@ final class ChangedRows {
             let new = written.new.map { TreeIndex.Entry(digest: hasher.digest($0.row), reference: $0.reference) }
             if old != nil || new != nil { apply(RowChange(old: old, new: new), written.new?.row) }
         }
-        for row in found.normalizations { try table.normalize(row) }
+        for row in found.normalizations { try table.todos.normalize(row) }
         // Damaged rows come first, since the others are looked up by key. For the same reason tombstones come before todos.
         for row in found.damaged.reversed() { try run(row.id) { () throws(StoreError) in try demote(row) } }
         let vanished = try takeVanished(orphans: orphans, connection)
@@ -184,7 +184,7 @@ final class ChangedRows {
         guard let todo = try foreignTodo(id) else { return Written() }
         let times: EditTimes.Times = try editTimes.times(in: "todos", key: todo.key.string)
         // The other program inserted the row although the todo was deleted or existed. So the insert has to win.
-        let tombstone = try table.tombstone(key: todo.key)
+        let tombstone = try table.todos.tombstone(key: todo.key)
         let replaced = [vanished.times[todo.key], vanished.unknown, tombstone?.encoded.row.latestStamp.time, floorTime]
         let earlier: HybridTime? = replaced.compactMap { $0 }.max()
         var stamp = todo.takeOverStamp(nodeID)
@@ -203,8 +203,8 @@ final class ChangedRows {
         }
         if let tombstone { try table.remove(tombstone.reference) }
         let row = EncodedRow(new)
-        try table.insertStamps(of: row, id: id)
-        if !todo.hasOneForm { try table.setCreatedAt(todo.createdAtMilliseconds, id: id) }
+        try table.todos.insertStamps(of: row, id: id)
+        if !todo.hasOneForm { try table.todos.setCreatedAt(todo.createdAtMilliseconds, id: id) }
         counts.takenOver += 1
         return Written(new: (RowReference(.todos, id), row), old: tombstone)
     }
@@ -220,7 +220,7 @@ final class ChangedRows {
         guard let stamp = nextStamp(after: vanished.times[key] ?? .zero, madeAt: time, &clock) else { return Written() }
         let row = EncodedRow(Row(key: key, presence: Register(.deleted, stamp), text: nil, completed: nil))
         counts.removed += 1
-        return Written(new: (try table.storeTombstone(row, id: nil), row))
+        return Written(new: (try table.todos.storeTombstone(row, id: nil), row))
     }
 
     // MARK: Damage
@@ -230,7 +230,7 @@ final class ChangedRows {
     private func demote(_ reference: RowReference) throws(StoreError) -> Written {
         guard reference.space.kind == .todo else { return try demoteRecord(reference) }
         guard let row = try checkKey(of: reference) else { return Written() }
-        guard reference.space == .todos, try table.tombstone(key: row.key) != nil else {
+        guard reference.space == .todos, try table.todos.tombstone(key: row.key) != nil else {
             return try place(row, reference, counting: \.damaged)
         }
         counts.damaged += 1

@@ -25,7 +25,9 @@ struct FileRecovery {
 
     /// Returns a connection to the new file; `nil`: all files are in their places. Throws if the database was renamed or
     /// replaced, since the operator may want to keep either file. After an error `old` stays usable, and a retry can help.
-    mutating func recover(_ old: WriterConnection) throws(StoreError) -> (WriterConnection, RowTable)? {
+    mutating func recover(_ old: WriterConnection, moving state: inout WriterState) throws(StoreError)
+        -> WriterConnection?
+    {
         guard let fault = old.files.fault else {
             try lock.renew()
             return nil
@@ -41,14 +43,16 @@ struct FileRecovery {
         for suffix in WatchedFiles.logSuffixes { try system.remove(path + suffix) }
         let connection = try Connection(path: path, mode: .readWrite, vfsName: system.vfsName)
         try connection.prepareForWriting(configuration, path: path)
-        let table = try RowTable(on: connection)
         // No file has this data version. So the writer reads all rows, and finds the writes of other programs.
         let new = try WriterConnection(
             connection, files: WatchedFiles(database: path, in: system), bound: old.clockBound.durable,
             dataVersion: .min, vitals: old.vitals)
+        var moved: WriterState = state
+        try moved.move(to: new.connection)
         try readers.move(to: new.files)
+        state = moved
         placed = nil
-        return (new, table)
+        return new
     }
 
     private mutating func replaceFile(_ old: WriterConnection, after fault: WatchedFiles.Fault) throws(StoreError) {

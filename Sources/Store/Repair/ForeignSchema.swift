@@ -25,7 +25,7 @@ enum ForeignSchema {
         }
         let hasKey: String = """
             SELECT 1 FROM pragma_index_xinfo(s.name) c WHERE c.key AND upper(c.coll) = 'BINARY'
-              AND (c.name = 'id' OR c.name = '\(RowTable.keyColumn)' AND lower(s.tbl_name) = 'todos')
+              AND (c.name = 'id' OR c.name = '\(RowTables.keyColumn)' AND lower(s.tbl_name) = 'todos')
             """
         let isUnique: String = "s.sql LIKE 'CREATE UNIQUE %' AND NOT EXISTS (\(hasKey))"
         for index in try indexes(where: isUnique, connection) {
@@ -38,7 +38,7 @@ enum ForeignSchema {
             dropped.append(index.description)
         }
         for column in try generatedColumns(connection) {
-            guard try !compiles(RowTable.values(ofColumn: column), connection) else { continue }
+            guard try !compiles(RowTables.values(ofColumn: column), connection) else { continue }
             dropped += try drop(column: column, connection)
         }
         return dropped

@@ -40,7 +40,7 @@ struct IndexMender {
     private func namesakes(_ connection: borrowing Connection) throws(StoreError) -> [Namesakes] {
         var found: [Namesakes] = []
         for space in RowSpace.allCases {
-            let select = try Statement(RowTable.namesakes(in: space), on: connection)
+            let select = try Statement(RowTables.namesakes(in: space), on: connection)
             var last: ByteString?
             while try select.step() {
                 let (key, reference) = (ByteString(select.text(0)), RowReference(space, select.integer(1)))
@@ -78,7 +78,7 @@ struct IndexMender {
 
     /// Makes one row of a living row and a tombstone with the same key: a key may be in one of the tables only.
     private func unite(_ living: RowSpace, _ deleted: RowSpace, _ connection: borrowing Connection) throws(StoreError) {
-        let select = try Statement(RowTable.pairs(living, deleted), on: connection)
+        let select = try Statement(RowTables.pairs(living, deleted), on: connection)
         var pairs: [(todo: RowReference, tombstone: RowReference)] = []
         while try select.step() {
             pairs.append((RowReference(living, select.integer(0)), RowReference(deleted, select.integer(1))))

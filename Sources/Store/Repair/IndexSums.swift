@@ -13,7 +13,7 @@ struct IndexSums {
 
     init(_ space: RowSpace) { self.space = space }
 
-    /// Adds the row that a statement of `RowTable.select` is on.
+    /// Adds the row that a statement of `RowTables.select` is on.
     mutating func note(_ row: borrowing Statement) {
         let id = row.integer(0)
         externID &+= row.fingerprint(1, id: id)

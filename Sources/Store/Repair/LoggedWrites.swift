@@ -7,7 +7,7 @@ struct LoggedWrites {
     private static let maxReportedBytes = 8 << 20
     private static let bytesPerRow = 256
 
-    private(set) var changes = RowWriter.Changes()
+    private(set) var changes: Transaction.Changes
     private(set) var spoilt: Set<Int64>
     private var found = ChangedRows.Findings()
     /// The entries that leave the tree, until the new one with the same reference is known.
@@ -17,7 +17,10 @@ struct LoggedWrites {
     private var isReported: Bool { reportedBytes <= Self.maxReportedBytes }
 
     /// `spoilt`: see `Loader.Loaded`.
-    init(spoilt: Set<Int64>) { self.spoilt = spoilt }
+    init(after changes: Transaction.Changes, spoilt: Set<Int64>) {
+        self.changes = changes
+        self.spoilt = spoilt
+    }
 
     /// Returns `false` if all rows have to be read: the log names a large part of the `rowCount` rows, or leads to
     /// damage. The caller then rolls back.
@@ -41,7 +44,7 @@ struct LoggedWrites {
         }
         let gone = replaced.values.sorted { $0.reference.rawValue < $1.reference.rawValue }
         changes.tree += gone.map { RowChange(old: $0, new: nil) }
-        changes.outside = rows.counts
+        changes.outside += rows.counts
         changes.hasRescuedChanged = true
         return true
     }

@@ -118,6 +118,6 @@ extension SharedIndex {
         let (state, tombstoneCount) = gc
         return UpkeepSchedule.Status(
             floor: state.floor, tombstoneCount: tombstoneCount, rescuedCount: rescuedCount,
-            hasUncheckedIndexes: hasUncheckedIndexes.isSet, hasTableWork: tableWork.value != TableWork())
+            hasUncheckedIndexes: hasUncheckedIndexes.isSet, hasTableWork: tableWork.value.isDue)
     }
 }

@@ -18,10 +18,9 @@ enum BulkLoad {
         return RowKey(kind, ByteString(text))
     }
 
-    /// Begins the bulk load, unless it is under way. Returns whether that has changed the schema.
-    static func note(_ key: RowKey, _ connection: borrowing Connection) throws(StoreError) -> Bool {
-        let begins: Bool = try !isUnderWay(connection)
-        if begins {
+    /// Begins the bulk load, unless it is under way.
+    static func note(_ key: RowKey, _ connection: borrowing Connection) throws(StoreError) {
+        if try !isUnderWay(connection) {
             try connection.execute("CREATE TABLE acs_bulk_load (id INTEGER PRIMARY KEY, kind INTEGER, last_key TEXT)")
             let ofCollections: [String] = try connection.texts(
                 "SELECT replace(name, '\"', '\"\"') FROM sqlite_schema WHERE type = 'index' AND name GLOB 'acs:*'")
@@ -31,7 +30,6 @@ enum BulkLoad {
         }
         try Statement("REPLACE INTO acs_bulk_load VALUES (1, ?1, ?2)", on: connection)
             .run(Int64(key.kind.rawValue), key.text.string)
-        return begins
     }
 
     /// Builds the indexes of todos. `CollectionTables.reconcile` then builds those of collections.

@@ -1,5 +1,5 @@
 /// The table `acs_changes`: for each id in `todos` that another program has written, the row as it was before the first
-/// write. An image has the columns of `RowTable.todos`, and only an id if there was no row.
+/// write. An image has the columns of `RowTables.todos`, and only an id if there was no row.
 ///
 /// The log belongs to no version of the schema, so a file with it stays one that 0.2.0 opens.
 enum ChangeLog {
@@ -39,7 +39,7 @@ enum ChangeLog {
     }
 
     private static func image(_ condition: String) -> String {
-        "INSERT INTO acs_changes \(RowTable.todos) WHERE t.\(condition) AND t.id NOT IN (\(ids));\n"
+        "INSERT INTO acs_changes \(RowTables.todos) WHERE t.\(condition) AND t.id NOT IN (\(ids));\n"
     }
 
     private static let absence = "INSERT INTO acs_changes (id) SELECT NEW.id WHERE NEW.id NOT IN (\(ids));\n"

@@ -54,7 +54,7 @@ enum ClusterRecord {
 
     /// Whether the file has neither todos nor deletes.
     private static func isEmpty(_ connection: borrowing Connection) throws(StoreError) -> Bool {
-        try !Statement(RowTable.anyRow + " UNION ALL SELECT 1 FROM collection WHERE part = 'floor'", on: connection)
+        try !Statement(RowTables.anyRow + " UNION ALL SELECT 1 FROM collection WHERE part = 'floor'", on: connection)
             .run()
     }
 

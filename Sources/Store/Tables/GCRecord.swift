@@ -43,7 +43,7 @@ enum GCRecord {
 
     /// Drops every delete, collected or not, so that the file removes no todo of the cluster that it joins.
     static func forgetDeletes(_ connection: borrowing Connection) throws(StoreError) {
-        try connection.execute(RowTable.forgetDeletes)
+        try connection.execute(RowTables.forgetDeletes)
         try connection.execute("DELETE FROM collection WHERE part IN ('floor', 'buried', 'proposed')")
         try SavedTree.clear(connection)
     }

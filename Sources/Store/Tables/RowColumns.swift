@@ -2,7 +2,7 @@ internal import ACSReplication
 internal import Transport
 
 /// The SQL that selects replicated rows. The functions below depend on the order of its columns.
-extension RowTable {
+extension RowTables {
     /// The rows that a `RowScanner` reads.
     enum Selection {
         case all
@@ -75,7 +75,7 @@ struct RowNormalization {
 }
 
 extension Statement {
-    /// The row that a statement of `RowTable.select` is on. Throws like `todoRow`.
+    /// The row that a statement of `RowTables.select` is on. Throws like `todoRow`.
     borrowing func storedRow(in space: RowSpace) throws(StoreError) -> StoredTodo {
         guard space == .tombstones else { return try todoRow() }
         let stored = tombstoneRow()
@@ -95,7 +95,7 @@ extension Statement {
         return needs.checksum == nil && needs.createdAtMilliseconds == nil ? nil : needs
     }
 
-    /// The row of `todos` that a statement of `RowTable.todos` is on. Throws `invalidRow` if another program has
+    /// The row of `todos` that a statement of `RowTables.todos` is on. Throws `invalidRow` if another program has
     /// spoilt the row, or has inserted it and it has no stamps yet. Throws `rowChanged` if the row is damaged.
     borrowing func todoRow() throws(StoreError) -> StoredTodo {
         guard hasStamps else {
@@ -151,7 +151,7 @@ extension Statement {
         RowClaim(checksum: isNull(11) ? nil : integer(11), edits: ForeignEdits(rawValue: integer(12)))
     }
 
-    /// The tombstone that a statement of `RowTable.tombstones` is on.
+    /// The tombstone that a statement of `RowTables.tombstones` is on.
     borrowing func tombstoneRow() -> StoredTodo {
         let row = Row(
             key: ByteString(text(1)), presence: Register(.deleted, stamp(5)),

@@ -16,14 +16,14 @@ final class RowScanner {
     }
 
     let space: RowSpace
-    /// Has the columns of `RowTable.select`.
+    /// Has the columns of `RowTables.select`.
     let statement: Statement
     /// The encoding of the last row, so that a row costs no buffer.
     private var scratch: [UInt8] = []
 
-    init(_ space: RowSpace, _ selection: RowTable.Selection, on connection: borrowing Connection) throws(StoreError) {
+    init(_ space: RowSpace, _ selection: RowTables.Selection, on connection: borrowing Connection) throws(StoreError) {
         self.space = space
-        statement = try Statement(RowTable.select(selection, in: space), on: connection)
+        statement = try Statement(RowTables.select(selection, in: space), on: connection)
     }
 
     /// Moves to the next row; `false` at the end.

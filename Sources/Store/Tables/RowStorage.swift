@@ -27,7 +27,7 @@ protocol RowStorage: AnyObject {
     /// Writes living rows whose keys the file lacks. Returns the id of the first one; the others follow it.
     func insert(_ rows: ArraySlice<EncodedRow>, _ connection: borrowing Connection) throws(StoreError) -> Int64
     /// Leaves no tombstone.
-    func remove(_ row: StoredRow) throws(StoreError)
+    func remove(_ row: RowReference) throws(StoreError)
     /// Copies a living row to the rescued ones, in place of an earlier one with its key.
     func rescue(_ row: RowReference) throws(StoreError)
 }

@@ -89,8 +89,8 @@ struct Loader: ~Copyable {
         var loaded = Loaded()
         swap(&loaded, &reading.loaded)
         // Further stamps belong to rows that have vanished without a trigger.
-        let hasOrphans = try connection.integer(RowTable.stampCount) > reading.stampedCount
-        let orphans = hasOrphans ? RowTable.stampIDs : nil
+        let hasOrphans = try connection.integer(RowTables.stampCount) > reading.stampedCount
+        let orphans = hasOrphans ? RowTables.stampIDs : nil
         try changed.takeOver(&reading.found, orphans: orphans, hasher, &clock, connection) { change, _ in
             loaded.index.apply(change)
         }

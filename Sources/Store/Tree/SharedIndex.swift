@@ -53,6 +53,7 @@ final class SharedIndex: @unchecked Sendable {
 
     var cluster: ClusterIdentity { lock.withLock { ownCluster } }
     var recordVersion: UInt8 { lock.withLock { heldVersion } }
+    var rowCount: Int { lock.withLock { index.tree.count } }
     var rescuedCount: Int { lock.withLock { rescued } }
 
     var nextExpiry: Int64? {

@@ -20,7 +20,9 @@ struct TreeKeeper {
     /// After a save has failed, the next one waits for this `unsavedCount`.
     private var retryCount = 0
     /// Whether the tree is believed to have all rows. Otherwise it is not saved, so that the next start reads the rows.
-    private var isWhole = true
+    private(set) var isWhole = true
+    /// The version of the schema that the header of the saved tree was last written for.
+    private var schemaVersion: Int64?
     private let minUnsavedCount: Int
 
     /// See `StoreConfiguration.minUnsavedRows`.
@@ -68,12 +70,18 @@ struct TreeKeeper {
         (lastID, isWhole) = (nil, false)
     }
 
-    /// Call this within the transaction that makes the changes.
-    mutating func note(_ changes: [RowChange], _ database: WriterConnection) throws(StoreError) {
+    /// Call this at the end of each transaction.
+    mutating func note(_ changes: [RowChange], of cluster: ClusterIdentity, _ database: WriterConnection)
+        throws(StoreError)
+    {
         unsavedCount += changes.count
         proof?.note(changes)
         audit?.note(changes)
-        if let lastID { try SavedTree.log(changes, lastID: lastID, database.appendToTree) }
+        guard let lastID else { return }
+        try SavedTree.log(changes, lastID: lastID, database.appendToTree)
+        let version: Int64 = try database.schemaVersion()
+        if version != schemaVersion { try renewHeader(cluster, database.connection) }
+        schemaVersion = version
     }
 
     /// Whether to save now. A save costs as much as the tree is large, so larger trees are saved more rarely. `isLast`:

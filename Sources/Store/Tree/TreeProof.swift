@@ -32,7 +32,7 @@ struct TreeProof {
     {
         guard verdict == .open, let space = spaces.first else { return }
         do throws(StoreError) {
-            let ids = RowTable.Selection.ids(after: position, through: SavedTree.lastID(in: space, lastID))
+            let ids = RowTables.Selection.ids(after: position, through: SavedTree.lastID(in: space, lastID))
             let rows = try RowScanner(space, ids, on: connection)
             for count in 0..<rowCount {
                 guard try rows.next() else {

@@ -6,18 +6,18 @@ internal import Transport
 struct CommitNews {
     /// The result of one transaction that is durable.
     struct Item {
-        /// All rows, if they were read anew.
-        var reloaded: Loader.Loaded?
         var cluster: ClusterIdentity
         var fence: Fence
+        var recordVersion: UInt8
+        var tableWork: TableWork
         /// `nil`: it has not changed.
         var rescuedCount: Int?
         /// `nil`: they have not changed.
         var mistypedCounts: [String: Int]?
         var nextExpiry: Int64?
         var spoiltCount: Int
-        var changes: RowWriter.Changes
-        var duration: Duration
+        var changes: Transaction.Changes
+        var duration: Duration = .zero
     }
 
     let shared: SharedIndex
@@ -44,11 +44,14 @@ struct CommitNews {
     }
 
     func publish(_ item: Item) {
-        if item.reloaded != nil || item.cluster != shared.cluster {
-            shared.replace(with: item.reloaded, of: item.cluster)
-            if let reloaded = item.reloaded, reloaded.changes != OutsideChanges() { onOutsideChanges(reloaded.changes) }
+        shared.tableWork.value = item.tableWork
+        if item.changes.reloaded != nil || item.cluster != shared.cluster {
+            shared.replace(with: item.changes.reloaded, of: item.cluster)
+            if let reloaded = item.changes.reloaded, reloaded.changes != OutsideChanges() {
+                onOutsideChanges(reloaded.changes)
+            }
         }
-        if item.changes.recordVersion > 0 { shared.noteRecords(of: item.changes.recordVersion) }
+        if item.recordVersion > 0 { shared.noteRecords(of: item.recordVersion) }
         shared.conflicts.add(item.changes.conflictCount)
         if let counts = item.mistypedCounts { shared.mistypedCounts = counts }
         if let tables = item.changes.asideTables { shared.asideTables = tables }
@@ -66,7 +69,7 @@ struct CommitNews {
             shared.committedRows.add(item.changes.local.count)
         }
         var visible: ItemChanges = item.changes.visible
-        if item.reloaded != nil { for kind in [RowKey.Kind.todo, .record] { visible.reset(kind) } }
+        if item.changes.reloaded != nil { for kind in [RowKey.Kind.todo, .record] { visible.reset(kind) } }
         if !visible.isEmpty { onChanges(visible) }
     }
 }

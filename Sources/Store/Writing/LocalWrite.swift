@@ -11,7 +11,7 @@ protocol LocalRequest: AnyObject {
     /// Whether a nearly full disk refuses it: a client's write that does more than delete.
     var needsRoom: Bool { get }
     /// Runs within a transaction. May be called again after that was rolled back.
-    func run(_ core: WriterCore) throws(StoreError)
+    func run(_ transaction: inout Transaction) throws(StoreError)
     /// Sends the result, after the commit.
     func answer()
     /// For any thread.
@@ -25,13 +25,13 @@ final class LocalWrite<Value: Sendable>: LocalRequest {
     let bytes: Int
     let arrival: Int64?
     let needsRoom: Bool
-    private let body: (WriterCore) throws(StoreError) -> Value
+    private let body: (inout Transaction) throws(StoreError) -> Value
     private let reply: Reply<Value>
     private var outcome: Result<Value, StoreError> = .failure(.closed)
 
     init(
         bytes: Int, arrival: Int64? = nil, needsRoom: Bool = false, reply: @escaping Reply<Value>,
-        _ body: @escaping (WriterCore) throws(StoreError) -> Value
+        _ body: @escaping (inout Transaction) throws(StoreError) -> Value
     ) {
         (self.arrival, self.needsRoom) = (arrival, needsRoom)
         self.bytes = bytes
@@ -39,14 +39,14 @@ final class LocalWrite<Value: Sendable>: LocalRequest {
         self.reply = reply
     }
 
-    func run(_ core: WriterCore) throws(StoreError) {
-        if needsRoom, core.rows.room?.admitsWrites == false {
-            outcome = .failure(.diskFull(path: core.database.files.path))
+    func run(_ transaction: inout Transaction) throws(StoreError) {
+        if needsRoom, transaction.room?.admitsWrites == false {
+            outcome = .failure(.diskFull(path: transaction.path))
             return
         }
-        core.rows.arrival = arrival
+        transaction.arrival = arrival
         do throws(StoreError) {
-            outcome = .success(try body(core))
+            outcome = .success(try body(&transaction))
         } catch {
             // This refusal is no failure of the transaction, since nothing was written.
             guard error == .recordsNotAdmitted else { throw error }

@@ -29,15 +29,13 @@ final class MergeRequest {
 
     /// Merges the rows of `range`, which follow the committed ones. May be called again after
     /// the transaction was rolled back.
-    func run(_ range: Range<Int>, _ writer: RowWriter, _ connection: borrowing Connection, path: String)
-        throws(StoreError)
-    {
+    func run(_ range: Range<Int>, _ transaction: inout Transaction) throws(StoreError) {
         part = MergeOutcome(isNews: [])
-        let isBulk: Bool = self.isBulk && refusal == nil && writer.room?.admitsMerges != false
+        let isBulk: Bool = self.isBulk && refusal == nil && transaction.room?.admitsMerges != false
         part.isNews.reserveCapacity(range.count)
-        let (wall, trust) = (writer.wallReading, writer.fence.trust(in: floor))
-        if isBulk, let last = range.last { writer.changes.lastBulkKey = rows[last].key }
-        let storedKeys: Set<ByteString>? = isBulk ? try writer.storedKeys(among: rows[range]) : nil
+        let (wall, trust) = (transaction.wallReading, transaction.state.fence.trust(in: floor))
+        if isBulk, let last = range.last { transaction.changes.lastBulkKey = rows[last].key }
+        let storedKeys: Set<ByteString>? = isBulk ? try transaction.storedKeys(among: rows[range]) : nil
         // The rows from here to the present one are admitted, and not written yet.
         var firstNew: Int = range.lowerBound
         for index in range {
@@ -45,21 +43,21 @@ final class MergeRequest {
             // The merge of an earlier row may have written a conflict.
             let isNew: Bool =
                 storedKeys.map { ($0.isEmpty || !$0.contains(header.key.text)) && !Conflict.isKey(header.key) } ?? false
-            if isNew, writer.admitNew(rows[index], header, trust, at: wall) {
+            if isNew, transaction.admitNew(rows[index], header, trust, at: wall) {
                 part.isNews.append(true)
                 part.noteNews(header.latestStamp, over: nil, at: wall)
                 continue
             }
-            if firstNew < index { try writer.insert(rows[firstNew..<index], areLocal: false, connection) }
+            if firstNew < index { try transaction.insert(rows[firstNew..<index], areLocal: false) }
             firstNew = index + 1
-            switch try writer.merge(rows[index], trust, isNew: isNew, at: wall) {
+            switch try transaction.merge(rows[index], trust, isNew: isNew, at: wall) {
             case .news(let stored):
                 part.isNews.append(true)
                 part.noteNews(header.latestStamp, over: stored, at: wall)
             case .known: part.isNews.append(false)
             case .lacksRoom:
                 part.isNews.append(false)
-                refusal = .diskFull(path: path)
+                refusal = .diskFull(path: transaction.path)
             case .refused:
                 part.isNews.append(false)
                 part.refused.append(header)
@@ -68,7 +66,7 @@ final class MergeRequest {
                 part.passedOverCount += 1
             }
         }
-        try writer.insert(rows[firstNew..<range.upperBound], areLocal: false, connection)
+        try transaction.insert(rows[firstNew..<range.upperBound], areLocal: false)
     }
 
     /// Notes the commit of a part. After the last part it sends the result.

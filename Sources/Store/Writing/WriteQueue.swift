@@ -21,29 +21,31 @@ final class WriteQueue: @unchecked Sendable {
     enum Work {
         case local(any LocalRequest)
         case merge(MergeRequest, Range<Int>)
-        /// Runs between two transactions, when the tree and the file hold the same rows. It comes alone.
-        case chore(any LocalRequest)
+        /// It comes alone, and answers by itself.
+        case chore(Chore)
 
         /// Runs within a transaction. May be called again after that was rolled back.
-        func run(_ core: WriterCore) throws(StoreError) {
+        func run(_ transaction: inout Transaction) throws(StoreError) {
             switch self {
-            case .local(let request), .chore(let request): try request.run(core)
-            case .merge(let request, let range):
-                try request.run(range, core.rows, core.database.connection, path: core.database.files.path)
+            case .local(let request): try request.run(&transaction)
+            case .chore: break
+            case .merge(let request, let range): try request.run(range, &transaction)
             }
         }
 
         /// Notes the commit, and sends the result if the request is complete.
         func answer() {
             switch self {
-            case .local(let request), .chore(let request): request.answer()
+            case .local(let request): request.answer()
+            case .chore: break
             case .merge(let request, _): request.answer()
             }
         }
 
         func fail(_ error: StoreError) {
             switch self {
-            case .local(let request), .chore(let request): request.fail(error)
+            case .local(let request): request.fail(error)
+            case .chore(let chore): chore.fail(error)
             case .merge(let request, _): request.fail(error)
             }
         }
@@ -51,7 +53,8 @@ final class WriteQueue: @unchecked Sendable {
         /// See `LocalRequest.needsRoom`.
         var needsRoom: Bool {
             switch self {
-            case .local(let request), .chore(let request): request.needsRoom
+            case .local(let request): request.needsRoom
+            case .chore: false
             case .merge(let request, let range): request.rows[range].contains { !$0.header.isDeleted }
             }
         }
@@ -70,7 +73,7 @@ final class WriteQueue: @unchecked Sendable {
     /// The number of local requests that were queued since the start.
     private var localCount = 0
     /// Their callers make one at a time: the scrub, and a backup.
-    private var chores = Deque<any LocalRequest>()
+    private var chores = Deque<Chore>()
     /// Chores and writes take turns, since several long jobs may each submit one chore after another.
     private var wasChore: Bool = false
     private var bytes = 0
@@ -101,7 +104,7 @@ final class WriteQueue: @unchecked Sendable {
     }
 
     /// Queues a request that runs outside of a transaction, or fails it at once.
-    func submit(chore: any LocalRequest) {
+    func submit(chore: Chore) {
         if let refusal = admit(0, { chores.append(chore) }) { chore.fail(refusal) }
     }
 
@@ -130,7 +133,7 @@ final class WriteQueue: @unchecked Sendable {
         let wasStalled = stall.isStalled
         stall.look(progress: taken == nil ? nil : vitals.progress.value, extraLooks: vitals.syncLooks)
         guard stall.isStalled, !wasStalled else { return condition.unlock() }
-        let (begun, waiting, waitingMerges) = (taken ?? [], Array(locals) + chores, merges)
+        let (begun, waiting, waitingMerges) = (taken ?? [], locals.map(Work.local) + chores.map(Work.chore), merges)
         (locals, chores, merges, bytes) = ([], [], [], 0)
         condition.unlock()
         for piece in begun {

@@ -6,7 +6,7 @@ struct WriteRequest<Value: Sendable>: Sendable {
     let bytes: Int
     /// See `LocalRequest.needsRoom`.
     let needsRoom: Bool
-    let body: @Sendable (WriterCore) throws(StoreError) -> Value
+    let body: @Sendable (inout Transaction) throws(StoreError) -> Value
 
     /// Throws `tooLarge` for a key or a text that no row can hold.
     private static func bytes(of write: TodoWrite) throws(StoreError) -> Int {
@@ -19,25 +19,26 @@ struct WriteRequest<Value: Sendable>: Sendable {
     }
 
     static func todo(_ write: TodoWrite) throws(StoreError) -> Self where Value == TodoOutcome {
-        Self(bytes: try bytes(of: write), needsRoom: write.action != .delete) { (core) throws(StoreError) in
-            try core.rows.write(write)
+        Self(bytes: try bytes(of: write), needsRoom: write.action != .delete) { (transaction) throws(StoreError) in
+            try transaction.write(write)
         }
     }
 
     static func todos(_ writes: [TodoWrite]) throws(StoreError) -> Self where Value == Int {
         Self(bytes: try writes.map(bytes).reduce(0, +), needsRoom: writes.contains { $0.action != .delete }) {
-            (core) throws(StoreError) in
-            try core.database.expect(rowCount: writes.count)
-            return try core.rows.write(writes, core.database.connection)
+            (transaction) throws(StoreError) in
+            try transaction.database.expect(rowCount: writes.count)
+            return try transaction.write(writes)
         }
     }
 
     static func records(_ writes: [RecordWrite], mode: RecordWrite.Mode) -> Self where Value == [RecordOutcome] {
         let needsRoom: Bool = mode != .dryRun && writes.contains { $0.action != .delete }
-        return Self(bytes: writes.reduce(0) { $0 + $1.bytes }, needsRoom: needsRoom) { (core) throws(StoreError) in
-            try core.database.expect(rowCount: mode == .separate ? writes.count : 0)
-            let outcomes: [RecordOutcome] = try core.rows.write(writes, mode: mode, core.database.connection)
-            return core.rows.changes.packsRows ? outcomes.map { $0.packed } : outcomes
+        return Self(bytes: writes.reduce(0) { $0 + $1.bytes }, needsRoom: needsRoom) {
+            (transaction) throws(StoreError) in
+            try transaction.database.expect(rowCount: mode == .separate ? writes.count : 0)
+            let outcomes: [RecordOutcome] = try transaction.write(writes, mode: mode)
+            return transaction.changes.packsRows ? outcomes.map { $0.packed } : outcomes
         }
     }
 }

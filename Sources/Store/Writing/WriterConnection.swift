@@ -17,6 +17,8 @@ final class WriterConnection {
     let begin: Statement
     let commit: Statement
     let appendToTree: Statement
+    let rows: RowTables
+    private let readSchemaVersion: Statement
     var clockBound: ClockBound
     var dataVersion: DataVersion
     private let logPath: String
@@ -33,6 +35,8 @@ final class WriterConnection {
         begin = try Statement("BEGIN IMMEDIATE", on: connection)
         commit = try Statement("COMMIT", on: connection)
         appendToTree = try Statement(SavedTree.appendPart, on: connection)
+        rows = try RowTables(on: connection)
+        readSchemaVersion = try Statement("PRAGMA schema_version", on: connection)
         clockBound = try ClockBound(bound, on: connection)
         self.dataVersion = try DataVersion(dataVersion, on: connection)
         vitals.watch(connection)
@@ -43,6 +47,29 @@ final class WriterConnection {
     }
 
     deinit { vitals.letGo(connection) }
+
+    func schemaVersion() throws(StoreError) -> Int64 {
+        defer { readSchemaVersion.reset() }
+        return try readSchemaVersion.step() ? readSchemaVersion.integer(0) : 0
+    }
+
+    /// Call this before each transaction. `room`: as the last one has found it.
+    func prepare(in room: DiskRoom?) throws(StoreError) {
+        if let fault = files.fault {
+            // The log alone may hold acknowledged writes.
+            checkpoint()
+            throw files.error(fault)
+        }
+        if let room { makeRoom(in: room) }
+    }
+
+    /// Ends a transaction that has failed.
+    func rollBack(after error: StoreError) {
+        connection.rollBack()
+        // The cache must not keep a bad page after the disk has recovered.
+        if error.isDamage { connection.dropCache() }
+        if case .diskFull = error { noteFullDisk() }
+    }
 
     /// Outside of a write transaction this is only a hint, since another program may be making a checkpoint.
     var seemsLogCut: Bool { isLogCut || measureLog() < connection.committedLogBytes }
@@ -149,7 +176,7 @@ final class WriterConnection {
     }
 
     /// Empties a log that takes much of the remaining room. Call this between transactions.
-    func makeRoom(in room: DiskRoom) {
+    private func makeRoom(in room: DiskRoom) {
         guard room.isCrowded(byLog: max(vitals.logBytes.value, connection.committedLogBytes)), !seemsLogCut else {
             return
         }
@@ -171,7 +198,7 @@ final class WriterConnection {
     }
 
     /// Call this after the rollback of a transaction that found no room.
-    func noteFullDisk() {
+    private func noteFullDisk() {
         gauge = DiskGauge()
         dropUncommittedLog()
     }

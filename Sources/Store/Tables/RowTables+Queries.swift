@@ -1,7 +1,7 @@
 internal import ACSReplication
 
 /// The SQL of readers, repairs and offline commands.
-extension RowTable {
+extension RowTables {
     // MARK: Todos, in the columns of `values`
 
     static let valuesByID = values + " WHERE id = ?1"

@@ -9,9 +9,8 @@ struct StoredTodo {
 }
 
 /// Loads and stores replicated rows in `todos`, `stamps` and `tombstones`. For the thread of its connection. Writes run
-/// within the caller's transaction. The other SQL on these tables stands in extensions of this type.
-final class RowTable: RowStorage {
-    let records: RecordTable
+/// within the caller's transaction. The other SQL on these tables stands in extensions of `RowTables`.
+final class TodoTable: RowStorage {
     private let todoByKey: Statement
     private let todoByID: Statement
     private let tombstoneByKey: Statement
@@ -27,21 +26,16 @@ final class RowTable: RowStorage {
     private let deleteStamps: Statement
     private let putTombstone: Statement
     private let deleteTombstone: Statement
-    private let oldTombstones: RowScanner
+    let oldTombstones: RowScanner
     private let putRescued: Statement
-    private let todoKeys: Statement
-    private let recordKeys: Statement
     private let insertTodos: MultiRowStatement = .init(
         into: "todos", columns: ["extern_id", "todo", "completed", "created_at"])
-    private let putManyStamps: MultiRowStatement = .init(columnCount: 8, sql: RowTable.replaceStamps)
-    private let anyTodoKey: MultiRowStatement = .init(columnCount: 1) { RowTable.anyKey(of: .todo, $0) }
-    private let anyRecordKey: MultiRowStatement = .init(columnCount: 1) { RowTable.anyKey(of: .record, $0) }
+    private let putManyStamps: MultiRowStatement = .init(columnCount: 8, sql: RowTables.replaceStamps)
 
     init(on connection: borrowing Connection) throws(StoreError) {
-        records = try RecordTable(on: connection)
-        todoByKey = try Statement(Self.todos + " WHERE t.extern_id = ?1", on: connection)
-        todoByID = try Statement(Self.select(.id, in: .todos), on: connection)
-        tombstoneByKey = try Statement(Self.tombstones + " WHERE extern_id = ?1", on: connection)
+        todoByKey = try Statement(RowTables.todos + " WHERE t.extern_id = ?1", on: connection)
+        todoByID = try Statement(RowTables.select(.id, in: .todos), on: connection)
+        tombstoneByKey = try Statement(RowTables.tombstones + " WHERE extern_id = ?1", on: connection)
         insertTodo = try Statement(
             "INSERT INTO todos (extern_id, todo, completed, created_at) VALUES (?1, ?2, ?3, ?4)",
             on: connection)
@@ -52,7 +46,7 @@ final class RowTable: RowStorage {
         updateCompleted = try Statement("UPDATE todos SET completed = ?2 WHERE id = ?1", on: connection)
         updateCreatedAt = try Statement("UPDATE todos SET created_at = ?2 WHERE id = ?1", on: connection)
         deleteTodo = try Statement("DELETE FROM todos WHERE id = ?1", on: connection)
-        putStamps = try Statement(Self.replaceStamps("VALUES (?, ?, ?, ?, ?, ?, ?, ?)"), on: connection)
+        putStamps = try Statement(RowTables.replaceStamps("VALUES (?, ?, ?, ?, ?, ?, ?, ?)"), on: connection)
         putChecksum = try Statement("UPDATE stamps SET checksum = ?2, edits = 0 WHERE id = ?1", on: connection)
         putTombstoneChecksum = try Statement("UPDATE tombstones SET checksum = ?2 WHERE id = ?1", on: connection)
         deleteStamps = try Statement("DELETE FROM stamps WHERE id = ?1", on: connection)
@@ -62,17 +56,11 @@ final class RowTable: RowStorage {
             completed_time, completed_origin, checksum) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11)
             """, on: connection)
         deleteTombstone = try Statement("DELETE FROM tombstones WHERE id = ?1", on: connection)
-        todoKeys = try Statement(Self.keysInRange(of: .todo), on: connection)
-        recordKeys = try Statement(Self.keysInRange(of: .record), on: connection)
         oldTombstones = try RowScanner(.tombstones, .upToTime, on: connection)
         putRescued = try Statement(
             "REPLACE INTO rescued SELECT id, extern_id, todo, completed, created_at FROM todos WHERE id = ?1",
             on: connection)
     }
-
-    var collections: CollectionTables { records.collections }
-
-    func storage(of kind: RowKey.Kind) -> any RowStorage { kind == .todo ? self : records }
 
     func canHold(_ row: EncodedRow) -> Bool { row.row.isValid }
 
@@ -103,41 +91,6 @@ final class RowTable: RowStorage {
         try tombstoneByKey.bind(key.string, at: 1)
         guard try tombstoneByKey.step() else { return nil }
         return try checked(tombstoneByKey.tombstoneRow(), key, path: tombstoneByKey.databasePath)
-    }
-
-    /// The keys of living and deleted rows in this range; `nil`: there are more than `limit`.
-    func keys(of kind: RowKey.Kind, in range: ClosedRange<ByteString>, limit: Int)
-        throws(StoreError) -> Set<ByteString>?
-    {
-        func read(_ select: borrowing Statement) throws(StoreError) -> Set<ByteString>? {
-            defer { select.reset() }
-            try select.bind([range.lowerBound.string, range.upperBound.string])
-            var keys: Set<ByteString> = []
-            while keys.count <= limit, try select.step() { keys.insert(ByteString(select.text(0))) }
-            return keys.count <= limit ? keys : nil
-        }
-        return kind == .todo ? try read(todoKeys) : try read(recordKeys)
-    }
-
-    /// Whether these keys of one kind differ, and neither a row nor a tombstone has one of them.
-    func areNew(_ keys: [RowKey], _ connection: borrowing Connection) throws(StoreError) -> Bool {
-        let anyKey: MultiRowStatement = keys.first?.kind == .todo ? anyTodoKey : anyRecordKey
-        guard Set(keys).count == keys.count else { return false }
-        return try !anyKey.run(keys.indices, on: connection) { (index, select, first) throws(StoreError) in
-            try select.bind(keys[index].text.string, at: first)
-        }
-    }
-
-    /// See `FencedRows`. The earliest stored come first, and damaged ones are left out.
-    func tombstones(upTo time: HybridTime, _ take: (EncodedRow) -> Bool) throws(StoreError) {
-        for rows in [oldTombstones, records.oldTombstones] {
-            defer { rows.statement.reset() }
-            try rows.statement.bind(Int64(clamping: time.rawValue), at: 1)
-            while try rows.next() {
-                guard let row = rows.verifiedRow(), row.header.latestStamp.time <= time else { continue }
-                guard take(row) else { return }
-            }
-        }
     }
 
     /// Throws unless the row is as this program wrote it.
@@ -230,7 +183,6 @@ final class RowTable: RowStorage {
 
     /// Writes all columns and stamps of a row, which stays in its space.
     func rewrite(_ encoded: EncodedRow, at reference: RowReference) throws(StoreError) {
-        guard reference.space.kind == .todo else { return _ = try records.store(encoded, at: reference) }
         let id = reference.id
         guard reference.space == .todos else { return _ = try storeTombstone(encoded, id: id) }
         guard case .created(let milliseconds) = encoded.row.presence.value else {
@@ -258,18 +210,10 @@ final class RowTable: RowStorage {
     }
 
     func remove(_ row: RowReference) throws(StoreError) {
-        switch row.space {
-        case .todos:
-            try deleteTodo.run(row.id)
-            try deleteStamps.run(row.id)
-        case .tombstones:
-            try deleteTombstone.run(row.id)
-        case .records, .recordTombstones:
-            try records.remove(row)
-        }
+        guard row.space == .todos else { return _ = try deleteTombstone.run(row.id) }
+        try deleteTodo.run(row.id)
+        try deleteStamps.run(row.id)
     }
-
-    func remove(_ row: StoredRow) throws(StoreError) { try remove(row.reference) }
 
     func rescue(_ row: RowReference) throws(StoreError) { try putRescued.run(row.id) }
 

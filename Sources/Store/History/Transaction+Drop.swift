@@ -23,18 +23,18 @@ struct Drops {
     }
 }
 
-extension RowWriter {
+extension Transaction {
     /// The records that one transaction of a drop deletes, by `Item.byteCount`, which is at least 128.
     private var dropPageBytes: Int { 128 * min(2_048, room?.rowsPerTransaction ?? .max) }
 
     /// See `Store.drop`.
-    func drop(_ collection: String, after last: RowKey?, _ connection: borrowing Connection) throws(StoreError)
+    mutating func drop(_ collection: String, after last: RowKey?) throws(StoreError)
         -> [RowKey]
     {
         // The marker would raise the format of a file that has nothing to drop.
-        guard max(recordVersion, changes.recordVersion) > 0 else { return [] }
+        guard state.recordVersion > 0 else { return [] }
         guard admitsRecords else { throw .recordsNotAdmitted }
-        let keys: [RowKey] = try connection.items(
+        let keys: [RowKey] = try database.connection.items(
             of: .collection(collection), after: last, maxBytes: dropPageBytes
         )
         .map(\.key)
@@ -47,7 +47,7 @@ extension RowWriter {
     }
 
     /// The time of the collection's latest drop, until its marker is garbage-collected.
-    func lastDrop(of collection: String) throws(StoreError) -> HybridTime? {
+    mutating func lastDrop(of collection: String) throws(StoreError) -> HybridTime? {
         if let known = changes.drops.times[collection] { return known }
         let time: HybridTime? = try row(Drops.marker(of: collection))?.encoded.header.presenceStamp.time
         changes.drops.times.updateValue(time, forKey: collection)
@@ -56,21 +56,21 @@ extension RowWriter {
 
     /// Empties the history of each collection whose marker has arrived, and deletes its conflicts from before the drop.
     /// Call this after all writes of a transaction.
-    func finishDrops(_ connection: borrowing Connection) throws(StoreError) {
+    mutating func finishDrops() throws(StoreError) {
         if let time = changes.drops.missedUpTo {
-            try table.records.history.noteCollectedDeletes(upTo: time, at: wallReading.milliseconds, connection)
+            try state.history.noteCollectedDeletes(upTo: time, at: wallReading.milliseconds, database.connection)
         }
         for name in changes.drops.arrived.sorted() {
             guard let drop = try lastDrop(of: name) else { continue }
-            try table.records.history.clear(name, at: wallReading.milliseconds, connection)
+            try state.history.clear(name, at: wallReading.milliseconds, database.connection)
             arrival = nil
-            try connection.conflictRecords(of: name) { (record) throws(StoreError) in
+            try database.connection.conflictRecords(of: name) { (record) throws(StoreError) in
                 if Conflict.lostStamp(in: record).time <= drop { try delete(record.key) }
             }
         }
     }
 
-    private func delete(_ key: RowKey) throws(StoreError) {
+    private mutating func delete(_ key: RowKey) throws(StoreError) {
         try takeEdit(of: key)
         guard let old = try row(key), let record = old.encoded.record else { return }
         let stamp: Stamp = try stamp(after: record.latestStamp.time)

@@ -2,13 +2,14 @@ internal import ACSReplication
 internal import Transport
 
 /// What a client's writes make of todos. `RecordWriter` has the same for records.
-extension RowWriter {
-    func write(_ write: TodoWrite) throws(StoreError) -> TodoOutcome {
+extension Transaction {
+    mutating func write(_ write: TodoWrite) throws(StoreError) -> TodoOutcome {
         let found: StoredRow?? = try ignoringInvalidRow { () throws(StoreError) in
             switch write.address {
-            case .id(let id): try table.todo(id: id)
-            case .externID(let key) where write.action == .create: try table.load(RowKey(.todo, ByteString(key)))
-            case .externID(let key): try table.todo(key: ByteString(key))
+            case .id(let id): try database.rows.todos.todo(id: id)
+            case .externID(let key) where write.action == .create:
+                try database.rows.load(RowKey(.todo, ByteString(key)))
+            case .externID(let key): try database.rows.todos.todo(key: ByteString(key))
             }
         }
         // A spoilt row counts as absent, as in `Reader`, but still occupies its key.
@@ -27,14 +28,14 @@ extension RowWriter {
     }
 
     /// Carries out the writes of an import in their order, and returns the number of todos that they have written.
-    func write(_ writes: [TodoWrite], _ connection: borrowing Connection) throws(StoreError) -> Int {
+    mutating func write(_ writes: [TodoWrite]) throws(StoreError) -> Int {
         let earlierCount: Int = changes.local.count
         for run in MultiRowStatement.runs(of: writes) {
             let keys: [RowKey] = run.compactMap(\.key)
-            if keys.count == run.count, try table.areNew(keys, connection) {
+            if keys.count == run.count, try database.rows.areNew(keys, database.connection) {
                 let rows: [EncodedRow?] = try run.map { (write) throws(StoreError) in try created(by: write, over: nil)
                 }
-                try insert(rows.compactMap(\.self)[...], areLocal: true, connection)
+                try insert(rows.compactMap(\.self)[...], areLocal: true)
             } else {
                 for each in run { _ = try write(each) }
             }

@@ -2,35 +2,35 @@ internal import ACSReplication
 internal import Transport
 
 /// A client's writes of records. `RecordWriter` has their rules.
-extension RowWriter: RecordWriter {
+extension Transaction: RecordWriter {
     /// The records that the writes of one transaction touch. Beyond that it fails, and its requests are tried apart.
     private static let maxTransactionBytes = 128 << 20
 
     /// Carries out the writes in order. See `RecordWrite.maxTouchedBytes`.
-    func write(_ writes: [RecordWrite], mode: RecordWrite.Mode, _ connection: borrowing Connection) throws(StoreError)
+    mutating func write(_ writes: [RecordWrite], mode: RecordWrite.Mode) throws(StoreError)
         -> [RecordOutcome]
     {
         guard admits(writes.wireVersion) else { throw .recordsNotAdmitted }
         for index in writes.indices { try takeEdit(of: writes[index].key) }
         guard mode == .separate else {
             let plan: RecordPlan<StoredRow> = try plan(writes, mode: mode)
-            if let refused = try outcomesOverQuota(writes, plan, connection) { return refused }
+            if let refused = try outcomesOverQuota(writes, plan) { return refused }
             return try store(plan)
         }
         var outcomes: [RecordOutcome] = []
         let limit: Int = changes.touchedBytes + RecordWrite.maxTouchedBytes
         for run in MultiRowStatement.runs(of: writes) {
-            if run.allSatisfy(\.alwaysCreates), try table.areNew(run.map(\.key), connection) {
+            if run.allSatisfy(\.alwaysCreates), try database.rows.areNew(run.map(\.key), database.connection) {
                 let created: [(RecordOutcome, EncodedRow?)] = try run.map { (write) throws(StoreError) in
                     try create(write, over: nil)
                 }
                 let rows: [EncodedRow] = created.compactMap(\.1)
                 try touch(rows.reduce(0) { $0 + $1.bytes.count })
-                try insert(rows[...], areLocal: true, connection)
+                try insert(rows[...], areLocal: true)
                 outcomes += created.lazy.map(\.0)
             } else {
                 let plan: RecordPlan<StoredRow> = try plan(Array(run), mode: mode)
-                if let refused = try outcomesOverQuota(writes, plan, connection) { return refused }
+                if let refused = try outcomesOverQuota(writes, plan) { return refused }
                 outcomes += try store(plan)
             }
             if changes.touchedBytes > limit { break }
@@ -38,13 +38,13 @@ extension RowWriter: RecordWriter {
         return outcomes
     }
 
-    private func store(_ plan: RecordPlan<StoredRow>) throws(StoreError) -> [RecordOutcome] {
+    private mutating func store(_ plan: RecordPlan<StoredRow>) throws(StoreError) -> [RecordOutcome] {
         try touch(plan.touchedBytes)
         for (old, new) in plan.rows { try writeLocal(new, over: old) }
         return plan.outcomes
     }
 
-    private func touch(_ bytes: Int) throws(StoreError) {
+    private mutating func touch(_ bytes: Int) throws(StoreError) {
         changes.touchedBytes += bytes
         guard changes.touchedBytes > Self.maxTransactionBytes else { return }
         throw .tooLarge(bytes: changes.touchedBytes, limit: Self.maxTransactionBytes)

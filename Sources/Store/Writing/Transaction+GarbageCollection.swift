@@ -1,14 +1,14 @@
 internal import ACSReplication
 internal import Transport
 
-extension RowWriter: FencedRows {
+extension Transaction: FencedRows {
     func tombstones(upTo time: HybridTime, _ take: (EncodedRow) -> Bool) throws(StoreError) {
-        try table.tombstones(upTo: time, take)
+        try database.rows.tombstones(upTo: time, take)
     }
 
     /// See `Store.collectAlone`.
-    func collectAlone(age: Duration, as nodeID: NodeID) throws(StoreError) -> Bool {
-        let state = fence.state
+    mutating func collectAlone(age: Duration, as nodeID: NodeID) throws(StoreError) -> Bool {
+        let state = state.fence.state
         guard state.roster.replicas.allSatisfy({ $0.nodeID == nodeID }),
             case .selected(let selection) = try collect(.select(age: age)),
             let proposal = selection.proposal(after: state, by: nodeID)
@@ -18,21 +18,20 @@ extension RowWriter: FencedRows {
     }
 
     /// See `Store.releaseRescued`.
-    func releaseRescued(_ keys: [RowKey], restores: Bool, _ connection: borrowing Connection) throws(StoreError) -> Int
-    {
+    mutating func releaseRescued(_ keys: [RowKey], restores: Bool) throws(StoreError) -> Int {
         changes.hasRescuedChanged = true
         return try keys.count { (key) throws(StoreError) in
-            guard let item = try connection.rescued(key.kind, from: key.text.string, maxBytes: 1).first,
+            guard let item = try database.connection.rescued(key.kind, from: key.text.string, maxBytes: 1).first,
                 item.key == key
             else { return false }
-            if restores, try !restore(item, connection) { return false }
-            try Statement(RowTable.deleteRescued(of: key.kind), on: connection).run(key.text.string)
+            if restores, try !restore(item) { return false }
+            try Statement(RowTables.deleteRescued(of: key.kind), on: database.connection).run(key.text.string)
             return true
         }
     }
 
     /// Returns `false` if the key exists.
-    private func restore(_ item: Item, _ connection: borrowing Connection) throws(StoreError) -> Bool {
+    private mutating func restore(_ item: Item) throws(StoreError) -> Bool {
         switch item {
         case .todo(let todo):
             var create = TodoWrite(.create, .externID(todo.externID), text: todo.text, isCompleted: todo.isCompleted)
@@ -42,11 +41,11 @@ extension RowWriter: FencedRows {
             var create = RecordWrite(.restore, record.key, record.values)
             create.condition = { $0 == nil }
             create.createdAtMilliseconds = record.createdAtMilliseconds
-            return try !write([create], mode: .atomic, connection).contains(where: \.isFailure)
+            return try !write([create], mode: .atomic).contains(where: \.isFailure)
         }
     }
 }
 
 extension Connection {
-    func rescuedCount() throws(StoreError) -> Int { Int(try integer(RowTable.rescuedCount)) }
+    func rescuedCount() throws(StoreError) -> Int { Int(try integer(RowTables.rescuedCount)) }
 }

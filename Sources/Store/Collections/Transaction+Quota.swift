@@ -1,9 +1,9 @@
 internal import ACSReplication
 
 /// The limit for one owner's records. It is judged within the transaction, so parallel creates cannot pass it together.
-extension RowWriter {
+extension Transaction {
     /// The outcomes up to the first create that exceeds its quota, which is rejected; `nil`: there is none.
-    func outcomesOverQuota(_ writes: [RecordWrite], _ plan: RecordPlan<StoredRow>, _ connection: borrowing Connection)
+    func outcomesOverQuota(_ writes: [RecordWrite], _ plan: RecordPlan<StoredRow>)
         throws(StoreError) -> [RecordOutcome]?
     {
         guard !plan.rows.isEmpty, writes.contains(where: { $0.quota != nil }) else { return nil }
@@ -25,7 +25,7 @@ extension RowWriter {
             }
             if counts[key.collection] == nil {
                 counts[key.collection] = try count(
-                    of: quota.owner, in: key.collection, upTo: quota.count + writes.count, connection)
+                    of: quota.owner, in: key.collection, upTo: quota.count + writes.count)
             }
             counts[key.collection, default: 0] += change
             guard change > 0, counts[key.collection, default: 0] > quota.count else { continue }
@@ -35,17 +35,17 @@ extension RowWriter {
     }
 
     private func count(
-        of owner: RecordWrite.Value, in name: String, upTo limit: Int, _ connection: borrowing Connection
+        of owner: RecordWrite.Value, in name: String, upTo limit: Int
     )
         throws(StoreError) -> Int
     {
-        guard let layout = table.records.collections.tables[name]?.layout,
+        guard let layout = state.tables.tables[name]?.layout,
             let column = layout.fields.first(where: { $0.storedName == owner.name })
         else { throw .tableChanges(name: name) }
         let alive: String = layout.hasExpiry ? " AND coalesce(\(CollectionLayout.Column.expiresAt.quoted) > ?2, 1)" : ""
         let select: Statement = try .init(
             "SELECT count(*) FROM (SELECT 1 FROM \(layout.quoted) WHERE \(column.quoted) = ?1\(alive) LIMIT ?3)",
-            on: connection)
+            on: database.connection)
         try select.bind([column.content(of: owner.value), Timestamp.format(wallReading.milliseconds), Int64(limit)])
         return try select.step() ? Int(select.integer(0)) : 0
     }

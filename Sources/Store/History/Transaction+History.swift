@@ -2,14 +2,13 @@ internal import ACSReplication
 internal import Transport
 
 /// The traces of overwritten values: history and conflicts.
-extension RowWriter {
+extension Transaction {
     /// The most conflicts of one collection that a node lists. Beyond that it only counts them.
     static let maxConflictCount: Int = 100_000
 
     /// Notes a change of a record. `origin`: `nil` for this node. Without `new`, the cluster has collected its delete.
-    func keepHistory(from old: EncodedRow?, to new: EncodedRow?, origin: NodeID?) throws(StoreError) {
-        let history: HistoryTables = table.records.history
-        guard let key = (new ?? old)?.key, key.kind == .record, history.limits(of: key) != nil else { return }
+    mutating func keepHistory(from old: EncodedRow?, to new: EncodedRow?, origin: NodeID?) throws(StoreError) {
+        guard let key = (new ?? old)?.key, key.kind == .record, state.history.limits(of: key) != nil else { return }
         var (before, after): (EncodedRow?, UserRecord?) = (
             old?.record?.isDeleted == false ? old : nil, new?.record?.isDeleted == false ? new?.record : nil
         )
@@ -21,18 +20,20 @@ extension RowWriter {
         }
         guard before != nil || after != nil || tombstone != nil else { return }
         let note: HistoryTables.Note = HistoryTables.Note(
-            isOwn: origin == nil && new != nil, caughtUp: caughtUpTo(), tombstone: tombstone,
+            isOwn: origin == nil && new != nil, caughtUp: context.configuration.caughtUpTo(), tombstone: tombstone,
             isNeeded: after == nil || origin == nodeID)
         if after == nil { changes.hasDeleteInHistory = true }
-        try history.note(replaced: before, of: key, by: origin ?? nodeID, at: wallReading.milliseconds, note)
+        try state.history.note(replaced: before, of: key, by: origin ?? nodeID, at: wallReading.milliseconds, note)
     }
 
     /// Writes the conflicts of a merge that have no record yet.
-    func keepConflicts(of stored: EncodedRow, with theirs: EncodedRow, in merged: EncodedRow) throws(StoreError) {
+    mutating func keepConflicts(of stored: EncodedRow, with theirs: EncodedRow, in merged: EncodedRow)
+        throws(StoreError)
+    {
         guard let ours = stored.record, let theirs = theirs.record, let merged = merged.record, !merged.marks.isEmpty
         else { return }
         let conflicts: [Conflict] = ours.conflicts(
-            with: theirs, in: merged, fence.state.floor, missed: fence.missedFloor)
+            with: theirs, in: merged, state.fence.state.floor, missed: state.fence.missedFloor)
         guard !conflicts.isEmpty, case let name = ours.key.collection else { return }
         // A node that does not declare the collection may be the only one that meets the conflict.
         let layout: CollectionLayout? = collections.first { $0.name == name }
@@ -45,7 +46,7 @@ extension RowWriter {
         }
         for var conflict in conflicts where layout?.automatic.contains(conflict.field) != true {
             guard drop.map({ conflict.stamp.time > $0 }) != false, try row(conflict.ownKey) == nil else { continue }
-            guard try table.records.takeRoom(forConflictOf: name, at: wallReading.milliseconds) else {
+            guard try database.rows.records.takeRoom(forConflictOf: name, at: wallReading.milliseconds) else {
                 changes.conflictCount += 1
                 continue
             }

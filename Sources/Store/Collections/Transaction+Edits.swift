@@ -2,38 +2,55 @@ internal import ACSReplication
 internal import Transport
 
 /// Turns what other programs have written to the tables of collections into writes of this node.
-extension RowWriter {
+extension Transaction {
     /// A part of the edits ends at this size. Records beyond twice as much are not broadcast: walks bring them to the peers.
     private static let editPartBytes: Int = 4 << 20
 
+    /// Notes how many edits still wait.
+    mutating func countEdits(areAdmitted: Bool) throws(StoreError) {
+        let count: Int = try state.tables.log.count()
+        state.tableWork.editCount = areAdmitted ? count : 0
+        state.tableWork.hasUnadmittedEdits = !areAdmitted && count > 0
+    }
+
+    /// Takes over one part of the edits that wait.
+    mutating func takeNextEdits() throws(StoreError) {
+        changes.outside.invalidIDs += try state.tables.setInvalidRowsAside(inPart: true, database.connection)
+        if changes.outside.invalidIDs > 0 { changes.asideTables = try AsideTables.names(database.connection) }
+        try takeEdits(inPart: true)
+        try countEdits(areAdmitted: true)
+    }
+
     /// Takes over all edits, or only the oldest ones.
-    func takeEdits(inPart: Bool = false) throws(StoreError) {
-        let wall: WallReading = wallReading.forWrite(arrivedAt: oldestArrival())
+    mutating func takeEdits(inPart: Bool = false) throws(StoreError) {
+        let wall: WallReading = context.wallForEdits
         var bytes: Int = 0
         func takeOne(_ edit: CollectionTables.Edit) throws(StoreError) -> Bool {
             bytes += try take(edit, at: wall, broadcasts: bytes <= 2 * Self.editPartBytes)
             return !inPart || bytes < Self.editPartBytes
         }
-        while try table.collections.takeEdits(takeOne), !inPart {}
-        hasWaitingEdits = false
+        while try state.tables.takeEdits(takeOne), !inPart {}
+        state.tableWork.hasUnadmittedEdits = false
     }
 
     /// Takes over a waiting edit of one row. Call this before reading a record in order to change it.
-    func takeEdit(of key: RowKey) throws(StoreError) {
-        guard tableWork.editCount > 0, takesEditFirst, key.kind == .record,
-            try table.collections.log.has(key.id, in: key.collection),
-            let edit = try table.collections.takeEdit(of: key)
+    mutating func takeEdit(of key: RowKey) throws(StoreError) {
+        guard state.tableWork.editCount > 0, context.configuration.takesEditFirst, key.kind == .record,
+            try state.tables.log.has(key.id, in: key.collection),
+            let edit = try state.tables.takeEdit(of: key)
         else { return }
-        _ = try take(edit, at: wallReading.forWrite(arrivedAt: oldestArrival()), broadcasts: true)
+        _ = try take(edit, at: context.wallForEdits, broadcasts: true)
     }
 
     /// Returns the size of the record.
-    private func take(_ edit: CollectionTables.Edit, at wall: WallReading, broadcasts: Bool) throws(StoreError) -> Int {
+    private mutating func take(_ edit: CollectionTables.Edit, at wall: WallReading, broadcasts: Bool) throws(StoreError)
+        -> Int
+    {
         let stored: StoredRow? = try row(edit.key)
         let old: UserRecord? = stored?.encoded.record
         guard let new = try record(after: edit, over: old, at: wall).map({ EncodedRow($0) }) else {
             // The row may differ from the record in its form alone.
-            try table.collections.tables[edit.key.collection]?.show(old, after: old, key: edit.key)
+            try state.tables.tables[edit.key.collection]?.show(old, after: old, key: edit.key)
             return stored?.encoded.bytes.count ?? 0
         }
         try writeLocal(new, over: stored, broadcasts: broadcasts)
@@ -115,7 +132,8 @@ extension RowWriter {
     )
         throws(StoreError) -> UserRecord
     {
-        let earlier: HybridTime = max(old?.timeBeforeCreate ?? .zero, fence.timeBeforeCreate(by: nodeID, at: wall))
+        let earlier: HybridTime = max(
+            old?.timeBeforeCreate ?? .zero, state.fence.timeBeforeCreate(by: nodeID, at: wall))
         let stamp: Stamp = try stamp(ofEditAt: edit.times.inserted, after: earlier, at: wall)
         let shown: Int64 =
             edit.row?.createdAt ?? old?.createdAtMilliseconds

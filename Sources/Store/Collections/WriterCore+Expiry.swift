@@ -1,0 +1,23 @@
+internal import ACSReplication
+internal import Transport
+
+extension WriterCore {
+    /// Moves `reportedExpiry` towards the present, and reports what readers see by that. Returns whether more may follow.
+    func reportExpiries() throws(StoreError) -> Bool {
+        var changes = ItemChanges()
+        defer { if !changes.isEmpty { news.onChanges(changes) } }
+        let (last, now) = (context.reportedExpiry, context.wallReading.milliseconds)
+        guard now >= last.milliseconds else {
+            let back = try database.rows.records.expiring(
+                after: ExpiryPlace(milliseconds: now), upTo: last.milliseconds)
+            context.reportedExpiry = ExpiryPlace(milliseconds: now)
+            // The clock has gone back over an expiry.
+            if !back.isEmpty { changes.reset(.record) }
+            return false
+        }
+        let found = try database.rows.records.expiring(after: last, upTo: now)
+        context.reportedExpiry = found.last?.place ?? ExpiryPlace(milliseconds: now)
+        for (_, row) in found { changes.note(from: row?.item, to: nil) }
+        return !found.isEmpty
+    }
+}

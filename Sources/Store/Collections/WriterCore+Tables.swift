@@ -1,0 +1,69 @@
+internal import ACSReplication
+internal import ACSRuntime
+
+/// The steps that make, change and index the tables of collections.
+extension WriterCore {
+    /// Makes the tables of the declared collections, and drops those of others. Call this once, before any work.
+    func declareCollections() throws(StoreError) {
+        let hasTables = try database.connection.integer("SELECT 1 FROM acs_tables") == 1
+        guard hasTables || !state.tables.declared.isEmpty else { return }
+        try declare(state.tables.declared)
+        database.checkpoint()
+        if state.hasManyColumns { database.releaseMemory() }
+    }
+
+    /// See `Store.declare`.
+    func declare(_ layouts: [CollectionLayout]) throws(StoreError) {
+        try takeOutsideChanges()
+        try transact(Transaction.Options(sortsInFiles: true)) { (transaction) throws(StoreError) in
+            try transaction.declare(layouts)
+        }
+    }
+
+    /// Does a part of the work that `declare` would do at once. Returns whether more follows.
+    func prepareTables(for layouts: [CollectionLayout]) throws(StoreError) -> Bool {
+        if !state.tables.isPreparing { abandonBuilds() }
+        return try transact { (transaction) throws(StoreError) in try transaction.prepareTables(for: layouts) }
+    }
+
+    /// Undoes `prepareTables`. The next transaction drops the tables.
+    func abandonBuilds() {
+        state.tables.abandonBuilds()
+        state.tables.isPreparing = false
+    }
+
+    /// Does a part of `TableWork`. Returns `false` if there is none to do now.
+    @discardableResult
+    func advanceTables() throws(StoreError) -> Bool {
+        guard state.tableWork.editCount > 0 || state.tableWork.hasBuilds && !state.tables.isPreparing else {
+            return false
+        }
+        do throws(StoreError) {
+            try transact { (transaction) throws(StoreError) in try transaction.advanceTables() }
+        } catch {
+            if case .diskFull = error, !state.tables.isPreparing { abandonBuilds() }
+            throw error
+        }
+        saveTreeIfDue()
+        return true
+    }
+
+    /// Leaves no edit waiting.
+    func takeAllEdits() throws(StoreError) {
+        guard state.tableWork.editCount > 0 else { return }
+        try transact { (transaction) throws(StoreError) in
+            while transaction.state.tableWork.editCount > 0 { try transaction.advanceTables() }
+        }
+    }
+
+    /// Builds the indexes that a bulk load has left out, once its end was asked for.
+    func endBulkLoadIfDue() throws(StoreError) {
+        guard news.shared.isBulkLoadOver.isSet, news.shared.resumeKey != nil else { return }
+        try transact(Transaction.Options(sortsInFiles: true)) { (transaction) throws(StoreError) in
+            try BulkLoad.end(database.connection)
+            try transaction.reconcileCollections()
+        }
+        news.shared.resumeKey = nil
+        saveTreeIfDue()
+    }
+}

@@ -1,0 +1,94 @@
+internal import ACSReplication
+internal import Transport
+
+/// The first stage of a transaction: what other programs have done to the file becomes part of the writer's state.
+extension Transaction {
+    /// Whether another program has committed since the writer's last commit.
+    var followsOutsideWrite: Bool { start.dataVersion != database.dataVersion.known }
+
+    /// Returns `false` if all rows have to be read, and the options do not say so. The caller then rolls back.
+    mutating func absorbOutsideWrites(_ shared: SharedIndex) throws(StoreError) -> Bool {
+        if followsOutsideWrite {
+            if try !RecordTable.isInstalled(database.connection) {
+                // A backup may have been restored over the file.
+                guard options.readsAllRows else { return false }
+                try RecordTable.install(database.connection)
+            }
+            changes.outside.dropped += try ForeignSchema.dropUnusable(database.connection)
+        }
+        if let suspects = options.suspects {
+            let suspended = try ForeignSchema.suspend(suspects, database.connection)
+            changes.suspendedIndexes = suspended.indexes
+            changes.outside.dropped += suspended.dropped
+        }
+        if options.readsAllRows {
+            try readAllRows()
+        } else if followsOutsideWrite, try !takeLoggedWrites(rowCount: shared.rowCount) {
+            return false
+        }
+        guard followsOutsideWrite || state.tables.isReconcileDue || state.hasDueEdits(context) else { return true }
+        do throws(StoreError) { try reconcileCollections() } catch .rowChanged where !options.readsAllRows {
+            // Another program has edited the row of a damaged record.
+            return false
+        }
+        return true
+    }
+
+    /// Brings back the indexes that `Options.suspects` has taken away, if the rows allow that.
+    mutating func restoreForeignIndexes() throws(StoreError) {
+        guard !changes.suspendedIndexes.isEmpty else { return }
+        changes.outside.dropped += try ForeignSchema.restore(changes.suspendedIndexes, database.connection)
+    }
+
+    /// Takes over the identity of another cluster if this one gives way to it. That hashes all rows anew.
+    mutating func adopt(_ other: ClusterIdentity) throws(StoreError) {
+        let own: ClusterIdentity = state.cluster
+        guard let other = own.taking(over: other) else { return }
+        try ClusterRecord.write(other, database.connection)
+        state.cluster = other
+        state.fence.noteAdoption(of: other, after: own)
+        if !own.isSameCluster(as: other) { try reload(at: wallReading.forWrite(arrivedAt: nil), checksIndexes: false) }
+    }
+
+    /// Takes over the writes to todos. Returns `false` if all rows have to be read instead.
+    private mutating func takeLoggedWrites(rowCount: Int) throws(StoreError) -> Bool {
+        // Only this connection writes the bound. Another one shows that a backup was restored over the file.
+        let bound = UInt64(bitPattern: try database.connection.integer("SELECT clock_bound FROM node"))
+        guard bound == database.clockBound.durable.rawValue, database.dataVersion.known != .min,
+            try ChangeLog.isInstalled(database.connection)
+        else { return false }
+        let rows = try ChangedRows(
+            on: database.connection, path: path, nodeID: nodeID, wall: context.wallForEdits, isTakeOver: false)
+        var writes = LoggedWrites(after: changes, spoilt: state.tree.spoilt)
+        guard try writes.take(rows, rowCount: rowCount, state.cluster.hasher, &context.clock, database.connection)
+        else { return false }
+        changes = writes.changes
+        if !changes.tree.isEmpty { state.fence.noteReload(buried: rows.buried) }
+        try state.tree.noteLoggedWrites(spoilt: writes.spoilt, state.cluster, database.connection)
+        return true
+    }
+
+    private mutating func readAllRows() throws(StoreError) {
+        context.readingCount += 1
+        let stored: UInt8 = try RecordTable.recordVersion(database.connection)
+        if stored < state.recordVersion { try RecordTable.noteRecords(of: state.recordVersion, database.connection) }
+        state.recordVersion = max(state.recordVersion, stored)
+        context.shareWriter.noteLoss(at: wallReading)
+        try reload(at: context.wallForEdits, checksIndexes: true)
+    }
+
+    /// Makes the tree anew, with the rows that the transaction has changed so far.
+    private mutating func reload(at wall: WallReading, checksIndexes: Bool) throws(StoreError) {
+        let loader = Loader(
+            path: path, nodeID: nodeID, hasher: state.cluster.hasher, wall: wall, skipsSpoiltRows: true,
+            checksIndexes: checksIndexes)
+        // The loader may repair records behind the back of their tables.
+        state.tables.abandonBuilds()
+        var loaded: Loader.Loaded = try loader.load(database.connection, &context.clock)
+        if let earlier = changes.reloaded { loaded.changes += earlier.changes }
+        state.fence.noteReload(buried: loaded.buried)
+        try state.tree.begin(with: loaded, database.connection)
+        changes.reloaded = loaded
+        changes.tree = []
+    }
+}

@@ -1,0 +1,36 @@
+internal import ACSReplication
+
+extension Transaction {
+    /// The changes of one transaction.
+    struct Changes {
+        var tree: [RowChange] = []
+        /// Rows that local writes changed, in order.
+        var local: [EncodedRow] = []
+        /// The rows whose lives local writes have ended.
+        var ended: [RowHeader] = []
+        var visible: ItemChanges = ItemChanges()
+        var hasExpiryChanged = false
+        var hasRescuedChanged = false
+        /// See `Store.asideTables`; `nil`: they have not changed.
+        var asideTables: [String]?
+        /// See `Store.undeclaredCollections`; `nil`: they have not changed.
+        var undeclared: [String]?
+        /// Whether a delete has made a history grow. Only then may a nearly full disk cost old versions.
+        var hasDeleteInHistory: Bool = false
+        var drops: Drops = Drops()
+        /// The last key that a bulk load has brought.
+        var lastBulkKey: RowKey?
+        /// The sizes of the records that local writes have read or made.
+        var touchedBytes = 0
+        var outside = OutsideChanges()
+        /// See `Options.suspects`.
+        var suspendedIndexes: [ForeignSchema.Object] = []
+        /// All rows, if they were read anew.
+        var reloaded: Loader.Loaded?
+        /// See `Store.conflictCount`.
+        var conflictCount: Int = 0
+
+        /// Whether the transaction is so large that it keeps further rows `packed`.
+        var packsRows: Bool { touchedBytes > 1 << 20 }
+    }
+}

@@ -1,0 +1,237 @@
+internal import ACSReplication
+internal import Transport
+
+/// Applies local writes and merges to rows.
+extension Transaction {
+    var admitsRecords: Bool { admits(ReplicationMessage.recordsVersion) }
+
+    /// Whether the node may write a record of this `wireVersion`.
+    func admits(_ version: UInt8) -> Bool { state.admits(version, context) }
+
+    func terms(for key: RowKey) -> WriteTerms {
+        WriteTerms(
+            hasLives: admits(ReplicationMessage.livesVersion),
+            writer: context.shareWriter.writer(isProved: context.configuration.isProved()),
+            collectedUpTo: state.fence.collectedUpTo(key), keepsHistory: state.history.limits(of: key) != nil)
+    }
+
+    /// The row with this key, as the transaction sees it. See `RowStorage.load`.
+    func row(_ key: RowKey) throws(StoreError) -> StoredRow? { try database.rows.load(key) }
+
+    /// The present wall time.
+    var wallReading: WallReading { context.wallReading }
+
+    // MARK: Merges
+
+    /// The result of merging one row.
+    enum Merged: Equatable {
+        /// The row has changed something. `over`: the greatest stamp of the row that it
+        /// replaced; `nil`: there was none.
+        case news(over: Stamp?)
+        case known, passedOver, refused
+        /// The row is news and no delete, and the disk is nearly full.
+        case lacksRoom
+    }
+
+    /// Merges one row. A spoilt row stays as it is: an operator has to repair it. `isNew`: the file is known to lack its key.
+    mutating func merge(_ encoded: EncodedRow, _ trust: Fence.Trust, isNew: Bool = false, at wall: WallReading)
+        throws(StoreError) -> Merged
+    {
+        // Another node has written a record, so the cluster admits those of its form.
+        if state.tableWork.hasUnadmittedEdits, let record = encoded.record {
+            state.recordVersion = max(state.recordVersion, record.wireVersion)
+            try takeEdits()
+        }
+        try takeEdit(of: encoded.key)
+        let (header, storage): (RowHeader, any RowStorage) = (
+            encoded.header, database.rows.storage(of: encoded.key.kind)
+        )
+        guard storage.canHold(encoded),
+            let old = try ignoringInvalidRow({ () throws(StoreError) in isNew ? nil : try storage.load(header.key) })
+        else { return .passedOver }
+        let stored: RowHeader? = old?.encoded.header
+        guard !state.fence.refuses(header, over: stored, trust) else { return .refused }
+        let (theirs, isWritten): (EncodedRow, Bool) = encoded.meeting(old?.encoded, at: wall)
+        let merged: EncodedRow = old?.encoded.merged(with: theirs) ?? theirs
+        if room?.admitsMerges == false, !merged.header.isDeleted, merged.body != old?.encoded.body { return .lacksRoom }
+        if let old { try keepConflicts(of: old.encoded, with: theirs, in: merged) }
+        guard merged.body != old?.encoded.body else { return .known }
+        noteMerge(of: header, over: stored, trust, at: wall)
+        if let old, state.fence.rescues(old.encoded, endedBy: merged, on: nodeID, at: wall) { try rescue(old) }
+        try write(merged, over: old, from: header.latestStamp.origin)
+        if isWritten { changes.local.append(merged) }
+        return .news(over: stored?.latestStamp)
+    }
+
+    /// Whether `insert` takes this row of a peer, whose key the file lacks. If so, its merge is noted.
+    mutating func admitNew(_ row: EncodedRow, _ header: RowHeader, _ trust: Fence.Trust, at wall: WallReading) -> Bool {
+        guard !header.isDeleted, database.rows.storage(of: header.key.kind).canHold(row),
+            !state.fence.refuses(header, over: nil, trust)
+        else { return false }
+        noteMerge(of: header, over: nil, trust, at: wall)
+        return true
+    }
+
+    /// The stored keys within the range of these rows, so that the other rows need no look-up. `nil` unless the rows are of
+    /// one kind and in ascending order, and the file has at most as many keys in their range.
+    func storedKeys(among rows: ArraySlice<EncodedRow>) throws(StoreError) -> Set<ByteString>? {
+        guard !state.tableWork.hasUnadmittedEdits, state.tableWork.editCount == 0, let first = rows.first?.key,
+            let last = rows.last?.key,
+            first.kind == last.kind,
+            rows.indices.dropFirst().allSatisfy({ rows[$0 - 1].key < rows[$0].key })
+        else { return nil }
+        return try database.rows.keys(of: first.kind, in: first.text...last.text, limit: rows.count)
+    }
+
+    /// A merge of `row` changes the stored one.
+    private mutating func noteMerge(
+        of row: RowHeader, over stored: RowHeader?, _ trust: Fence.Trust, at wall: WallReading
+    ) {
+        state.fence.noteMerge(of: row, over: stored, trust, at: wall)
+        context.clock.observe(row.latestStamp.time, at: wall)
+    }
+
+    // MARK: Garbage collection
+
+    mutating func collect(_ request: GCRequest) throws(StoreError) -> GCAnswer {
+        var next: Fence = state.fence
+        let endedCount: Int = changes.ended.count
+        let answer: GCAnswer = try next.carryOut(request, on: &self, at: wallReading)
+        if case .enter = request, !state.fence.missedFloor.isEmpty, next.state.floor.time > state.fence.state.floor.time
+        {
+            changes.drops.missedUpTo = next.state.floor.time
+        }
+        // A removal first takes over the edit of its row, which may have ended a record's life.
+        for ended in changes.ended.dropFirst(endedCount) { next.bury(ended, at: wallReading) }
+        state.fence = next
+        return answer
+    }
+
+    /// See `FencedRows`.
+    mutating func remove(_ key: RowKey, where condition: (EncodedRow) -> Bool) throws(StoreError) -> RowHeader? {
+        try takeEdit(of: key)
+        guard case let stored?? = try ignoringInvalidRow({ () throws(StoreError) in try row(key) }),
+            condition(stored.encoded)
+        else { return nil }
+        if stored.encoded.mayBeAlive(at: wallReading), !Conflict.isKey(key) { try rescue(stored) }
+        try database.rows.remove(stored.reference)
+        if let record = stored.item?.record { try show(nil, after: record, key: key, id: stored.reference.id) }
+        try keepHistory(from: stored.encoded, to: nil, origin: nil)
+        noteChange(from: stored, to: nil, origin: nil)
+        return stored.encoded.header
+    }
+
+    private mutating func rescue(_ row: StoredRow) throws(StoreError) {
+        try database.rows.storage(of: row.reference.space.kind).rescue(row.reference)
+        changes.hasRescuedChanged = true
+    }
+
+    // MARK: Rows
+
+    /// Returns `nil` instead of throwing `invalidRow`.
+    func ignoringInvalidRow<Value>(_ read: () throws(StoreError) -> Value) throws(StoreError) -> Value? {
+        do throws(StoreError) { return try read() } catch .invalidRow { return nil }
+    }
+
+    /// The `created_at` and the stamp of a new row. `earlier`: the latest time in its tombstone.
+    func creation(after earlier: HybridTime?, atMilliseconds: Int64?) throws(StoreError) -> (Int64, Stamp) {
+        let wall = wallReading
+        let shown = min(
+            max(atMilliseconds ?? wall.shownMilliseconds, Row.createdRange.lowerBound), Row.createdRange.upperBound)
+        let time = max(earlier ?? .zero, state.fence.timeBeforeCreate(by: nodeID, at: wall))
+        return (shown, try stamp(context.clock.next(wall.forWrite(arrivedAt: arrival), after: time)))
+    }
+
+    func stamp(after earlier: HybridTime) throws(StoreError) -> Stamp {
+        try stamp(context.clock.next(wallReading.forWrite(arrivedAt: arrival), after: earlier))
+    }
+
+    /// The stamp of a write that another program has made at this time: see `EditTimes`.
+    func stamp(ofEditAt milliseconds: Int64?, after earlier: HybridTime, at wall: WallReading) throws(StoreError)
+        -> Stamp
+    {
+        try stamp(context.clock.time(ofEditAt: milliseconds, wall, after: earlier))
+    }
+
+    private func stamp(_ time: HybridTime) throws(StoreError) -> Stamp {
+        guard time.milliseconds <= Stamp.maxMilliseconds else { throw .stampsUsedUp }
+        return Stamp(time: time, origin: nodeID)
+    }
+
+    /// A write of this node. Without `broadcasts`, only walks bring it to the peers.
+    @discardableResult
+    mutating func writeLocal(_ row: EncodedRow, over old: StoredRow?, broadcasts: Bool = true) throws(StoreError)
+        -> RowReference
+    {
+        let reference: RowReference = try write(row, over: old, from: nil)
+        if let old = old?.encoded.header, old.presenceStamp != row.header.presenceStamp {
+            state.fence.bury(old, at: wallReading)
+            changes.ended.append(old)
+        }
+        if broadcasts { changes.local.append(changes.packsRows ? row.packed : row) }
+        return reference
+    }
+
+    /// Writes many new, living rows of one kind together, for a bulk load or for an import.
+    mutating func insert(_ rows: ArraySlice<EncodedRow>, areLocal: Bool) throws(StoreError) {
+        guard let kind = rows.first?.key.kind else { return }
+        if kind == .record, !areLocal { try database.rows.records.noteGap() }
+        let firstID: Int64 = try database.rows.storage(of: kind).insert(rows, database.connection)
+        if kind == .record { try state.tables.show(new: rows.compactMap(\.record), database.connection) }
+        for (row, id) in zip(rows, firstID...) {
+            try state.search.show(row.record, after: nil, id: id)
+            let stored: StoredRow = StoredRow(
+                reference: RowReference(RowSpace(kind, isDeleted: false), id), encoded: row)
+            if areLocal { try keepHistory(from: nil, to: row, origin: nil) }
+            noteChange(from: nil, to: stored, origin: areLocal ? nil : row.header.latestStamp.origin)
+        }
+        if areLocal { changes.local += rows }
+    }
+
+    @discardableResult
+    private mutating func write(_ row: EncodedRow, over old: StoredRow?, from origin: NodeID?) throws(StoreError)
+        -> RowReference
+    {
+        let reference: RowReference = try database.rows.storage(of: row.key.kind).store(row, replacing: old)
+        if let record = row.record {
+            let living: RowReference = record.isDeleted ? old?.reference ?? reference : reference
+            try show(record, after: old?.encoded.record, key: record.key, id: living.id)
+        }
+        try keepHistory(from: old?.encoded, to: row, origin: origin)
+        noteChange(from: old, to: StoredRow(reference: reference, encoded: row), origin: origin)
+        return reference
+    }
+
+    /// Makes table and search index follow a record that has, or had, this id in `acs_records`.
+    private mutating func show(_ new: UserRecord?, after old: UserRecord?, key: RowKey, id: Int64) throws(StoreError) {
+        try state.tables.show(new, after: old, key: key)
+        try state.search.show(new, after: old, id: id)
+    }
+
+    /// Notes a change for the tree, and for readers. These know a record until its expiry was reported.
+    private mutating func noteChange(from old: StoredRow?, to new: StoredRow?, origin: NodeID?) {
+        func entry(_ row: StoredRow) -> TreeIndex.Entry {
+            TreeIndex.Entry(digest: state.cluster.hasher.digest(row.encoded), reference: row.reference)
+        }
+        changes.tree.append(RowChange(old: old.map(entry), new: new.map(entry)))
+        if let record = new?.encoded.record {
+            if state.recordVersion < ReplicationMessage.livesVersion {
+                state.recordVersion = max(state.recordVersion, record.wireVersion)
+            }
+            if old == nil, !record.isDeleted, Conflict.isKey(record.key) { changes.conflictCount += 1 }
+            if record.isDeleted { changes.drops.note(record) }
+        }
+        var (before, after): (Item?, Item?) = (old?.item, new?.item)
+        if before?.record?.expiresAtMilliseconds ?? after?.record?.expiresAtMilliseconds != nil {
+            changes.hasExpiryChanged = true
+            if before?.record?.isAlive(at: context.reportedExpiry.milliseconds - 1) == false { before = nil }
+            if after?.record?.isAlive(at: max(context.reportedExpiry.milliseconds, wallReading.milliseconds)) == false {
+                after = nil
+            }
+        }
+        let bytes: Int = (old?.encoded.bytes.count ?? 0) + (new?.encoded.bytes.count ?? 0)
+        let entryCount: Int = (before?.record?.entries.count ?? 0) + (after?.record?.entries.count ?? 0)
+        let entryBytes: Int = entryCount * MemoryLayout<UserRecord.Field>.stride
+        changes.visible.note(from: before, to: after, origin: origin, bytes: bytes + entryBytes)
+    }
+}

@@ -1,0 +1,113 @@
+internal import ACSReplication
+internal import ACSRuntime
+internal import Transport
+
+/// One write transaction, with all state that is not committed yet. A rollback drops this value, and restores nothing.
+///
+/// `WriterCore.attempt` runs its stages. Each feature adds its writes in an extension. For the writer's thread.
+struct Transaction {
+    /// How a transaction prepares the file for its body. Most of these are remedies for an earlier failure.
+    struct Options {
+        var readsAllRows: Bool = false
+        /// For building indexes. SQLite chooses the place of temporary data when a transaction begins.
+        var sortsInFiles: Bool = false
+        /// The objects of other programs that the transaction does without.
+        var suspects: ForeignSchema.Suspects?
+        /// Whether the transaction repairs damage. Further damage then starts no other repair.
+        var isRepair: Bool = false
+    }
+
+    /// The file as the transaction has found it.
+    struct Start {
+        let time: ContinuousClock.Instant
+        let dataVersion: Int64
+        let logBytes: Int64
+    }
+
+    let database: WriterConnection
+    let context: WriterContext
+    let options: Options
+    let start: Start
+    /// As the body begins; `nil`: the disk has ample room.
+    var room: DiskRoom?
+    var state: WriterState
+    var changes = Changes()
+    /// The wall time at which the running request arrived: see `WallReading.forWrite`.
+    var arrival: Int64?
+
+    /// Begins the transaction. If this or any later stage throws, the caller rolls the connection back.
+    init(on database: WriterConnection, from committed: WriterState, _ context: WriterContext, _ options: Options)
+        throws(StoreError)
+    {
+        try database.begin.run()
+        // A large transaction writes pages before its commit, which would make a truncated log long again.
+        try database.checkLogLength()
+        // The time starts only now, since BEGIN waits for other programs that have locked the database.
+        start = Start(
+            time: .now, dataVersion: try database.dataVersion.current(), logBytes: database.vitals.logBytes.value)
+        room = try database.room()
+        state = committed
+        self.database = database
+        self.context = context
+        self.options = options
+    }
+
+    var path: String { database.files.path }
+    var nodeID: NodeID { context.nodeID }
+    var clock: HybridClock { context.clock }
+    var collections: [CollectionLayout] { state.tables.declared }
+
+    /// Brings histories and derived data into line with the rows that the body has written.
+    mutating func finishDerivedData(_ shared: SharedIndex) throws(StoreError) {
+        try finishDrops()
+        try makeRoomForDeletes()
+        try state.search.flush()
+        // Otherwise a repair is about to follow, and an index may be damaged.
+        if state.tree.isWhole { try state.tables.gatherStatistics(database.connection) }
+        if shared.isBulkLoadOver.isSet { changes.lastBulkKey = nil }
+        if let key = changes.lastBulkKey { try BulkLoad.note(key, database.connection) }
+        state.tableWork.hasBuilds = hasBuilds
+    }
+
+    private mutating func makeRoomForDeletes() throws(StoreError) {
+        guard let bytes = room?.historyBytesToFree, bytes > 0, changes.hasDeleteInHistory else { return }
+        try state.history.trimOldest(bytes: bytes, database.connection)
+    }
+
+    /// Stores what differs from the `committed` state, and makes the transaction durable.
+    mutating func commit(over committed: WriterState, _ shared: SharedIndex) throws(StoreError) -> CommitNews.Item {
+        if state.recordVersion > committed.recordVersion {
+            try RecordTable.noteRecords(of: state.recordVersion, database.connection)
+        }
+        try state.tree.note(changes.tree, of: state.cluster, database)
+        try GCRecord.write(state.fence.state, over: committed.fence.state, database.connection)
+        var news: CommitNews.Item = try news(shared)
+        _ = context.clock.reserve()
+        let bound: HybridTime = clock.bound
+        if bound != database.clockBound.durable || options.readsAllRows { try database.clockBound.store(bound) }
+        try database.checkLogLength()
+        if let room { try database.checkRoomForCommit(after: room, logBytes: start.logBytes) }
+        try database.commit.run()
+        database.clockBound.durable = bound
+        database.dataVersion.known = start.dataVersion
+        news.duration = .now - start.time
+        return news
+    }
+
+    /// Reads the figures that may have changed.
+    private mutating func news(_ shared: SharedIndex) throws(StoreError) -> CommitNews.Item {
+        let isReloaded: Bool = changes.reloaded != nil
+        var mistypedCounts: [String: Int]?
+        if exchange(&state.tables.haveFiguresChanged, with: false) {
+            mistypedCounts = try database.connection.mistypedCounts()
+            changes.undeclared = try database.connection.undeclaredCollections(besides: collections)
+        }
+        return CommitNews.Item(
+            cluster: state.cluster, fence: state.fence, recordVersion: state.recordVersion, tableWork: state.tableWork,
+            rescuedCount: changes.hasRescuedChanged || isReloaded ? try database.connection.rescuedCount() : nil,
+            mistypedCounts: mistypedCounts,
+            nextExpiry: changes.hasExpiryChanged || isReloaded
+                ? try database.rows.records.nextExpiry() : shared.nextExpiry,
+            spoiltCount: state.tree.spoilt.count, changes: changes)
+    }
+}

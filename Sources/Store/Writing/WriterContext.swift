@@ -1,0 +1,30 @@
+internal import ACSReplication
+internal import Transport
+
+/// What a transaction uses, and its rollback leaves alone. For the writer's thread.
+final class WriterContext {
+    let nodeID: NodeID
+    let configuration: StoreConfiguration
+    let queue: WriteQueue
+    /// A time that was given out once is never given out again.
+    var clock: HybridClock
+    var shareWriter: ShareWriter
+    /// Readers of changes know of all expiries up to here.
+    var reportedExpiry: ExpiryPlace
+    /// How often all rows were read.
+    var readingCount: Int = 0
+
+    init(nodeID: NodeID, _ configuration: StoreConfiguration, queue: WriteQueue, clock: HybridClock) {
+        self.nodeID = nodeID
+        self.configuration = configuration
+        self.queue = queue
+        self.clock = clock
+        shareWriter = ShareWriter(nodeID, at: configuration.wallClock())
+        reportedExpiry = ExpiryPlace(milliseconds: configuration.wallClock().milliseconds)
+    }
+
+    var wallReading: WallReading { configuration.wallClock() }
+
+    /// Edits of other programs get no later stamps than the oldest write that waits, whose stamp has to follow theirs.
+    var wallForEdits: WallReading { wallReading.forWrite(arrivedAt: queue.oldestArrival) }
+}
