@@ -286,7 +286,7 @@ extension Logger {
         }
         if changes.damagedIndexes > 0 {
             log(
-                .warning, "Indexes of the database file were damaged: made anew of the rows",
+                .warning, "Indexes or other derived data of the database file were damaged: made anew of the rows",
                 [.count: changes.damagedIndexes])
         }
     }

@@ -19,6 +19,7 @@ struct Upkeep: Sendable {
         async let _ = watchDisk()
         async let _ = watchExpiries()
         async let _ = watchRescued()
+        async let _ = verifyDerivedData()
         if await SecondTick.next() { await runJobs() }
     }
 
@@ -55,11 +56,30 @@ struct Upkeep: Sendable {
 
     private static func message(for error: StoreError, of job: UpkeepSchedule.Job) -> Logger.Message? {
         switch (job, error) {
-        case (.collect, _), (.shrink, _): "The room of deleted todos could not be freed"
+        case (.collect, _), (.shrink, _): "The room of deleted records and todos could not be freed"
         // The next pass finds the same buckets. `watchDisk` reports a disk that hangs.
         case (.scrub, _), (_, .overloaded), (_, .diskHangs), (_, .cancelled), (.advanceTables, .busy): nil
         case (.advanceTables, _): "Could not take over SQL writes, or build a table or search index: trying on"
-        case (.prove, _), (.repair, _), (.checkIndexes, _): "The database has a fault that the node cannot repair"
+        case (.prove, _), (.repair, _): "The database has a fault that the node cannot repair"
+        }
+    }
+
+    /// Verifies after the start, and then for about a hundredth of the time. A pass over a large file takes minutes, so it
+    /// runs beside the jobs.
+    private func verifyDerivedData() async {
+        var failures = RepeatedLog(interval: .seconds(60))
+        while await SecondTick.next() {
+            let start: ContinuousClock.Instant = .now
+            var pauseFactor: Int = 100
+            do throws(StoreError) { try await store.verifyDerivedData() } catch {
+                pauseFactor = 10
+                if error.isDamage, let repeats = failures.note("\(error)", at: SecondTick.now) {
+                    logger.log(
+                        .error, "The database has a fault that the node cannot repair",
+                        [.reason: "\(error)", .repeats: repeats])
+                }
+            }
+            try? await Task.sleep(for: max(.seconds(10), (.now - start) * pauseFactor))
         }
     }
 

@@ -201,13 +201,12 @@ package final class SteppedStore {
         var isDone = true
         switch job {
         case .prove: isDone = try opened.core.prove(rowCount: 16)
-        case .checkIndexes:
-            if try !IndexSums.areAllSound(in: opened.core.database.files, isCancelled: { false }) {
-                try opened.core.readAfterDamage()
-            }
-            opened.rows.shared.hasUncheckedIndexes.set(false)
         case .advanceTables: isDone = try !opened.core.advanceTables()
-        case .scrub: try scrub.step(opened.rows.shared, reader)
+        case .scrub:
+            let passCount: Int = scrub.passCount
+            try scrub.step(opened.rows.shared, reader)
+            // A node verifies on a thread of its own, and about as often.
+            if scrub.passCount > passCount, passCount.isMultiple(of: 10) { try opened.core.verifyDerivedData() }
         case .repair(let isAfterScrub): try opened.core.repair(buckets: isAfterScrub ? scrub.suspects : [])
         case .shrink(let isRepeated): isDone = try opened.core.shrink(isRepeated: isRepeated)
         case .collect(let age):
@@ -229,6 +228,7 @@ package final class SteppedStore {
             try scrub.step(opened.rows.shared, reader)
             try opened.core.repair(buckets: scrub.suspects)
         }
+        try opened.core.verifyDerivedData()
     }
 
     // MARK: Transactions

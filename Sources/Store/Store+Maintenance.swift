@@ -14,7 +14,6 @@ extension Store {
         do throws(StoreError) {
             switch job {
             case .prove: isDone = try await prove()
-            case .checkIndexes: try await checkIndexes()
             case .advanceTables: isDone = try await !chore { (core) throws(StoreError) in try core.advanceTables() }
             case .scrub: return (.success(.done), try await advance(&scrub))
             case .repair(let isAfterScrub): try await repair(after: isAfterScrub ? scrub : nil)
@@ -49,22 +48,6 @@ extension Store {
     /// whether the tree is known to be right. A wrong tree is made anew, and counts in `outsideChanges`.
     package func prove() async throws(StoreError) -> Bool {
         try await chore { (core) throws(StoreError) in try core.prove(rowCount: 1_024) }
-    }
-
-    /// Compares the indexes with their tables on a thread of its own, and repairs them if they differ. Writes wait only for
-    /// a repair. Throws `cancelled` soon after the task is cancelled.
-    package func checkIndexes() async throws(StoreError) {
-        let (files, isCancelled): (WatchedFiles, AtomicFlag) = (try await chore { $0.database.files }, AtomicFlag())
-        let result: Result<Bool, StoreError>? = await withTaskCancellationHandler {
-            try? await Blocking.run {
-                Result { () throws(StoreError) in try IndexSums.areAllSound(in: files) { isCancelled.isSet } }
-            }
-        } onCancel: {
-            isCancelled.set(true)
-        }
-        guard let isSound = try result?.get() else { throw .overloaded }
-        if !isSound { try await chore { (core) throws(StoreError) in try core.readAfterDamage() } }
-        rows.shared.hasUncheckedIndexes.set(false)
     }
 
     /// The database as it is now, with all acknowledged writes. The log cannot be reused while the snapshot lives. Use

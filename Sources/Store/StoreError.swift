@@ -54,7 +54,7 @@ package enum StoreError: Error, Hashable, Sendable {
     case failed(path: String, code: Int32, reason: String)
 
     /// Whether the file holds something that this program has not written.
-    var isDamage: Bool {
+    package var isDamage: Bool {
         switch self {
         case .corrupt, .notADatabase, .rowChanged: true
         default: false

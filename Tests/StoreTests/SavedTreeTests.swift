@@ -182,13 +182,9 @@ struct SavedTreeTests {
             )
         }
         let store = try open()
-        var (schedule, scrub) = (UpkeepSchedule(gcInterval: nil), Scrub())
         #expect(store.outsideChanges == OutsideChanges())
-        for job in [UpkeepSchedule.Job.repair(isAfterScrub: false), .checkIndexes] {
-            #expect(schedule.nextJob(store.upkeepStatus, at: .zero) == job)
-            schedule.note(try await store.perform(job, &scrub).0.get(), of: job, duration: .zero, at: .zero)
-        }
-        #expect(store.outsideChanges == OutsideChanges(damagedIndexes: 2) && !store.upkeepStatus.hasUncheckedIndexes)
+        try await store.verifyDerivedData()
+        #expect(store.outsideChanges == OutsideChanges(damagedIndexes: 2))
         await store.close()
     }
 

@@ -29,8 +29,8 @@ struct CollectionTables {
     var declared: [CollectionLayout] = []
     /// Whether the builds are those for the next declarations.
     var isPreparing: Bool = false
-    /// Whether the file has tables of builds that were given up.
-    private(set) var isReconcileDue: Bool = false
+    /// Whether the file has tables of builds that were given up, or lacks something after a repair.
+    var isReconcileDue: Bool = false
     /// The tables that follow the records, by name.
     private(set) var tables: [String: CollectionTable] = [:]
     /// Whether the transaction may have changed `Connection.mistypedCounts` or `undeclaredCollections`. Reset this at its
@@ -40,6 +40,8 @@ struct CollectionTables {
     /// The tables that follow the records and are not stale, each with whether it has rowids.
     private var sound: [String: Bool] = [:]
     private var builds: [String: TableBuild] = [:]
+    /// The collections whose damaged table is gone. Until the next `reconcile`, each has a connection that still sees it.
+    private var replaced: [String: Reader?] = [:]
     let log: EditLog
     private let addMistyped: PreparedQuery
 
@@ -75,6 +77,10 @@ struct CollectionTables {
             if made[index].hasTriggers == (true, false) { try EditTimes.clear(each.name, connection) }
             let hasRowids: Bool = found.contains(layout.createTable)
             guard hasRowids || found.contains(layout.createTableWithoutRowids), made[index].hasTriggers.edits else {
+                if case let old?? = replaced[each.name] {
+                    made[index].altered = try? TableReader(layout, beside: old.recordByKey.statement)
+                    continue
+                }
                 let next: [CollectionLayout.Column] = declared.first { $0.name == each.name }?.fields ?? []
                 made[index].altered = try reader(ofAltered: layout, declared: next, connection)
                 continue
@@ -98,6 +104,21 @@ struct CollectionTables {
             return nil
         }
     }
+
+    /// Removes a damaged table. Its waiting edits are taken over as far as they can be read, and the upkeep builds a new one.
+    /// Returns the indexes and triggers of other programs that went with it.
+    mutating func replace(_ part: DerivedPart, _ database: WriterConnection) throws(StoreError) -> [String] {
+        // Damage that the writer's own connection meets would fail its whole transaction.
+        if RowKey.isCollectionName(part.name.utf8) { replaced[part.name] = try Reader(database.files) }
+        let theirs: [ForeignSchema.Object] = try ForeignSchema.objects(
+            where: "lower(s.tbl_name) = \(part.name.literalForSQL) AND s.name NOT GLOB 'acs[:_]*'", database.connection)
+        try database.connection.discard(part)
+        return theirs.map(\.description)
+    }
+
+    func isReplaced(_ name: String) -> Bool { replaced[name] != nil }
+
+    var isBuilding: Bool { !builds.isEmpty }
 
     /// Whether the table is sound, and has the form of this release.
     func isCurrent(_ name: String) -> Bool { sound[name] == true }
@@ -145,14 +166,11 @@ struct CollectionTables {
     }
 
     /// Does a part of the work that lets `reconcile` give these layouts new tables in a short time. Returns `false` if
-    /// none was left. `isUrgent`: it may take the last room on the disk.
-    mutating func buildPart(of layouts: [CollectionLayout], isUrgent: Bool = false, _ connection: borrowing Connection)
+    /// none was left.
+    mutating func buildPart(of layouts: [CollectionLayout], _ connection: borrowing Connection)
         throws(StoreError) -> Bool
     {
         for layout in layouts where try !isPrepared(layout, connection) {
-            // Nobody has asked for a table with the same fields, so it begins only if it is likely to fit.
-            let share: Double = builds[layout.name] == nil && fits(layout) ? 0.5 : 0
-            if !isUrgent { try connection.checkRoomForBuild(share: share) }
             if builds[layout.name]?.layout != layout {
                 builds[layout.name] = try TableBuild(layout, adding: addedColumns(of: layout), on: connection)
             }
@@ -233,7 +251,9 @@ struct CollectionTables {
         let (name, id): (String, String) = (key.collection, key.id)
         guard let table = made.first(where: { $0.name == name }) else { return nil }
         let reader: TableReader? = try tables[name]?.reader() ?? table.altered
-        let edit: Edit = .init(key: key, row: try reader?.row(id: id), times: try log.takeTimes(of: id, in: name))
+        var row: TableReader.Values?
+        do throws(StoreError) { row = try reader?.row(id: id) } catch .corrupt where isReplaced(name) {}
+        let edit = Edit(key: key, row: row, times: try log.takeTimes(of: id, in: name))
         return edit.row != nil || edit.times.isGone || reader != nil && table.hasTriggers.edits ? edit : nil
     }
 
@@ -248,7 +268,7 @@ struct CollectionTables {
         var changes: OutsideChanges = OutsideChanges()
         isReconcileDue = false
         haveFiguresChanged = true
-        changes.alteredTables = made.count { tables[$0.name] == nil }
+        changes.alteredTables = made.count { tables[$0.name] == nil && !isReplaced($0.name) }
         var (theirs, creates): ([ForeignSchema.Object], [String]) = ([], [])
         try TableBuild.dropTables(besides: builds.values, connection)
         for layout in renewing where try isPrepared(layout, connection) { sound[layout.name] = nil }
@@ -262,7 +282,11 @@ struct CollectionTables {
                 theirs += try retire(each.name, connection)
             }
         }
+        made.removeAll { [replaced] in replaced[$0.name] != nil }
+        replaced = replaced.filter { name, _ in declared.contains { $0.name == name } }.mapValues { _ in nil }
         for layout in declared where tables[layout.name] == nil {
+            if isReplaced(layout.name), try !isPrepared(layout, connection) { continue }
+            replaced.removeValue(forKey: layout.name)
             try make(layout, connection)
             if tables[layout.name] != nil { creates += try connection.dropTriggers(of: layout, withView: withViews) }
         }
@@ -284,7 +308,7 @@ struct CollectionTables {
     {
         guard !addedColumns(of: layout).isEmpty else { return }
         // A start has prepared nothing.
-        while builds[layout.name]?.added != [], try buildPart(of: [layout], isUrgent: true, connection) {}
+        while builds[layout.name]?.added != [], try buildPart(of: [layout], connection) {}
         guard let build = builds[layout.name], build.layout == layout, !build.added.isEmpty else { return }
         try build.addColumns(connection)
         builds[layout.name] = nil

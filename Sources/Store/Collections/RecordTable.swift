@@ -187,6 +187,11 @@ extension RecordTable {
 
     static let afterID: String = RowTables.select(.all, in: .records) + " WHERE id > ?1 ORDER BY id"
 
+    /// Whether the table's present row has a record.
+    static func exists(in layout: CollectionLayout) -> String {
+        "EXISTS (SELECT 1 FROM acs_records _r WHERE _r.extern_id = '\(layout.name)/' || \(layout.quoted).id)"
+    }
+
     /// The encoded record of the table's present row.
     static func encoding(in layout: CollectionLayout) -> String {
         "(SELECT bytes FROM acs_records _r WHERE _r.extern_id = '\(layout.name)/' || \(layout.quoted).id)"

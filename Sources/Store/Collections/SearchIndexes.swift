@@ -11,63 +11,99 @@ struct SearchIndexes {
 
     private typealias Change = (write: PreparedQuery, id: Int64, text: String, isRemoval: Bool)
 
+    /// The reason of the `corrupt` that a write to an index throws.
+    static let damage: String = "a search index is malformed"
     private static let maxPendingBytes: Int = 4 << 20
-    private static let createProgress: String =
-        "CREATE TABLE IF NOT EXISTS acs_searches (name TEXT PRIMARY KEY, last_id INTEGER NOT NULL) WITHOUT ROWID"
+    private static let install: String = """
+        CREATE TABLE IF NOT EXISTS acs_searches (name TEXT PRIMARY KEY, last_id INTEGER NOT NULL) WITHOUT ROWID;
+        CREATE TABLE IF NOT EXISTS acs_no_texts (text)
+        """
 
     private var indexes: [String: Index] = [:]
     /// FTS5 writes a segment whenever an id descends, or another statement needs a savepoint. So changes wait here.
     private var pending: [Change] = []
     private var pendingBytes: Int = 0
 
+    static func name(of collection: String) -> String { "acs_search:\(collection):index" }
+
     /// The quoted name of a collection's index.
-    static func table(of collection: String) -> String { "acs_search:\(collection):index".quotedForSQL }
+    static func table(of collection: String) -> String { name(of: collection).quotedForSQL }
+
+    /// The texts of the index are those of an empty table. Without any content it could not be scanned, which fails tools that
+    /// read every table.
+    private static func create(_ collection: String) -> String {
+        "CREATE VIRTUAL TABLE \(table(of: collection)) USING fts5(text, content = acs_no_texts, columnsize = 0,"
+            + " detail = none, tokenize = 'trigram case_sensitive 1')"
+    }
+
+    /// Those that have an index in the file, or the rest of one.
+    static func collections(_ connection: borrowing Connection) throws(StoreError) -> [String] {
+        try connection.texts(
+            """
+            SELECT DISTINCT substr(name, 12, instr(substr(name, 12), ':') - 1) FROM sqlite_schema
+              WHERE type = 'table' AND name GLOB 'acs_search:*:index*'
+            """)
+    }
+
+    /// See `Index.lastID`; -1: the index is not to be used.
+    static func lastID(of collection: String, _ connection: borrowing Connection) throws(StoreError) -> Int64 {
+        try connection.integer(
+            "SELECT coalesce(max(last_id), -1) FROM acs_searches WHERE name = \(collection.literalForSQL)")
+    }
+
+    /// The next `open` drops the index.
+    static func markForRemoval(_ collection: String, _ connection: borrowing Connection) throws(StoreError) {
+        try connection.execute("\(install); DELETE FROM acs_searches WHERE name = \(collection.literalForSQL)")
+    }
 
     var areComplete: Bool { indexes.values.allSatisfy { $0.lastID == .max } }
 
-    /// Finds the indexes of these collections. Drops all others, and those that FTS5 cannot open.
+    /// The collections whose index is begun, and not complete.
+    var unfinished: [String] { indexes.filter { (1 ..< .max).contains($0.value.lastID) }.keys.sorted() }
+
+    func covers(_ key: RowKey) -> Bool { !indexes.isEmpty && indexes[key.collection] != nil }
+
+    /// Finds the indexes of these collections. Drops all others, those of an older form, and those that FTS5 cannot open.
     mutating func open(keeping names: [String], _ connection: borrowing Connection) throws(StoreError) {
-        let found: [String] = try connection.texts(
-            """
-            SELECT substr(name, 12, length(name) - 17) FROM sqlite_schema
-              WHERE type = 'table' AND name GLOB 'acs_search:*:index'
-            """)
         indexes = [:]
-        for name in found {
-            try connection.execute(Self.createProgress)
-            let lastID: Int64 =
-                names.contains(name)
-                ? try connection.integer("SELECT last_id FROM acs_searches WHERE name = '\(name)'") : 0
-            do throws(StoreError) { if lastID > 0 { try add(name, lastID: lastID, connection) } } catch .corrupt,
-                .failed
-            {}
+        for name in try Self.collections(connection) {
+            try connection.execute(Self.install)
+            let lastID: Int64 = try Self.lastID(of: name, connection)
+            if lastID >= 0, names.contains(name),
+                try connection.definition(of: Self.name(of: name)) == Self.create(name)
+            {
+                do throws(StoreError) { try add(name, lastID: lastID, connection) } catch .corrupt, .failed {}
+            }
             if indexes[name] == nil { try drop(name, connection) }
         }
     }
 
     /// `DROP TABLE` fails for a damaged index, since it opens the index first.
     private func drop(_ name: String, _ connection: borrowing Connection) throws(StoreError) {
-        let table: String = "acs_search:\(name):index"
+        let table: String = Self.name(of: name)
         try connection.editSchema("DELETE FROM sqlite_schema WHERE name = ?1", table)
         for suffix in ["_data", "_idx", "_config"] {
             try connection.execute("DROP TABLE IF EXISTS \((table + suffix).quotedForSQL)")
         }
-        try Statement("DELETE FROM acs_searches WHERE name = ?1", on: connection).run(name)
+        try Self.markForRemoval(name, connection)
     }
 
     /// Makes those of these collections that are missing. `fillPart` adds their records.
     mutating func create(_ names: [String], _ connection: borrowing Connection) throws(StoreError) {
         for name in names where indexes[name] == nil {
-            try connection.execute(
-                """
-                \(Self.createProgress);
-                CREATE VIRTUAL TABLE \(Self.table(of: name)) USING fts5(text, content = '', columnsize = 0,
-                  detail = none, tokenize = 'trigram case_sensitive 1')
-                """)
+            try connection.execute("\(Self.install); \(Self.create(name))")
             try add(name, lastID: 0, connection)
-            let hasRecords: Bool = try Statement(RecordTable.anyOfCollection, on: connection).run(name)
-            try advance(name, to: hasRecords ? 0 : .max, connection)
+            try empty(name, connection)
         }
+    }
+
+    /// Frees all pages of the collection's index, if it has one. `fillPart` adds the living records again.
+    mutating func empty(_ name: String, _ connection: borrowing Connection) throws(StoreError) {
+        guard let index = indexes[name] else { return }
+        pending.removeAll { $0.write === index.write }
+        if index.lastID > 0 { try index.write.statement.run("delete-all", Int64?.none, String?.none) }
+        let hasRecords: Bool = try Statement(RecordTable.anyOfCollection, on: connection).run(name)
+        try advance(name, to: hasRecords ? 0 : .max, connection)
     }
 
     private mutating func add(_ name: String, lastID: Int64, _ connection: borrowing Connection) throws(StoreError) {
@@ -83,33 +119,49 @@ struct SearchIndexes {
     }
 
     /// Adds the next records to an index that is not complete.
-    mutating func fillPart(_ connection: borrowing Connection) throws(StoreError) {
+    mutating func fillPart(maxBytes: Int, _ connection: borrowing Connection) throws(StoreError) {
         guard let (name, index) = indexes.filter({ $0.value.lastID < .max }).min(by: { $0.key < $1.key }) else {
             return
         }
-        let rows: Statement = try Statement(RecordTable.afterID, on: connection)
-        try rows.bind(index.lastID, at: 1)
-        let prefix: String = name + "/"
-        var (bytes, last): (Int, Int64) = (0, .max)
-        while last == .max, try rows.step() {
-            bytes += 32
-            if rows.withRawBytes(1, { $0.starts(with: prefix.utf8) }), let row = rows.verifiedRecord(in: .records) {
-                try append(Self.strings(of: row.record), id: rows.integer(0), isRemoval: false, to: index)
-                bytes += row.bytes.count + 256
-            }
-            if bytes >= TableBuild.partBytes { last = rows.integer(0) }
+        let last: Int64 = try Self.readTexts(of: name, after: index.lastID, maxBytes: maxBytes, connection) {
+            pending.append((index.write, $0, $1, false))
         }
+        try flush(connection)
         try advance(name, to: last, connection)
     }
 
+    /// Hands over id and indexed text of the collection's next records. Returns the last id that was read; `.max` at the end.
+    static func readTexts(
+        of name: String, after start: Int64, maxBytes: Int, _ connection: borrowing Connection,
+        _ take: (Int64, String) -> Void
+    ) throws(StoreError) -> Int64 {
+        let rows = try Statement(RecordTable.afterID, on: connection)
+        try rows.bind(start, at: 1)
+        let prefix: String = name + "/"
+        var bytes: Int = 0
+        while try rows.step() {
+            bytes += 32
+            if rows.withRawBytes(1, { $0.starts(with: prefix.utf8) }), let row = rows.verifiedRecord(in: .records) {
+                let strings: [ArraySlice<UInt8>] = strings(of: row.record)
+                if !strings.isEmpty { take(rows.integer(0), SearchWord.indexedText(of: strings)) }
+                bytes += row.bytes.count + 256
+            }
+            if bytes >= maxBytes { return rows.integer(0) }
+        }
+        return .max
+    }
+
     /// Follows a change of the record that has, or had, this id in `acs_records`.
-    mutating func show(_ new: UserRecord?, after old: UserRecord?, id: Int64) throws(StoreError) {
+    mutating func show(_ new: UserRecord?, after old: UserRecord?, id: Int64, _ connection: borrowing Connection)
+        throws(StoreError)
+    {
         guard !indexes.isEmpty, let key = (new ?? old)?.key, let index = indexes[key.collection], id <= index.lastID
         else { return }
         let (before, after): ([ArraySlice<UInt8>], [ArraySlice<UInt8>]) = (Self.strings(of: old), Self.strings(of: new))
         guard before != after else { return }
-        try append(before, id: id, isRemoval: true, to: index)
-        try append(after, id: id, isRemoval: false, to: index)
+        append(before, id: id, isRemoval: true, to: index)
+        append(after, id: id, isRemoval: false, to: index)
+        if pendingBytes > Self.maxPendingBytes { try flush(connection) }
     }
 
     /// Declared or not, so that no change of the fields needs a new index.
@@ -118,23 +170,26 @@ struct SearchIndexes {
         return record.values.compactMap { $0.value.type == .string ? $0.value.bytes : nil }
     }
 
-    private mutating func append(_ strings: [ArraySlice<UInt8>], id: Int64, isRemoval: Bool, to index: Index)
-        throws(StoreError)
-    {
+    private mutating func append(_ strings: [ArraySlice<UInt8>], id: Int64, isRemoval: Bool, to index: Index) {
         guard !strings.isEmpty else { return }
         let text: String = SearchWord.indexedText(of: strings)
         pending.append((index.write, id, text, isRemoval))
         pendingBytes += text.utf8.count + MemoryLayout<Change>.stride
-        if pendingBytes > Self.maxPendingBytes { try flush() }
     }
 
     /// Call this before each commit. The sort is stable, so the changes of one id keep their order.
-    mutating func flush() throws(StoreError) {
+    mutating func flush(_ connection: borrowing Connection) throws(StoreError) {
         guard !pending.isEmpty else { return }
         defer { (pending, pendingBytes) = ([], 0) }
-        for change in pending.sorted(by: { $0.id < $1.id }) {
-            let command: String? = change.isRemoval ? "delete" : nil
-            try change.write.statement.run(command, change.id, change.text)
+        do throws(StoreError) {
+            for change in pending.sorted(by: { $0.id < $1.id }) {
+                let command: String? = change.isRemoval ? "delete" : nil
+                try change.write.statement.run(command, change.id, change.text)
+            }
+            // Otherwise FTS5 writes and merges its segments within the commit, after the check of the room.
+            try connection.execute("SAVEPOINT search; RELEASE search")
+        } catch .corrupt(let path, _), .failed(let path, _, _) {
+            throw .corrupt(path: path, reason: Self.damage)
         }
     }
 }

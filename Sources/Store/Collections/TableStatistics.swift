@@ -1,7 +1,7 @@
 /// Keeps the statistics of one table current. SQLite needs them to choose among indexes.
 struct TableStatistics {
     /// Any plan is fast on a smaller table.
-    private static let minRowCount: Int = 64
+    static let minRowCount: Int = 64
     /// A small table with many writes is analysed once in so many.
     private static let maxPause: Int = 1 << 16
 

@@ -27,7 +27,7 @@ extension Transaction {
         var bytes: Int = 0
         func takeOne(_ edit: CollectionTables.Edit) throws(StoreError) -> Bool {
             bytes += try take(edit, at: wall, broadcasts: bytes <= 2 * Self.editPartBytes)
-            return !inPart || bytes < Self.editPartBytes
+            return !inPart || bytes < min(Self.editPartBytes, bytesForLog)
         }
         while try state.tables.takeEdits(takeOne), !inPart {}
         state.tableWork.hasUnadmittedEdits = false

@@ -7,19 +7,25 @@ extension Transaction {
         collections.filter { state.tables.lacksRowids($0.name) && (!state.mayGoBack || $0.hasSearchIndex) }
     }
 
+    /// The collections that have lost a damaged table.
+    private var replaced: [CollectionLayout] { collections.filter { state.tables.isReplaced($0.name) } }
+
     /// An older release has no rowids in its tables, and does not maintain the search index.
     private var searched: [String] {
         collections.filter { $0.hasSearchIndex && state.tables.isCurrent($0.name) }.map(\.name)
     }
 
-    var hasBuilds: Bool { !state.search.areComplete || !state.tableWork.hasUnadmittedEdits && !outdated.isEmpty }
+    var hasBuilds: Bool {
+        !state.search.areComplete || !replaced.isEmpty || !state.tableWork.hasUnadmittedEdits && !outdated.isEmpty
+    }
 
     /// Makes the tables those of these collections. Throws `nameTaken`.
     mutating func declare(_ layouts: [CollectionLayout]) throws(StoreError) {
         state.tables.declared = layouts
         state.tables.isPreparing = false
         try reconcileCollections()
-        if let taken = layouts.first(where: { state.tables.tables[$0.name] == nil }) {
+        if let taken = layouts.first(where: { state.tables.tables[$0.name] == nil && !state.tables.isReplaced($0.name) }
+        ) {
             throw .nameTaken(path: path, name: taken.name)
         }
     }
@@ -28,15 +34,18 @@ extension Transaction {
     /// tables those of the declarations. Call this before any other work on records, so that no merge overwrites an edit
     /// unseen. A collection whose name is taken gets no table.
     mutating func reconcileCollections() throws(StoreError) {
-        try state.search.flush()
-        try state.history.reconcile(with: collections, at: wallReading.milliseconds, database.connection)
+        try state.search.flush(database.connection)
+        try DerivedStatistics.removeUnwanted(database.connection)
+        // To remove `history` from a declaration purges the collection's past.
+        changes.drops.purged.formUnion(
+            try state.history.reconcile(with: collections, at: wallReading.milliseconds, database.connection))
         try state.tables.open(database.connection)
         try state.search.open(keeping: searched, database.connection)
         let isAdmitted: Bool = admitsRecords
         let mayWait: Bool = state.tables.willStay
         changes.outside.invalidIDs += try state.tables.setInvalidRowsAside(
             inPart: isAdmitted && mayWait, database.connection)
-        if isAdmitted { try takeEdits(inPart: mayWait) }
+        if isAdmitted, !mayWait || !isShortOfRoom { try takeEdits(inPart: mayWait) }
         let renewed: [CollectionLayout] = try state.tables.log.isEmpty() ? outdated : []
         changes.outside += try state.tables.reconcile(
             renewing: renewed, withViews: state.wantsCheckViews, database.connection)
@@ -47,20 +56,31 @@ extension Transaction {
 
     /// Does one part of `TableWork`.
     mutating func advanceTables() throws(StoreError) {
+        guard !isShortOfRoom else { throw .diskFull(path: path) }
         guard state.tableWork.editCount == 0 else { return try takeNextEdits() }
         guard !state.tables.isPreparing else { return }
-        if !state.search.areComplete {
-            try database.connection.checkRoomForBuild()
-            try state.search.fillPart(database.connection)
-        } else if try !state.tables.buildPart(of: outdated, database.connection) {
-            try reconcileCollections()
+        guard replaced.isEmpty else { return try build(replaced) }
+        if state.search.areComplete {
+            // Nobody has asked for a table with the same fields, so it begins only if it is likely to fit.
+            try checkRoomForBuild(share: state.tables.isBuilding ? 0 : 0.5)
+            try build(outdated)
+        } else {
+            try checkRoomForBuild()
+            try state.search.fillPart(maxBytes: min(TableBuild.partBytes, bytesForLog), database.connection)
         }
+        try checkRoomForBuild()
+    }
+
+    private mutating func build(_ layouts: [CollectionLayout]) throws(StoreError) {
+        if try !state.tables.buildPart(of: layouts, database.connection) { try reconcileCollections() }
     }
 
     /// Builds a part of the tables for the next declarations. Returns whether more follows.
     mutating func prepareTables(for layouts: [CollectionLayout]) throws(StoreError) -> Bool {
         let changed: [CollectionLayout] = layouts.filter { !state.tables.fits($0) }
         state.tables.isPreparing = true
-        return try state.tables.buildPart(of: changed, database.connection)
+        guard try state.tables.buildPart(of: changed, database.connection) else { return false }
+        try checkRoomForBuild()
+        return true
     }
 }

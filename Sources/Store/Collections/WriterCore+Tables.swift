@@ -41,7 +41,7 @@ extension WriterCore {
         do throws(StoreError) {
             try transact { (transaction) throws(StoreError) in try transaction.advanceTables() }
         } catch {
-            if case .diskFull = error, !state.tables.isPreparing { abandonBuilds() }
+            if case .diskFull = error, state.tables.isBuilding, !state.tables.isPreparing { abandonBuilds() }
             throw error
         }
         saveTreeIfDue()

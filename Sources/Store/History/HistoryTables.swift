@@ -65,14 +65,16 @@ struct HistoryTables {
     /// `nil`: the record's collection keeps no history.
     func limits(of key: RowKey) -> HistoryLimits? { tables.isEmpty ? nil : tables[key.collection]?.limits }
 
-    /// Makes the tables of the declared histories, and drops the others.
+    /// Makes the tables of the declared histories, and drops the others. Returns the collections of those.
     mutating func reconcile(with declared: [CollectionLayout], at now: Int64, _ connection: borrowing Connection)
-        throws(StoreError)
+        throws(StoreError) -> [String]
     {
         let found: [String] = try connection.texts(
             "SELECT substr(name, 13) FROM sqlite_schema WHERE type = 'table' AND name GLOB 'acs_history:*'")
+        var dropped: [String] = []
         for name in found where RowKey.isCollectionName(name.utf8) {
             guard !declared.contains(where: { $0.name == name && $0.history != nil }) else { continue }
+            dropped.append(name)
             try connection.execute(
                 """
                 DROP TABLE \(Self.table(of: name)); DROP TABLE IF EXISTS \(Self.notes(of: name));
@@ -98,6 +100,7 @@ struct HistoryTables {
         try connection.execute("UPDATE acs_histories SET complete_since = \(now) WHERE complete_since ISNULL")
         tables = kept
         caughtUp = [:]
+        return dropped
     }
 
     /// Empties a collection's history, if it has one.

@@ -7,6 +7,8 @@ struct Drops {
 
     /// The collections whose marker the transaction has written or merged.
     fileprivate var arrived: Set<String> = []
+    /// The collections whose derived data may have traces of dropped records.
+    var purged: Set<String> = []
     /// The answers of `lastDrop` so far.
     fileprivate var times: [String: HybridTime?] = [:]
     /// The time of a watermark that the transaction has adopted, without ever having had its tombstones.
@@ -19,31 +21,58 @@ struct Drops {
     mutating func note(_ tombstone: UserRecord) {
         guard tombstone.key.text.utf8.starts(with: Self.prefix.utf8) else { return }
         arrived.insert(tombstone.key.id)
+        purged.insert(tombstone.key.id)
         times[tombstone.key.id] = tombstone.presence.stamp.time
     }
 }
 
 extension Transaction {
-    /// The records that one transaction of a drop deletes, by `Item.byteCount`, which is at least 128.
-    private var dropPageBytes: Int { 128 * min(2_048, room?.rowsPerTransaction ?? .max) }
+    /// The records that one transaction of a drop deletes.
+    private var dropPageBytes: Int { min(256 << 10, bytesForLog) }
 
     /// See `Store.drop`.
     mutating func drop(_ collection: String, after last: RowKey?) throws(StoreError)
         -> [RowKey]
     {
         // The marker would raise the format of a file that has nothing to drop.
-        guard state.recordVersion > 0 else { return [] }
+        guard state.recordVersion > 0 || state.tableWork.editCount > 0 else { return [] }
         guard admitsRecords else { throw .recordsNotAdmitted }
+        let end: RowKey? = try takeEdits(of: collection, after: last)
         let keys: [RowKey] = try database.connection.items(
             of: .collection(collection), after: last, maxBytes: dropPageBytes
         )
-        .map(\.key)
+        .map(\.key).filter { $0 <= end ?? $0 }
         for key in keys { try delete(key) }
         let marker: RowKey = Drops.marker(of: collection)
         let old: StoredRow? = try row(marker)
         let stamp: Stamp = try creation(after: old?.encoded.header.latestStamp.time, atMilliseconds: nil).1
         try writeLocal(EncodedRow(UserRecord(key: marker, presence: Register(.deleted, stamp))), over: old)
         return keys
+    }
+
+    /// Gives records to the next rows that other programs have written, so that the drop deletes them too. Returns the last
+    /// key if further ones wait.
+    private mutating func takeEdits(of collection: String, after last: RowKey?) throws(StoreError) -> RowKey? {
+        guard state.tableWork.editCount > 0, let layout = state.tables.tables[collection]?.layout else { return nil }
+        let next = try Statement(
+            """
+            SELECT record_id FROM acs_times _t WHERE collection = ?1 AND record_id > ?2
+              AND EXISTS (SELECT 1 FROM \(layout.quoted) WHERE id = _t.record_id) ORDER BY record_id
+            """, on: database.connection)
+        var end: RowKey? = last
+        var bytes: Int = 0
+        while bytes < dropPageBytes {
+            try next.bind([collection, end?.id ?? ""])
+            end = nil
+            while end == nil, try next.step() {
+                end = next.validText(0).flatMap { RowKey(collection: collection, id: $0) }
+            }
+            next.reset()
+            guard let end else { return nil }
+            try takeEdit(of: end)
+            bytes += try row(end)?.item?.byteCount ?? 0
+        }
+        return end
     }
 
     /// The time of the collection's latest drop, until its marker is garbage-collected.
@@ -54,12 +83,14 @@ extension Transaction {
         return time
     }
 
-    /// Empties the history of each collection whose marker has arrived, and deletes its conflicts from before the drop.
+    /// Purges history and derived data of each collection whose marker has arrived, and deletes its older conflicts.
     /// Call this after all writes of a transaction.
     mutating func finishDrops() throws(StoreError) {
         if let time = changes.drops.missedUpTo {
             try state.history.noteCollectedDeletes(upTo: time, at: wallReading.milliseconds, database.connection)
+            changes.drops.purged.formUnion(collections.map(\.name))
         }
+        for name in changes.drops.purged.sorted() { try purgeDerivedData(of: name) }
         for name in changes.drops.arrived.sorted() {
             guard let drop = try lastDrop(of: name) else { continue }
             try state.history.clear(name, at: wallReading.milliseconds, database.connection)

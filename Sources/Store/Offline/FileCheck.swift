@@ -28,7 +28,7 @@ package struct FileCheck: Sendable {
 
     /// Absolute.
     package let path: String
-    /// The first faults that SQLite finds in pages and indexes.
+    /// The first faults that SQLite finds in pages and indexes, other than those of derived data.
     package private(set) var integrityFaults: [String] = []
     /// The version of the tables, and the tables, indexes and triggers of this version that are missing.
     package private(set) var schema: (version: Int, missing: [String])
@@ -55,7 +55,7 @@ package struct FileCheck: Sendable {
         isTakingEdits = EditLog.isPartlyTaken(connection)
         if schema.version >= Schema.version { schema.missing = try Self.missingObjects(connection) }
         do throws(StoreError) {
-            integrityFaults = try connection.integrityFaults()
+            integrityFaults = try connection.withoutFTS { (plain) throws(StoreError) in try plain.integrityFaults() }
             label = try BackupLabel.read(connection)
             let cluster = try ClusterRecord.read(connection)
             let nodeID = NodeID(UInt64(bitPattern: try connection.integer("SELECT node_id FROM node")))

@@ -6,15 +6,13 @@ enum LeftLog {
     /// leaves file and log as they are. Takes about half a second per million rows. `false`: there was no such log,
     /// since the last end was clean.
     static func check(
-        _ connection: borrowing Connection, path: String, in files: any FileSystem
+        _ connection: borrowing Connection, path: String, in files: any FileSystem, _ cancellation: Cancellation? = nil
     ) throws(StoreError) -> Bool {
         guard files.size(of: path + "-wal") > 0 else { return false }
         var reason = "it cannot be read"
         do throws(StoreError) {
-            // The rows' checksums cover what the constraints say.
-            try connection.execute("PRAGMA ignore_check_constraints = ON")
-            defer { try? connection.execute("PRAGMA ignore_check_constraints = OFF") }
-            guard let fault = try connection.treeFault(path: path) else { return true }
+            // The upkeep rebuilds derived data, and so does a write that meets its damage.
+            guard let fault = try PageCheck(connection, cancellation).fault else { return true }
             reason = fault
         } catch .corrupt {
         } catch {

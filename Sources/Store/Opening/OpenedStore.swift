@@ -37,11 +37,20 @@ struct OpenedStore {
         lock = try file.lock()
         let cancellation = Cancellation(configuration.isCancelled)
         try Self.checkForeign(file, vfsName, cancellation)
+        // A process that was killed may have left an unfinished copy, which takes the room for this start.
+        try? configuration.files.remove(path + Snapshot.suffix)
         let connection = try Connection(path: path, mode: .readWrite, vfsName: vfsName)
         cancellation.watch(connection)
         let opening: Opening
         do throws(StoreError) {
-            let hasLog = try Self.prepare(connection, configuration, path)
+            let hasLog = try Self.prepare(connection, configuration, path, cancellation)
+            if hasLog,
+                try DiskRoom(of: WatchedFiles(database: path, in: configuration.files), connection)?.admitsWrites
+                    == false
+            {
+                // The log of the last run may have the room that this start needs.
+                try? connection.execute("PRAGMA wal_checkpoint(TRUNCATE)")
+            }
             opening = try connection.withTemporaryFiles(in: configuration.files) {
                 () throws(StoreError) in try Opening(connection, configuration, path: file.path, checksIndexes: hasLog)
             }
@@ -52,8 +61,7 @@ struct OpenedStore {
         }
         cancellation.letGo(connection)
         nodeID = opening.nodeID
-        // A process that was killed may have left an unfinished copy.
-        for suffix in [FileRecovery.suffix, Snapshot.suffix] { try? configuration.files.remove(path + suffix) }
+        try? configuration.files.remove(path + FileRecovery.suffix)
         let files = WatchedFiles(database: path, in: configuration.files)
         committed = BatchQueue<EncodedRow>(
             maxBytes: Self.maxCommittedBytes, maxCount: Self.maxCommittedRows, size: { $0.bytes.count })
@@ -70,7 +78,6 @@ struct OpenedStore {
         // A damaged index is no reason to refuse the file. Its repair reads the names again.
         shared.undeclared.value = (try? connection.undeclaredCollections(besides: configuration.collections)) ?? []
         shared.resumeKey = try BulkLoad.lastKey(connection)
-        shared.hasUncheckedIndexes.set(opening.hasUncheckedIndexes)
         // A node that stands alone has no first sync to resume.
         shared.isBulkLoadOver.set(configuration.place == nil && shared.resumeKey != nil)
         let source: ReaderSource = ReaderSource(files)
@@ -90,7 +97,7 @@ struct OpenedStore {
                 onOutsideChanges: configuration.onOutsideChanges))
         self.rows = IndexedRows(shared: shared)
         streamStart = opening.streamStart
-        shared.nextExpiry = try core.database.rows.records.nextExpiry()
+        shared.nextExpiry = try? core.database.rows.records.nextExpiry()
         try core.declareCollections()
         try? core.endBulkLoadIfDue()
         // Each reader parses the schema. That is final now, and the writer has freed the memory of its comparison.
@@ -145,7 +152,8 @@ struct OpenedStore {
     /// Sets up the connection, and checks the file with its log before anything is written.
     /// Returns whether a log was left.
     private static func prepare(
-        _ connection: borrowing Connection, _ configuration: StoreConfiguration, _ path: String
+        _ connection: borrowing Connection, _ configuration: StoreConfiguration, _ path: String,
+        _ cancellation: Cancellation
     ) throws(StoreError) -> Bool {
         try connection.prepareForWriting(configuration, path: path)
         // The second check is of the file with its log, which SQLite has now replayed or rolled back.
@@ -155,6 +163,6 @@ struct OpenedStore {
         {
             throw .foreign(path: path, found: found)
         }
-        return try LeftLog.check(connection, path: path, in: configuration.files)
+        return try LeftLog.check(connection, path: path, in: configuration.files, cancellation)
     }
 }

@@ -12,8 +12,6 @@ struct Opening {
     /// Its bound is durable.
     private(set) var clock: HybridClock
     private(set) var streamStart: UInt64 = 0
-    /// See `SharedIndex.hasUncheckedIndexes`.
-    private(set) var hasUncheckedIndexes: Bool = false
     /// SQLite's data version when the rows were read.
     private(set) var dataVersion: Int64 = 0
 
@@ -25,9 +23,12 @@ struct Opening {
         do throws(StoreError) {
             opening = try Self.read(connection, configuration, path, wall, checksIndexes: checksIndexes)
         } catch .corrupt(let path, let reason) {
-            // Perhaps only an index is damaged, and a change has met one of its entries.
-            guard !checksIndexes else { throw .corrupt(path: path, reason: reason) }
+            // Perhaps only an index or the saved tree is damaged.
+            let parts: [DerivedPart] = try PageCheck(connection).parts.filter { [.tree, .indexes].contains($0.kind) }
+            guard !checksIndexes || !parts.isEmpty else { throw .corrupt(path: path, reason: reason) }
+            try connection.transaction { () throws(StoreError) in for part in parts { try connection.recreate(part) } }
             opening = try Self.read(connection, configuration, path, wall, checksIndexes: true)
+            opening.loaded.changes.damagedIndexes += parts.count
         }
         // The log is switched on only now, so that a new file has this program's mark in its header from the beginning.
         guard try connection.text("PRAGMA journal_mode = WAL") == "wal" else {
@@ -64,10 +65,7 @@ struct Opening {
                 nodeID: nodeID, cluster: cluster, clock: HybridClock(bound: bound),
                 keeper: TreeKeeper(minUnsavedCount: configuration.minUnsavedRows))
             opening.loaded.changes.dropped = dropped
-            if try opening.restore(connection) {
-                opening.hasUncheckedIndexes = checksIndexes
-                return opening
-            }
+            if try opening.restore(connection) { return opening }
             try opening.load(
                 Loader(
                     path: path, nodeID: nodeID, hasher: cluster.hasher, wall: wall, skipsSpoiltRows: false,

@@ -9,19 +9,10 @@ extension Reader {
         do throws(StoreError) { return try recordByKey.record(key: key)?.encoded } catch .rowChanged { return nil }
     }
 
-    /// Call this in each snapshot before `tableShows`, since a reload may have replaced tables.
+    /// Call this in each snapshot of a query, since a reload may have replaced tables.
     func forgetReplacedTables() throws(StoreError) {
         let version: Int64 = Int64(try integer(SQLText("PRAGMA schema_version")))
-        if version != tablesVersion { (tables, sources, tablesVersion) = ([:], [:], version) }
-    }
-
-    /// Whether the collection's table, if there is one, shows the living record or an edit of it.
-    func tableShows(_ record: UserRecord) throws(StoreError) -> Bool {
-        let name = record.key.collection
-        if tables[name] == nil, let layout = try connection.layout(of: name) {
-            tables[name] = try CollectionTable(layout, on: connection)
-        }
-        return try tables[name]?.shows(record) == false ? try hasWaitingEdit(of: record.key) : true
+        if version != tablesVersion { (sources, tablesVersion) = ([:], version) }
     }
 
     /// Whether another program has written the row, and its record does not have that yet.

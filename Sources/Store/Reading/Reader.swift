@@ -15,11 +15,9 @@ final class Reader {
     private let todoByExternID: Statement
     let lookup: RowLookup
     let recordByKey: RowScanner
-    /// The tables of collections that the scrub has met.
-    var tables: [String: CollectionTable] = [:]
     /// The tables that queries have read.
     var sources: [String: TableSource] = [:]
-    /// The version of the schema that `tables` and `sources` are of.
+    /// The version of the schema that `sources` are of.
     var tablesVersion: Int64 = 0
     /// The last queries of lists.
     var queries: [PreparedQuery] = []

@@ -4,55 +4,80 @@ internal import CACSSQLite
 /// program, which is no damage.
 extension Connection {
     private static let maxFaultCount: Int = 5
+    /// SQLite 3.46 counts the entries of each index in its quick check. Such an index is a sound tree, and can be built anew.
+    private static let miscount: String = "wrong # of entries in index"
 
-    /// The first faults that `PRAGMA integrity_check` finds in pages and indexes.
-    borrowing func integrityFaults() throws(StoreError) -> [String] {
-        var isWhole: Bool = true
-        var faults: [String] = []
-        do throws(StoreError) {
-            faults = try texts("PRAGMA integrity_check(\(Self.maxFaultCount))").filter { $0 != "ok" }
-            guard !faults.isEmpty else { return [] }
-        } catch {
-            guard error.lacksFunction else { throw error }
-            isWhole = false
+    /// Runs `body` on a connection without FTS5. From 3.44 on, SQLite's checks would include the search indexes, so their
+    /// verdict would depend on the version. That connection may see only what is committed.
+    func withoutFTS<Value>(
+        _ cancellation: Cancellation? = nil, _ body: (borrowing Connection) throws(StoreError) -> Value
+    )
+        throws(StoreError) -> Value
+    {
+        guard try integer("SELECT 1 FROM sqlite_schema WHERE type = 'table' AND rootpage = 0") == 1 else {
+            return try body(self)
         }
+        let other: Connection = try sibling()
+        cancellation?.watch(other)
+        return try body(other)
+    }
+
+    private func sibling() throws(StoreError) -> Connection {
+        var system: UnsafeMutablePointer<sqlite3_vfs>?
+        sqlite3_file_control(handle, "main", SQLITE_FCNTL_VFS_POINTER, &system)
+        let other = try Connection(
+            path: path, mode: .inspection(isImmutable: isImmutable),
+            vfsName: system.map { String(cString: $0.pointee.zName) })
+        sqlite3_create_module(other.handle, "fts5", nil, nil)
+        IndexSums.register(on: other.handle)
+        return other
+    }
+
+    /// The first faults that `PRAGMA integrity_check` finds in pages and indexes. Those of derived data are left out.
+    func integrityFaults() throws(StoreError) -> [String] {
+        do throws(StoreError) { if try text("PRAGMA integrity_check(1)") == "ok" { return [] } } catch {
+            guard error.lacksFunction || error.isDamage else { throw error }
+        }
+        let pages = try PageCheck(self)
+        if let fault = pages.fault { return [fault] }
         // Another program may also have replaced one of SQLite's functions. No index of the node has an expression.
-        let computed: [String] =
+        var ignored: [String] =
             (try? texts(
                 "SELECT s.name FROM sqlite_schema s, pragma_index_xinfo(s.name) WHERE s.type = 'index' AND cid = -2"))
             ?? []
-        guard !isWhole || !computed.isEmpty else { return faults }
-        faults = try faultsOfParts(by: "integrity_check")
+        for kind in DerivedKind.allCases where kind != .keys { ignored += try kind.names(self) }
+        for part in pages.parts {
+            ignored += try texts("SELECT tbl_name FROM sqlite_schema WHERE name = \(part.name.literalForSQL)")
+        }
+        let faults: [String] = try faults(of: checkableTables().filter { !ignored.contains($0) }, by: "integrity_check")
         return Array(
-            faults.filter { fault in !computed.contains { fault.hasSuffix(" index \($0)") } }.prefix(Self.maxFaultCount)
-        )
+            faults.filter { fault in !ignored.contains { fault.hasSuffix(" index \($0)") } }.prefix(Self.maxFaultCount))
     }
 
     /// The first fault that `PRAGMA quick_check` finds in the file's trees; `nil`: none. SQLite reports a read that
     /// has failed like damage, in words. For such a report this throws `ioError`.
-    borrowing func treeFault(path: String) throws(StoreError) -> String? {
-        // SQLite 3.46 also counts the entries of each index here. Such an index is a sound tree, and can be built anew.
-        let miscount: String = "wrong # of entries in index"
+    func treeFault(path: String) throws(StoreError) -> String? {
         var report: String
         do throws(StoreError) {
             report = try text("PRAGMA quick_check(1)")
-            if report.hasPrefix(miscount) {
-                report = try texts("PRAGMA quick_check").first { !$0.hasPrefix(miscount) } ?? "ok"
+            if report.hasPrefix(Self.miscount) {
+                report = try texts("PRAGMA quick_check").first { !$0.hasPrefix(Self.miscount) } ?? "ok"
             }
         } catch {
             guard error.lacksFunction else { throw error }
-            report = try faultsOfParts(by: "quick_check").first { !$0.hasPrefix(miscount) } ?? "ok"
+            var found: [String] = try pageFault().map { [$0] } ?? []
+            if found.isEmpty { found = try faults(of: checkableTables(), by: "quick_check") }
+            report = found.first { !$0.hasPrefix(Self.miscount) } ?? "ok"
         }
         if let code = Self.readFailure(in: report) { throw .ioError(path: path, reason: "code \(code)") }
-        return report == "ok" ? nil : report
+        // Unused pages are the last of the faults of pages.
+        return report == "ok" || report.hasSuffix("never used") && hasLostPages ? nil : report
     }
 
     /// The first fault in the pages of all trees and of the free list; `nil` also if SQLite cannot tell. For that any
     /// collation will do. It gets a connection of its own, since a write with that collation would spoil an index.
     private borrowing func pageFault() throws(StoreError) -> String? {
-        let name = sqlite3_db_filename(handle, "main")
-        let other = try Connection(
-            path: name.map { String(cString: $0) } ?? "", mode: .inspection(isImmutable: isImmutable))
+        let other: Connection = try sibling()
         sqlite3_collation_needed(other.handle, nil) { _, connection, _, name in
             sqlite3_create_collation(connection, name, SQLITE_UTF8, nil) { _, _, _, _, _ in 0 }
         }
@@ -67,13 +92,28 @@ extension Connection {
         }
     }
 
-    /// Checks the pages, and then runs the pragma on each table that SQLite can check.
-    private borrowing func faultsOfParts(by pragma: String) throws(StoreError) -> [String] {
-        if let fault = try pageFault() { return [fault] }
+    /// SQLite takes a name that begins like a number for the most faults to report.
+    func checkableTables() throws(StoreError) -> [String] {
+        try texts("SELECT name FROM sqlite_schema WHERE type = 'table' AND rootpage > 0 AND name NOT GLOB '[-+0-9]*'")
+    }
+
+    /// Whether a table and its indexes pass the quick check.
+    func hasSoundPages(_ table: String) throws(StoreError) -> Bool {
+        do throws(StoreError) {
+            let found: [String] = try faults(of: [table], by: "quick_check")
+            if let code = found.compactMap(Self.readFailure).first {
+                throw .ioError(path: path, reason: "code \(code)")
+            }
+            return found.allSatisfy { $0.hasPrefix(Self.miscount) }
+        } catch .corrupt {
+            return false
+        }
+    }
+
+    /// Runs the pragma on each of these tables that SQLite can check.
+    private func faults(of tables: [String], by pragma: String) throws(StoreError) -> [String] {
         var faults: [String] = []
-        // SQLite takes a name that begins like a number for the most faults to report.
-        let names: String = "SELECT quote(name) FROM sqlite_schema WHERE type = 'table' AND rootpage > 0"
-        for table in try texts(names + " AND name NOT GLOB '[-+0-9]*'") {
+        for table in tables.map(\.literalForSQL) {
             do throws(StoreError) { faults += try texts("PRAGMA \(pragma)(\(table))").filter { $0 != "ok" } } catch {
                 guard error.lacksFunction else { throw error }
             }

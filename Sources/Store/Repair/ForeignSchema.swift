@@ -133,6 +133,9 @@ enum ForeignSchema {
 }
 
 extension String {
+    /// This name as a value, for the text of a statement.
+    var literalForSQL: String { "'" + unicodeScalars.map { $0 == "'" ? "''" : String($0) }.joined() + "'" }
+
     /// This name of a table, index or column, for the text of a statement.
     var quotedForSQL: String {
         "\"" + unicodeScalars.map { $0 == "\"" ? "\"\"" : String($0) }.joined() + "\""

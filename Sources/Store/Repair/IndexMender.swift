@@ -26,7 +26,8 @@ struct IndexMender {
     func mend(_ spaces: [RowSpace], damaged: [RowReference], _ connection: borrowing Connection) throws(StoreError) {
         for reference in damaged where reference.space.kind == .todo { try rows.checkKey(of: reference) }
         // If a damaged index leads into another tree, emptying the index would destroy that tree.
-        if let fault = try connection.treeFault(path: path) { throw .corrupt(path: path, reason: fault) }
+        let fault: String? = try connection.withoutFTS { (plain) throws(StoreError) in try plain.treeFault(path: path) }
+        if let fault { throw .corrupt(path: path, reason: fault) }
         var merged: [(reference: RowReference, row: EncodedRow?)] = []
         for each in try namesakes(connection) { merged.append(try unite(each)) }
         for space in spaces { try connection.execute("REINDEX \(space.rawValue)") }

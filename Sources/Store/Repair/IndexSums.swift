@@ -25,29 +25,6 @@ struct IndexSums {
         if row.isTrue(3) { createdAtOfCompleted &+= created }
     }
 
-    /// Whether all indexes hold what their tables hold. Reads the tables, but makes no rows of them. It reads a snapshot
-    /// on a connection of its own, so it may run on any thread while the store writes.
-    static func areAllSound(in files: WatchedFiles, isCancelled: @escaping @Sendable () -> Bool) throws(StoreError)
-        -> Bool
-    {
-        let (reader, cancellation): (Reader, Cancellation) = (try Reader(files), Cancellation(isCancelled))
-        register(on: reader.connection.handle)
-        cancellation.watch(reader.connection)
-        defer { cancellation.letGo(reader.connection) }
-        do throws(StoreError) {
-            try reader.connection.beginSnapshot()
-            for space in RowSpace.allCases {
-                var sums = IndexSums(space)
-                let rows = try RowScanner(space, .indexedColumns, on: reader.connection)
-                while try rows.next() { sums.note(rows.statement) }
-                guard try sums.faults(reader.connection).isEmpty else { return false }
-            }
-        } catch .corrupt {
-            return false
-        }
-        return true
-    }
-
     /// The sum of an intact index on these columns; `nil` for other columns.
     private func sum(of columns: [String]) -> UInt64? {
         var sum: UInt64 = 0
@@ -107,7 +84,7 @@ struct IndexSums {
     // MARK: The sum as an SQL function, which saves most of the cost of stepping through the entries
 
     /// Takes an id and values, and returns the sum of the values' hashes.
-    private static let function = "acs_index_sum"
+    static let function = "acs_index_sum"
 
     /// Call this once for each connection that loads rows. Without it, SQLite refuses the scans.
     static func register(on connection: OpaquePointer) {

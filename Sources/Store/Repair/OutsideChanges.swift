@@ -8,7 +8,7 @@ package struct OutsideChanges: Hashable, Sendable {
     package var removed = 0
     /// Changed by a flipped bit on the disk, or by a program that bypassed the triggers.
     package var damaged = 0
-    /// Indexes that did not hold what their tables hold, and were rebuilt.
+    /// Indexes and other derived data that differed from the rows, and were rebuilt.
     package var damagedIndexes = 0
     /// Buckets of the hash tree that the scrub found to differ from the tables.
     package var mismatchedBuckets = 0

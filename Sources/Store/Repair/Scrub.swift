@@ -57,20 +57,16 @@ extension SharedIndex {
 }
 
 extension Reader {
-    /// Whether the tables have the rows of the bucket, each living one is found by its key, and each record is in its
-    /// collection's table.
+    /// Whether the tables have the rows of the bucket, and each living one is found by its key.
     func holds(_ bucket: Scrub.Bucket) throws(StoreError) -> Bool {
         var sum: UInt128 = 0
         do throws(StoreError) {
-            try forgetReplacedTables()
             for reference in bucket.references {
                 guard let row = try lookup.verifiedRow(reference) else { return false }
                 if reference.space == .todos, try todo(.externID(row.key.text.string))?.id != reference.id {
                     return false
                 }
-                if reference.space == .records {
-                    guard let record = try record(row.key)?.record, try tableShows(record) else { return false }
-                }
+                if reference.space == .records, try record(row.key) == nil { return false }
                 sum &+= bucket.hasher.digest(row).rowHash
             }
         } catch .corrupt {

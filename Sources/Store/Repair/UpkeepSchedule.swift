@@ -9,7 +9,7 @@ package import Transport
 package struct UpkeepSchedule: Sendable {
     /// Each job is a function of `Store`.
     package enum Job: Equatable, Sendable {
-        case prove, scrub, checkIndexes, advanceTables
+        case prove, scrub, advanceTables
         case repair(isAfterScrub: Bool)
         case collect(age: Duration)
         case shrink(isRepeated: Bool)
@@ -23,7 +23,6 @@ package struct UpkeepSchedule: Sendable {
         let floor: Floor
         let tombstoneCount: Int
         let rescuedCount: Int
-        var hasUncheckedIndexes: Bool = false
         var hasTableWork: Bool = false
     }
 
@@ -32,7 +31,6 @@ package struct UpkeepSchedule: Sendable {
         var prove: EngineInstant? = .zero
         var scrub: EngineInstant?
         var repair = EngineInstant.zero
-        var checkIndexes: EngineInstant = .zero
         var advanceTables: EngineInstant?
         /// A write may bring work on tables while the repair pauses.
         var look: EngineInstant = .zero
@@ -73,7 +71,6 @@ package struct UpkeepSchedule: Sendable {
         due.advanceTables = store.hasTableWork ? due.advanceTables ?? now : nil
         func isDue(_ deadline: EngineInstant?) -> Bool { deadline.map { $0 <= now } ?? false }
         if isDue(due.repair) { return isDue(due.scrub) ? .scrub : .repair(isAfterScrub: isAfterScrub) }
-        if store.hasUncheckedIndexes, isDue(due.checkIndexes) { return .checkIndexes }
         if let age = gcInterval, store.tombstoneCount > 0, isDue(due.collect) { return .collect(age: age) }
         if isDue(due.shrink) { return .shrink(isRepeated: isShrinkRepeated) }
         if isDue(due.advanceTables) { return .advanceTables }
@@ -91,7 +88,6 @@ package struct UpkeepSchedule: Sendable {
         // Other writes get a third of the writer's time.
         case (.advanceTables, .unfinished): due.advanceTables = now + min(duration / 2, .milliseconds(100))
         case (.advanceTables, _): due.advanceTables = Self.tick(now, after: .seconds(1))
-        case (.checkIndexes, _): due.checkIndexes = Self.tick(now, after: duration * 9)
         case (.repair, _): (due.repair, isAfterScrub) = (Self.tick(now, after: duration * 9), false)
         // A step that fails is made again. The repair reports a cause that lasts.
         case (.scrub, .failed): due.scrub = Self.tick(now)
@@ -118,6 +114,6 @@ extension SharedIndex {
         let (state, tombstoneCount) = gc
         return UpkeepSchedule.Status(
             floor: state.floor, tombstoneCount: tombstoneCount, rescuedCount: rescuedCount,
-            hasUncheckedIndexes: hasUncheckedIndexes.isSet, hasTableWork: tableWork.value.isDue)
+            hasTableWork: tableWork.value.isDue)
     }
 }

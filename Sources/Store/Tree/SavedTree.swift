@@ -126,6 +126,15 @@ enum SavedTree {
 
     // MARK: Reading
 
+    /// Whether each part fits its checksum.
+    static func isSound(_ connection: borrowing Connection) throws(StoreError) -> Bool {
+        let parts = try Statement("SELECT value, checksum FROM tree", on: connection)
+        while try parts.step() {
+            guard RowChecksum.of(parts.withRawBytes(0) { Array($0) }) == parts.integer(1) else { return false }
+        }
+        return true
+    }
+
     /// `nil`: there is no saved tree, it is damaged, or it is not that of these tables. All rows must be read then.
     static func restore(
         of cluster: ClusterIdentity, _ connection: borrowing Connection

@@ -22,8 +22,6 @@ final class SharedIndex: @unchecked Sendable {
     private var lastBulkKey: RowKey?
     /// The end of the bulk load was asked for. No other one begins.
     let isBulkLoadOver: AtomicFlag = AtomicFlag()
-    /// The last process has crashed, and the indexes were not compared with their tables since.
-    let hasUncheckedIndexes: AtomicFlag = AtomicFlag()
     /// See `Store.committedRowCount`.
     let committedRows = AtomicCount()
     /// See `Store.changedRowCount`.

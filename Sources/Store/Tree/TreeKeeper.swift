@@ -64,6 +64,12 @@ struct TreeKeeper {
         isAuditDue = false
     }
 
+    /// The saved tree is gone, and the one in memory is right. So a save is due.
+    mutating func noteLostCopy() {
+        if lastID != nil { unsavedCount += Self.maxUnsavedCount }
+        lastID = nil
+    }
+
     /// Removes the saved tree, and saves none until all rows were read.
     mutating func forget(_ connection: borrowing Connection) throws(StoreError) {
         try SavedTree.clear(connection)

@@ -13,16 +13,17 @@ struct DiskGauge {
         guard files.system.vfsName == nil else { return nil }
         let now: ContinuousClock.Instant = .now
         if let last, now - last.time < Self.interval { return last.capacity }
-        let measured: Int64? = Self.measure(files)
+        let measured: Int64? = Self.measure(files, below: Self.ampleBytes)
         last = (now, measured)
         return measured
     }
 
-    private static func measure(_ files: WatchedFiles) -> Int64? {
+    /// `nil` also if `limit` bytes are free.
+    static func measure(_ files: WatchedFiles, below limit: Int64 = 1 << 60) -> Int64? {
         var status: statvfs = .init()
-        guard statvfs(files.path, &status) == 0, status.f_blocks > 0 else { return nil }
+        guard files.system.vfsName == nil, statvfs(files.path, &status) == 0, status.f_blocks > 0 else { return nil }
         let free: Double = Double(status.f_bavail) * Double(status.f_frsize)
-        guard free < Double(ampleBytes) else { return nil }
+        guard free < Double(limit) else { return nil }
         return Int64(free) + files.system.size(of: files.path) + files.system.size(of: files.path + "-wal")
     }
 }

@@ -11,6 +11,11 @@ struct DiskRoom: Equatable {
     /// The part of `fileBytes` that is in free pages.
     let freePageBytes: Int64
 
+    /// Whether tables and search indexes may be built. They stop earlier than clients. `share`: see `checkRoomForBuild`.
+    func admitsBuild(share: Double) -> Bool {
+        unusedBytes - Int64(Double(fileBytes - freePageBytes) * share) >= reserve + reserve / 4
+    }
+
     /// Whether clients may do more than delete.
     var admitsWrites: Bool { unusedBytes >= reserve }
 
@@ -33,4 +38,19 @@ struct DiskRoom: Equatable {
 
     private var reserve: Int64 { min(max(capacity / 4, Self.reserveRange.lowerBound), Self.reserveRange.upperBound) }
     private var unusedBytes: Int64 { capacity - fileBytes + freePageBytes }
+}
+
+extension DiskRoom {
+    /// As the connection sees the file now; `nil`: the disk does not tell its size, or is simulated.
+    init?(of files: WatchedFiles, _ connection: borrowing Connection) throws(StoreError) {
+        guard let capacity = DiskGauge.measure(files) else { return nil }
+        try self.init(capacity: capacity, connection)
+    }
+
+    init(capacity: Int64, _ connection: borrowing Connection) throws(StoreError) {
+        let pageBytes: Int64 = try connection.integer("PRAGMA page_size")
+        self.init(
+            capacity: capacity, fileBytes: try connection.integer("PRAGMA page_count") * pageBytes,
+            freePageBytes: try connection.integer("PRAGMA freelist_count") * pageBytes)
+    }
 }

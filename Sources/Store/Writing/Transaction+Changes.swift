@@ -17,6 +17,8 @@ extension Transaction {
         var undeclared: [String]?
         /// Whether a delete has made a history grow. Only then may a nearly full disk cost old versions.
         var hasDeleteInHistory: Bool = false
+        /// The collections with a search index from which records were deleted.
+        var deletedInSearch: Set<String> = []
         var drops: Drops = Drops()
         /// The last key that a bulk load has brought.
         var lastBulkKey: RowKey?

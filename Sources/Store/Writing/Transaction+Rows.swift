@@ -179,7 +179,7 @@ extension Transaction {
         let firstID: Int64 = try database.rows.storage(of: kind).insert(rows, database.connection)
         if kind == .record { try state.tables.show(new: rows.compactMap(\.record), database.connection) }
         for (row, id) in zip(rows, firstID...) {
-            try state.search.show(row.record, after: nil, id: id)
+            try state.search.show(row.record, after: nil, id: id, database.connection)
             let stored: StoredRow = StoredRow(
                 reference: RowReference(RowSpace(kind, isDeleted: false), id), encoded: row)
             if areLocal { try keepHistory(from: nil, to: row, origin: nil) }
@@ -205,7 +205,14 @@ extension Transaction {
     /// Makes table and search index follow a record that has, or had, this id in `acs_records`.
     private mutating func show(_ new: UserRecord?, after old: UserRecord?, key: RowKey, id: Int64) throws(StoreError) {
         try state.tables.show(new, after: old, key: key)
-        try state.search.show(new, after: old, id: id)
+        guard state.search.covers(key) else { return }
+        try state.search.show(new, after: old, id: id, database.connection)
+        guard let old, !old.isDeleted, old.presence.stamp != new?.presence.stamp else { return }
+        changes.deletedInSearch.insert(key.collection)
+        // The marker of a drop may overtake its deletes.
+        if let drop = try lastDrop(of: key.collection), old.isDropped(at: drop, by: new) {
+            changes.drops.purged.insert(key.collection)
+        }
     }
 
     /// Notes a change for the tree, and for readers. These know a record until its expiry was reported.

@@ -13,6 +13,9 @@ struct Transaction {
         var sortsInFiles: Bool = false
         /// The objects of other programs that the transaction does without.
         var suspects: ForeignSchema.Suspects?
+        /// See `isShortOfRoom`.
+        var savesRoom: Bool = false
+        var rebuilt: [DerivedPart] = []
         /// Whether the transaction repairs damage. Further damage then starts no other repair.
         var isRepair: Bool = false
     }
@@ -26,7 +29,7 @@ struct Transaction {
 
     let database: WriterConnection
     let context: WriterContext
-    let options: Options
+    var options: Options
     let start: Start
     /// As the body begins; `nil`: the disk has ample room.
     var room: DiskRoom?
@@ -50,6 +53,7 @@ struct Transaction {
         self.database = database
         self.context = context
         self.options = options
+        try giveUpBuildsWithoutRoom()
     }
 
     var path: String { database.files.path }
@@ -61,17 +65,12 @@ struct Transaction {
     mutating func finishDerivedData(_ shared: SharedIndex) throws(StoreError) {
         try finishDrops()
         try makeRoomForDeletes()
-        try state.search.flush()
+        try state.search.flush(database.connection)
         // Otherwise a repair is about to follow, and an index may be damaged.
         if state.tree.isWhole { try state.tables.gatherStatistics(database.connection) }
         if shared.isBulkLoadOver.isSet { changes.lastBulkKey = nil }
         if let key = changes.lastBulkKey { try BulkLoad.note(key, database.connection) }
         state.tableWork.hasBuilds = hasBuilds
-    }
-
-    private mutating func makeRoomForDeletes() throws(StoreError) {
-        guard let bytes = room?.historyBytesToFree, bytes > 0, changes.hasDeleteInHistory else { return }
-        try state.history.trimOldest(bytes: bytes, database.connection)
     }
 
     /// Stores what differs from the `committed` state, and makes the transaction durable.

@@ -93,9 +93,11 @@ final class WriterConnection {
         let pageBytes = try connection.integer("PRAGMA page_size")
         let free = try connection.integer("PRAGMA freelist_count") * pageBytes
         let used = try connection.integer("PRAGMA page_count") * pageBytes - free
-        let isDue = free >= used && used <= 32 << 20
+        let isDue = (free >= used || connection.hasLostPages) && used <= 32 << 20
         guard isDue || isRepeated, !isLogCut else { return true }
-        do throws(StoreError) { if isDue { try connection.execute("VACUUM") } } catch {
+        do throws(StoreError) {
+            if isDue { try connection.execute("VACUUM; DROP TABLE IF EXISTS acs_lost_pages") }
+        } catch {
             if case .diskFull = error { noteFullDisk() }
             // Only the program that has the function can build its index anew. The free pages stay for later writes.
             guard error.lacksFunction else { throw error }
@@ -169,10 +171,7 @@ final class WriterConnection {
     /// As the transaction under way sees it; `nil`: there is ample room.
     func room() throws(StoreError) -> DiskRoom? {
         guard let capacity = gauge.capacity(for: files) else { return nil }
-        let pageBytes: Int64 = try connection.integer("PRAGMA page_size")
-        return DiskRoom(
-            capacity: capacity, fileBytes: try connection.integer("PRAGMA page_count") * pageBytes,
-            freePageBytes: try connection.integer("PRAGMA freelist_count") * pageBytes)
+        return try DiskRoom(capacity: capacity, connection)
     }
 
     /// Empties a log that takes much of the remaining room. Call this between transactions.

@@ -5,14 +5,15 @@ extension WriterCore {
         case emptyLog
         /// SQLite does not tell whether an index of another program has failed.
         case suspend(ForeignSchema.Suspects)
-        case readAllRows
+        case saveRoom, rebuildDerivedData, readAllRows
 
         /// In the order in which they are tried.
         static func all(for error: StoreError) -> [Remedy] {
             switch error {
-            case .diskFull: [.emptyLog]
+            case .diskFull: [.emptyLog, .saveRoom]
             case .failed: ForeignSchema.Suspects.allCases.map(suspend)
-            case .corrupt, .rowChanged: [.readAllRows]
+            case .corrupt: [.rebuildDerivedData, .readAllRows]
+            case .rowChanged: [.readAllRows]
             default: []
             }
         }
@@ -41,7 +42,7 @@ extension WriterCore {
                 var isRemedied: Bool = false
                 for remedy in Remedy.all(for: error) where !isRemedied && !tried.contains(remedy) {
                     tried.append(remedy)
-                    isRemedied = try apply(remedy, to: &options)
+                    isRemedied = try apply(remedy, for: error, to: &options)
                 }
                 guard isRemedied else { throw error.lasting }
             }
@@ -49,13 +50,19 @@ extension WriterCore {
     }
 
     /// Returns `false` if the remedy cannot help.
-    private func apply(_ remedy: Remedy, to options: inout Transaction.Options) throws(StoreError) -> Bool {
+    private func apply(_ remedy: Remedy, for error: StoreError, to options: inout Transaction.Options)
+        throws(StoreError) -> Bool
+    {
         switch remedy {
         case .emptyLog: if room == nil { database.checkpoint() } else { _ = database.emptyLogAfterQuickReads() }
         case .suspend(let suspects):
             guard (try? ForeignSchema.hasSuspects(database.connection)) == true else { return false }
             options.suspects = suspects
             options.sortsInFiles = true
+        case .saveRoom:
+            options.savesRoom = true
+            return room != nil
+        case .rebuildDerivedData: return (try? rebuildDerivedData(after: error)) == true
         case .readAllRows:
             guard !isUnreadable else { return false }
             try readAfterDamage()

@@ -43,6 +43,7 @@ final class WriterCore {
             var transaction = try Transaction(on: database, from: state, context, options)
             defer { room = transaction.room }
             isUnreadable = transaction.followsOutsideWrite
+            try transaction.rebuildDerivedData()
             guard try transaction.absorbOutsideWrites(news.shared) else {
                 database.connection.rollBack()
                 return nil

@@ -20,11 +20,12 @@ struct CheckCommand: ParsableCommand {
 
     func run() throws {
         let check = try FileCheck(file)
-        try result.show(Self.lines(check).joined(separator: "\n"), Self.json(check))
-        guard check.faults.isEmpty else { throw ExitCode.failure }
+        let derived = try DerivedCheck(after: check)
+        try result.show(Self.lines(check, derived).joined(separator: "\n"), Self.json(check, derived))
+        guard check.faults.isEmpty, derived.faults.isEmpty else { throw ExitCode.failure }
     }
 
-    private static func lines(_ check: FileCheck) -> [String] {
+    private static func lines(_ check: FileCheck, _ derived: DerivedCheck) -> [String] {
         var lines = ["file       \(check.path)"]
         if let (nodeID, cluster) = check.owner {
             lines.append("node       \(nodeID), " + (cluster.isEmpty ? "in no cluster" : "in the cluster \(cluster)"))
@@ -34,7 +35,7 @@ struct CheckCommand: ParsableCommand {
             lines.append("sync       the first one is not finished: rows and indexes are missing")
         }
         if check.isTakingEdits { lines.append("edits      the node has yet to take over some writes by SQL") }
-        lines.append("integrity  " + (check.integrityFaults.isEmpty ? "ok" : "damaged"))
+        lines.append("integrity  " + (check.integrityFaults.isEmpty && derived.faults.isEmpty ? "ok" : "damaged"))
         lines.append(
             "schema     version \(check.schema.version)" + (check.schema.missing.isEmpty ? "" : ", incomplete"))
         if let rows = check.rows {
@@ -47,15 +48,20 @@ struct CheckCommand: ParsableCommand {
                 "tree       " + (rows.fingerprint.map { "fingerprint \($0)" } ?? "none before the next start"),
             ]
         }
-        return lines + ["", check.faults.isEmpty ? "The file is sound." : "The file is damaged:"] + check.faults
+        if !derived.sizes.isEmpty {
+            lines.append(
+                "derived    " + derived.sizes.map { "\($0.kind) \($0.bytes >> 10) KiB" }.joined(separator: ", "))
+        }
+        let faults: [String] = check.faults + derived.faults
+        return lines + ["", faults.isEmpty ? "The file is sound." : "The file is damaged:"] + faults
     }
 
-    private static func json(_ check: FileCheck) -> JSONValue {
+    private static func json(_ check: FileCheck, _ derived: DerivedCheck) -> JSONValue {
         func count(_ number: Int?) -> JSONValue { number.map { .integer($0) } ?? .null }
         func text(_ text: String?) -> JSONValue { text.map { .string($0) } ?? .null }
         let rows = check.rows
         return [
-            "file": .string(check.path), "faults": .array(check.faults.map(text)),
+            "file": .string(check.path), "faults": .array((check.faults + derived.faults).map(text)),
             "node_id": text(check.owner.map { "\($0.nodeID)" }), "cluster": text(check.owner?.clusterName),
             "schema_version": count(check.schema.version), "todo_count": count(rows?.todoCount),
             "record_count": count(rows?.recordCount),
