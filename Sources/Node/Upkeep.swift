@@ -79,7 +79,11 @@ struct Upkeep: Sendable {
                         [.reason: "\(error)", .repeats: repeats])
                 }
             }
-            try? await Task.sleep(for: max(.seconds(10), (.now - start) * pauseFactor))
+            let duration: Duration = .now - start
+            let end: ContinuousClock.Instant = .now + duration * pauseFactor
+            repeat {
+                guard (try? await Task.sleep(for: max(.seconds(10), duration))) != nil else { return }
+            } while .now < end && !store.suspectsDamage
         }
     }
 

@@ -67,6 +67,7 @@ extension Store {
         } onCancel: {
             isCancelled.set()
         }
+        if case .failure(.corrupt) = result { hasMetDamage.set() }
         return try result.get()
     }
 

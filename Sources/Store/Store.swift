@@ -26,6 +26,8 @@ package final class Store: Sendable {
     let readers: ReaderPool
     let spool: ListSpool = ListSpool()
     let queryNotes: QueryNotes
+    /// See `suspectsDamage`.
+    let hasMetDamage = AtomicFlag()
 
     init(_ opened: OpenedStore, _ configuration: StoreConfiguration, writer: Writer, readers: ReaderPool) {
         (path, nodeID, streamStart) = (opened.path, opened.nodeID, opened.streamStart)

@@ -155,24 +155,20 @@ struct CollectionTableTests {
     }
 
     @Test(
-        "the scrub finds a table that differs from its records, and nothing in one that does not",
+        "the verification finds a table that differs from its records, and nothing in one that does not",
         arguments: [
             "", "UPDATE products SET name = 'flipped' WHERE id = 'b'", "UPDATE products SET id = 'c' WHERE id = 'b'",
         ])
-    func scrub(damage: String) async throws {
+    func verification(damage: String) async throws {
         let shop = try await filled()
         var random = RandomRecords(seed: 3)
         random.names = ["name", "order"]
         _ = try await shop.store.merge((0..<100).map { EncodedRow(random.record("r\($0)", in: "products")) })
         let (summary, rows) = (shop.store.summary, try shop.rows("SELECT * FROM products ORDER BY id"))
         try await shop.edit(damage + "; DELETE FROM acs_edits")
-        var scrub = Scrub()
-        while scrub.passCount == 0 {
-            _ = try await shop.store.advance(&scrub)
-            try await shop.store.repair(after: scrub)
-        }
+        try await shop.store.verifyDerivedData()
         #expect(try shop.rows("SELECT * FROM products ORDER BY id") == rows && shop.store.summary == summary)
-        #expect(shop.store.outsideChanges.mismatchedBuckets == (damage.isEmpty ? 0 : 1))
+        #expect(shop.store.outsideChanges.damagedIndexes == (damage.isEmpty ? 0 : 1))
     }
 
     @Test("a name that another table has is refused", arguments: ["notes", "members", "acs_records"])

@@ -67,7 +67,9 @@ struct SearchIndexTests {
             let expected = try await shop.ids(slow)
             #expect(try await shop.ids(fast) == expected, "step \(step)")
             foundCount += expected.count
+            if step % 5 == 0 { try await shop.store.verifyDerivedData() }
         }
+        #expect(shop.store.outsideChanges.damagedIndexes == 0)
         #expect(foundCount > 100)
         try await shop.restart([plain])
         #expect(try shop.rows("SELECT name FROM sqlite_schema WHERE name GLOB 'acs_search:*'") == [])

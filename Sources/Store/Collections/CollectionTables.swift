@@ -26,6 +26,14 @@ struct CollectionTables {
         var altered: TableReader?
     }
 
+    /// A table that is gone until the upkeep has built it, since it was damaged or had no room.
+    private struct Replacement {
+        /// Until the next `reconcile`: a connection that still sees the damaged table.
+        var reader: Reader?
+        /// The indexes and triggers that other programs had put on it.
+        var theirs: [ForeignSchema.Object] = []
+    }
+
     var declared: [CollectionLayout] = []
     /// Whether the builds are those for the next declarations.
     var isPreparing: Bool = false
@@ -40,8 +48,7 @@ struct CollectionTables {
     /// The tables that follow the records and are not stale, each with whether it has rowids.
     private var sound: [String: Bool] = [:]
     private var builds: [String: TableBuild] = [:]
-    /// The collections whose damaged table is gone. Until the next `reconcile`, each has a connection that still sees it.
-    private var replaced: [String: Reader?] = [:]
+    private var replaced: [String: Replacement] = [:]
     let log: EditLog
     private let addMistyped: PreparedQuery
 
@@ -77,7 +84,7 @@ struct CollectionTables {
             if made[index].hasTriggers == (true, false) { try EditTimes.clear(each.name, connection) }
             let hasRowids: Bool = found.contains(layout.createTable)
             guard hasRowids || found.contains(layout.createTableWithoutRowids), made[index].hasTriggers.edits else {
-                if case let old?? = replaced[each.name] {
+                if let old = replaced[each.name]?.reader {
                     made[index].altered = try? TableReader(layout, beside: old.recordByKey.statement)
                     continue
                 }
@@ -106,19 +113,31 @@ struct CollectionTables {
     }
 
     /// Removes a damaged table. Its waiting edits are taken over as far as they can be read, and the upkeep builds a new one.
-    /// Returns the indexes and triggers of other programs that went with it.
+    /// Returns a description of those that are lost.
     mutating func replace(_ part: DerivedPart, _ database: WriterConnection) throws(StoreError) -> [String] {
-        // Damage that the writer's own connection meets would fail its whole transaction.
-        if RowKey.isCollectionName(part.name.utf8) { replaced[part.name] = try Reader(database.files) }
+        let name: String = part.name.literalForSQL
         let theirs: [ForeignSchema.Object] = try ForeignSchema.objects(
-            where: "lower(s.tbl_name) = \(part.name.literalForSQL) AND s.name NOT GLOB 'acs[:_]*'", database.connection)
+            where: "lower(s.tbl_name) = \(name) AND s.name NOT GLOB 'acs[:_]*'", database.connection)
+        // Damage that the writer's own connection meets would fail its whole transaction.
+        let reader = try Reader(database.files)
         try database.connection.discard(part)
-        return theirs.map(\.description)
+        guard let layout = try database.connection.layout(of: part.name) else { return [] }
+        replaced[part.name] = Replacement(reader: reader, theirs: theirs)
+        let rows: TableReader? = try? TableReader(layout, beside: reader.recordByKey.statement)
+        let edits = try Statement(
+            "SELECT record_id, what, max(rowid) FROM acs_times WHERE collection = \(name) GROUP BY record_id",
+            on: database.connection)
+        var lostCount: Int = 0
+        while try edits.step() {
+            if edits.text(1) != "delete", (try? rows?.row(id: edits.text(0))) == nil { lostCount += 1 }
+        }
+        return lostCount == 0 ? [] : ["the writes by SQL to \(lostCount) rows in damaged pages of \(part.name)"]
     }
 
     func isReplaced(_ name: String) -> Bool { replaced[name] != nil }
 
-    var isBuilding: Bool { !builds.isEmpty }
+    /// Whether a table is being built beside one that serves.
+    var isBuilding: Bool { builds.keys.contains { !isReplaced($0) } }
 
     /// Whether the table is sound, and has the form of this release.
     func isCurrent(_ name: String) -> Bool { sound[name] == true }
@@ -259,10 +278,11 @@ struct CollectionTables {
 
     /// Call this after `open`. A collection whose name another table or a view has gets no table. Returns the tables that
     /// were not as this node had made them, and what could not be put on the new ones. `renewing`: these get a new table if
-    /// that takes only a short time. `withViews`: see `CollectionLayout.createTriggers`.
+    /// that takes only a short time. `withViews`: see `CollectionLayout.createTriggers`. `savesRoom`: large tables are left to
+    /// the upkeep.
     @discardableResult
     mutating func reconcile(
-        renewing: [CollectionLayout] = [], withViews: Bool = false,
+        renewing: [CollectionLayout] = [], withViews: Bool = false, savesRoom: Bool = false,
         _ connection: borrowing Connection
     ) throws(StoreError) -> OutsideChanges {
         var changes: OutsideChanges = OutsideChanges()
@@ -283,10 +303,17 @@ struct CollectionTables {
             }
         }
         made.removeAll { [replaced] in replaced[$0.name] != nil }
-        replaced = replaced.filter { name, _ in declared.contains { $0.name == name } }.mapValues { _ in nil }
+        replaced = replaced.filter { name, _ in declared.contains { $0.name == name } }.mapValues {
+            Replacement(theirs: $0.theirs)
+        }
         for layout in declared where tables[layout.name] == nil {
-            if isReplaced(layout.name), try !isPrepared(layout, connection) { continue }
-            replaced.removeValue(forKey: layout.name)
+            if savesRoom || isReplaced(layout.name), try !isPrepared(layout, connection),
+                try connection.kind(of: layout.name).isEmpty
+            {
+                replaced[layout.name] = replaced[layout.name] ?? Replacement()
+                continue
+            }
+            theirs += replaced.removeValue(forKey: layout.name)?.theirs ?? []
             try make(layout, connection)
             if tables[layout.name] != nil { creates += try connection.dropTriggers(of: layout, withView: withViews) }
         }

@@ -7,7 +7,7 @@ extension Transaction {
         collections.filter { state.tables.lacksRowids($0.name) && (!state.mayGoBack || $0.hasSearchIndex) }
     }
 
-    /// The collections that have lost a damaged table.
+    /// The collections that wait for their table.
     private var replaced: [CollectionLayout] { collections.filter { state.tables.isReplaced($0.name) } }
 
     /// An older release has no rowids in its tables, and does not maintain the search index.
@@ -48,7 +48,7 @@ extension Transaction {
         if isAdmitted, !mayWait || !isShortOfRoom { try takeEdits(inPart: mayWait) }
         let renewed: [CollectionLayout] = try state.tables.log.isEmpty() ? outdated : []
         changes.outside += try state.tables.reconcile(
-            renewing: renewed, withViews: state.wantsCheckViews, database.connection)
+            renewing: renewed, withViews: state.wantsCheckViews, savesRoom: options.savesRoom, database.connection)
         try state.search.create(searched, database.connection)
         try countEdits(areAdmitted: isAdmitted)
         changes.asideTables = try AsideTables.names(database.connection)
@@ -56,11 +56,18 @@ extension Transaction {
 
     /// Does one part of `TableWork`.
     mutating func advanceTables() throws(StoreError) {
-        guard !isShortOfRoom else { throw .diskFull(path: path) }
-        guard state.tableWork.editCount == 0 else { return try takeNextEdits() }
+        guard state.tableWork.editCount == 0 else {
+            try takeNextEdits()
+            // Only deletes may use the last room.
+            if isShortOfRoom, changes.outside.takenOver + changes.outside.edited > 0 { throw .diskFull(path: path) }
+            return
+        }
         guard !state.tables.isPreparing else { return }
-        guard replaced.isEmpty else { return try build(replaced) }
-        if state.search.areComplete {
+        if !replaced.isEmpty {
+            try build(replaced)
+            // Lists need this table, so it may take as much room as clients.
+            if try database.room()?.admitsWrites != false { return }
+        } else if state.search.areComplete {
             // Nobody has asked for a table with the same fields, so it begins only if it is likely to fit.
             try checkRoomForBuild(share: state.tables.isBuilding ? 0 : 0.5)
             try build(outdated)

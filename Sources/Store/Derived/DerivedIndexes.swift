@@ -56,6 +56,8 @@ enum DerivedIndexes: DerivedData {
             "SELECT \(IndexSums.function)(\(hasRowids ? "_rowid_" : "0")\(values)) FROM \(table.quotedForSQL)"
         let create: String = try connection.definition(of: index)
         let condition: Substring = create.firstRange(of: " WHERE ").map { create[$0.lowerBound...] } ?? ""
-        return ("\(select) INDEXED BY \(index.quotedForSQL)\(condition)", "\(select) NOT INDEXED\(condition)")
+        // Without rowids, SQLite ignores `NOT INDEXED`.
+        let rows: String = hasRowids ? "NOT INDEXED" : "INDEXED BY " + "sqlite_autoindex_\(table)_1".quotedForSQL
+        return ("\(select) INDEXED BY \(index.quotedForSQL)\(condition)", "\(select) \(rows)\(condition)")
     }
 }

@@ -42,11 +42,12 @@ enum DerivedStatistics: DerivedData {
         guard try connection.integer("SELECT 1 FROM sqlite_stat1 WHERE \(isOfOwnTable)") == 0 else { return false }
         for name in try DerivedKind.tables.names(where: "type = 'table' AND name NOT GLOB 'acs_*'", connection) {
             let count: Int64 = try connection.integer("SELECT count(*) FROM \(name.quotedForSQL)")
-            let stated: Int64 = try connection.integer(
-                "SELECT max(CAST(stat AS INTEGER)) FROM sqlite_stat1 WHERE tbl = \(name.literalForSQL)")
-            if count >= TableStatistics.minRowCount, max(count, stated) / maxErrorFactor > min(count, stated) {
-                return false
-            }
+            // The sample of an index with values of very different lengths may be far off, so one good figure will do.
+            let fits: String = """
+                SELECT 1 FROM sqlite_stat1 WHERE tbl = \(name.literalForSQL)
+                  AND CAST(stat AS INTEGER) BETWEEN \(count / maxErrorFactor) AND \(count * maxErrorFactor)
+                """
+            if count >= TableStatistics.minRowCount, try connection.integer(fits) == 0 { return false }
         }
         return true
     }

@@ -24,10 +24,19 @@ enum DerivedTables: DerivedData {
 
     static func rebuild(_ part: DerivedPart, in transaction: inout Transaction) throws(StoreError) {
         let database: WriterConnection = transaction.database
-        guard let keys = part.keys else {
+        let table: CollectionTable? = try intactTable(part.name, database.connection)
+        guard table != nil || part.hasDamagedPages else { return }
+        guard let table, let keys = part.keys else {
+            if !part.hasDamagedPages, try !transaction.state.tables.log.isEmpty() {
+                // A sound index finds the rows of the waiting edits. Two rows with one id make this fail.
+                do throws(StoreError) {
+                    return try database.connection.execute(
+                        "REINDEX main.\(part.name.quotedForSQL); UPDATE acs_tables SET is_stale = 1 WHERE name = '\(part.name)'"
+                    )
+                } catch .failed {}
+            }
             return transaction.changes.outside.dropped += try transaction.state.tables.replace(part, database)
         }
-        guard let table = try intactTable(part.name, database.connection) else { return }
         for key in keys where try !transaction.state.tables.log.has(key.id, in: part.name) {
             try table.show(try database.rows.load(key)?.encoded.record, key: key)
         }

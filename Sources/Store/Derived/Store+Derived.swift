@@ -2,6 +2,9 @@ internal import ACSRuntime
 internal import Glibc
 
 extension Store {
+    /// Whether a query has met damage since the last whole verification. Read from memory.
+    package var suspectsDamage: Bool { hasMetDamage.isSet }
+
     /// Verifies all derived data on a thread of its own, and has the writer rebuild what is wrong. Throws `corrupt` if other
     /// pages are damaged, and `cancelled` soon after the task is cancelled.
     package func verifyDerivedData() async throws(StoreError) {
@@ -10,6 +13,7 @@ extension Store {
         for kind in DerivedKind.allCases {
             try await rebuild { (inspection) throws(StoreError) in try kind.data.verify(inspection) }
         }
+        hasMetDamage.set(false)
     }
 
     /// Returns whether there was anything to rebuild.

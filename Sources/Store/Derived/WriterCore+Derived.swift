@@ -10,6 +10,8 @@ extension WriterCore {
     /// The remedy for a write that has met damage. Returns whether there was anything to rebuild.
     func rebuildDerivedData(after error: StoreError) throws(StoreError) -> Bool {
         if try verifyDerivedData([.indexes]) { return true }
+        // The other checks read through these, and the next remedy repairs them.
+        guard try DerivedKeys.verify(Inspection(database.files)).isEmpty else { return false }
         // A write reads parts of a search index that no search reads.
         guard case .corrupt(_, SearchIndexes.damage) = error else { return try verifyDerivedData([.tables]) }
         return try rebuild(
