@@ -39,6 +39,8 @@ struct RecordBatch {
     private(set) var problem: Problem?
 
     private let caller: Caller
+    /// By resource. Rights take long to make for a caller with many teams.
+    private var knownRights: [ObjectIdentifier: Rights] = [:]
 
     /// The write concerns of the collections.
     var concerns: [WriteConcern] { Array(Set(resources.compactMap(\.declaration.writeConcern))) }
@@ -63,8 +65,7 @@ struct RecordBatch {
             let resource = parts[2].flatMap({ all[$0] }), !parts.contains(nil)
         else { throw Problem(status: .notFound, detail: "the url is not that of a collection or a record") }
         guard resource.declaration.layout.view == nil else { throw .readOnlyView }
-        let rights: Rights =
-            resource === resources.last ? plans[plans.count - 1].rights : Rights(caller, resource.declaration)
+        let rights: Rights = rights(to: resource)
         guard Rights.Verb.writes.contains(where: { rights[$0] != .nothing }) else { throw caller.refusal }
         let id = parts.count == 4 && parts[3] != "" ? parts[3] : nil
         guard let method = request.string("method").flatMap({ HTTPRequest.Method($0) }),
@@ -97,6 +98,13 @@ struct RecordBatch {
         plans.append(try resource.plan(asked, for: caller, rights))
         resources.append(resource)
         preconditions.append(conditions)
+    }
+
+    private mutating func rights(to resource: RecordResource) -> Rights {
+        if let known = knownRights[ObjectIdentifier(resource)] { return known }
+        let rights = Rights(caller, resource.declaration)
+        knownRights[ObjectIdentifier(resource)] = rights
+        return rights
     }
 
     /// Call this just before the writes. They count towards the rates of all their collections, or of none.
