@@ -10,7 +10,7 @@ enum JSONText {
     /// A form that equal values share: also the members in order, and one spelling for each number.
     static func comparable(_ text: String) -> String { parsed(text).map(normalized)?.serialized ?? text }
 
-    /// Gives the connection `comparable` as the function `acs_json`.
+    /// Gives the connection `comparable` as the function `acs_json`, and the function `acs_has(set, element)`.
     static func register(on connection: borrowing Connection) {
         sqlite3_create_function_v2(
             connection.handle, "acs_json", 1, SQLITE_UTF8 | SQLITE_DETERMINISTIC | SQLITE_DIRECTONLY, nil,
@@ -19,6 +19,17 @@ enum JSONText {
                 let text: String = JSONText.comparable(String(cString: start))
                 // The last argument is SQLITE_TRANSIENT.
                 sqlite3_result_text(context, text, -1, unsafeBitCast(-1, to: sqlite3_destructor_type.self))
+            }, nil, nil, nil)
+        sqlite3_create_function_v2(
+            connection.handle, "acs_has", 2, SQLITE_UTF8 | SQLITE_DETERMINISTIC | SQLITE_DIRECTONLY, nil,
+            { context, _, values in
+                func text(_ value: OpaquePointer?) -> String {
+                    let bytes = UnsafeBufferPointer(
+                        start: sqlite3_value_text(value), count: Int(sqlite3_value_bytes(value)))
+                    return String(decoding: bytes, as: UTF8.self)
+                }
+                let isFound: Bool = RecordQuery.Test.has(text(values?[1])).isMet(by: .json(text(values?[0])))
+                sqlite3_result_int(context, isFound ? 1 : 0)
             }, nil, nil, nil)
     }
 

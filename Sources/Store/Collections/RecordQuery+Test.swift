@@ -52,8 +52,12 @@ extension RecordQuery.Test {
             SQLText(
                 "acs_json(\(column)) \(isOneOf ? "IN" : "NOT IN") (\(list(texts.count)))",
                 texts.map(FieldValue.Content.string))
+        // `json_each` is faster, but older versions of SQLite end its strings at a NUL.
         case .has(let element):
-            SQLText("EXISTS (SELECT 1 FROM json_each(\(column)) _e WHERE _e.atom = ?)", [.string(element)])
+            SQLText(
+                "iif(instr(\(column), '\\u0000'), acs_has(\(column), ?), "
+                    + "EXISTS (SELECT 1 FROM json_each(\(column)) _e WHERE _e.atom = ?))",
+                [.string(element), .string(element)])
         case .contains(let text): SQLText("instr(\(column), ?) > 0", [.string(text)])
         // UTF-8 has no byte 0xFF. As a range, this can use an index.
         case .startsWith(let text):

@@ -8,7 +8,6 @@ internal import ACSReplication
 internal import ACSRuntime
 internal import ACSStore
 internal import ArgumentParser
-internal import Glibc
 internal import NIOCore
 
 /// Writes the todos or the records of a running node, or of a file, as JSON lines or CSV.
@@ -22,7 +21,8 @@ struct ExportCommand: AsyncParsableCommand {
         equal data give equal files. Writes during the export may show or not; 'backup' saves one moment.
 
         'export --from BACKUP | auto-cluster-sync import' brings back every todo of the backup that was deleted since, \
-        and changes no other todo. Put grep in between to choose some.
+        and changes no other todo. Put grep in between to choose some. For records, give both commands --collection, \
+        once for each collection.
         """, failure: "the export is incomplete", more: CopyWarning.help)
 
     @Argument(
@@ -56,11 +56,12 @@ struct ExportCommand: AsyncParsableCommand {
         if format == nil, file.lowercased().hasSuffix(".csv") {
             TerminalProgress.warn("The file gets JSON lines, despite its name: see --format csv.")
         }
+        var output = LineOutput()
         func write(_ piece: ByteBuffer) throws {
             if let target {
                 try target.append(piece)
             } else {
-                try piece.write(to: STDOUT_FILENO, named: "the standard output")
+                try output.write(piece)
             }
         }
         var (count, table): (Int, CSVExport?) = (0, nil)

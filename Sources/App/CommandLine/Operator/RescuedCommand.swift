@@ -4,7 +4,6 @@ internal import ACSImport
 internal import ACSOperations
 internal import ACSREST
 internal import ArgumentParser
-internal import Glibc
 internal import NIOCore
 
 /// Shows, restores and drops the todos and records that a node has set aside as a guest.
@@ -27,8 +26,9 @@ struct RescuedCommand: ParsableCommand {
 
         func run() async throws {
             try await NodeClient.with(node) { client in
+                var output = LineOutput()
                 try await client.download(.listRescued) { piece, _ in
-                    try piece.write(to: STDOUT_FILENO, named: "the standard output")
+                    try output.write(piece)
                 }
             }
         }
@@ -73,7 +73,7 @@ struct RescuedCommand: ParsableCommand {
         @OptionGroup var result: ResultOptions
 
         func validate() throws {
-            guard all == externIDs.isEmpty else { throw ValidationError("name some todos, or give --all") }
+            guard all == externIDs.isEmpty else { throw ValidationError("name some todos or records, or give --all") }
             guard !all || collection == nil else { throw ValidationError("--all and --collection exclude each other") }
         }
 

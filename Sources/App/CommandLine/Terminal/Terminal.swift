@@ -20,12 +20,15 @@ struct Terminal: Sendable {
     var isInteractive = false
     var hasColours = false
 
+    /// Whether a terminal may take the character for a command.
+    static func obeys(_ scalar: Unicode.Scalar) -> Bool {
+        scalar.properties.generalCategory == .control || scalar.properties.isBidiControl
+    }
+
     /// One line for this terminal. Texts come from other people, so their control characters are replaced.
     func paint(_ text: String, _ style: Style = .plain) -> String {
         let scalars = text.unicodeScalars.map { scalar -> Unicode.Scalar in
-            guard scalar.properties.generalCategory == .control || scalar.properties.isBidiControl else {
-                return scalar
-            }
+            guard Self.obeys(scalar) else { return scalar }
             return scalar.properties.isWhitespace ? " " : "\u{fffd}"
         }
         let text = String(String.UnicodeScalarView(scalars))
