@@ -86,6 +86,7 @@ package struct RecordSelection: Sendable {
             return (column, values.count == 1 ? .compare(.equal, values[0]) : .oneOf(values))
         }
         confinement = tests
+        query.confinement = tests
         if tests.count > 1 {
             query.alternatives = tests
         } else {
@@ -203,6 +204,7 @@ package struct RecordSelection: Sendable {
             confinement?.contains(where: { $0.column == column && $0.test.isMet(by: value) }) == true
         {
             query.alternatives = []
+            query.confinement = [(column, test)]
             if confinement?.count == 1 {
                 query.conditions.removeAll { $0.column == column && $0.test.isMet(by: value) }
             }
@@ -248,7 +250,9 @@ package struct RecordSelection: Sendable {
         if query.conditions.count > Self.maximumConditionCount {
             faults.add("expected at most \(Self.maximumConditionCount) conditions", at: "query", nil)
         }
-        let valueCount: Int = query.conditions.reduce(0) { $0 + $1.test.listedCount }
+        let valueCount: Int = (query.conditions + query.alternatives + query.confinement).reduce(0) {
+            $0 + $1.test.listedCount
+        }
         if valueCount > Self.maximumValueCount {
             faults.add("expected at most \(Self.maximumValueCount) values for in", at: "query", nil)
         }

@@ -100,7 +100,9 @@ extension RecordQuery {
         if totals == nil { filter += later }
         if let candidates { filter.insert(SQLText("\(qualified(.id)) IN (", [candidates], "", ")"), at: 0) }
         if layout.view == nil, let unexpired = unexpired(in: layout) { filter.append(unexpired) }
-        let source: String = layout.view.map { "(\($0.sql)\n) AS \(layout.quoted)" } ?? layout.quoted
+        filter += confinementOfRow
+        let view: String? = layout.view.map { confinement.isEmpty ? $0.sql : $0.retestingSQL ?? $0.sql }
+        let source: String = view.map { "(\($0)\n) AS \(layout.quoted)" } ?? layout.quoted
         let parts: [SQLText] = [
             SQLText("WITH ", layout.tables.compactMap(standIn), ", ", " "), SQLText(select), SQLText(" FROM "),
             SQLText(source),
@@ -117,15 +119,33 @@ extension RecordQuery {
 
     /// A `WITH` table that takes the place of a collection's; `nil`: the query can read that itself.
     private func standIn(for table: CollectionLayout) -> SQLText? {
-        let (source, filter): (TableSource?, SQLText?) = (
-            sources[table.name], layout.view == nil ? nil : unexpired(in: table)
-        )
-        let isCopied: Bool = layout.view?.copied.contains(table.name) == true && source?.hasRowids != true
-        guard filter != nil || isCopied || isChanged(table) else { return nil }
-        let columns: String = (isChanged(table) ? source?.columns(as: table) : nil) ?? "*"
+        guard layout.view != nil || isChanged(table), let source = sources[table.name] else { return nil }
+        var filter: [SQLText] = []
+        if layout.view != nil, let unexpired = unexpired(in: table) { filter.append(unexpired) }
+        // SQLite ignores NOT INDEXED on a table without rowids.
+        let isScanned: Bool = avoidsIndexes && source.hasRowids
+        if !confinement.isEmpty, !isScanned { filter.append(source.rowAgrees(in: source.indexed)) }
+        let isCopied: Bool = avoidsIndexes || layout.view?.copied.contains(table.name) == true && !source.hasRowids
+        guard !filter.isEmpty || isCopied || isChanged(table) else { return nil }
+        let columns: String = isChanged(table) ? source.columns(as: table) : "*"
         return SQLText(
-            "\(table.quoted) AS \(isCopied ? "" : "NOT ")MATERIALIZED (SELECT \(columns) FROM main.\(table.quoted) WHERE ",
-            [filter ?? SQLText("1")], "", ")")
+            "\(table.quoted) AS \(isCopied ? "" : "NOT ")MATERIALIZED (SELECT \(columns) FROM main.\(table.quoted)",
+            [SQLText(isScanned ? " NOT INDEXED" : ""), SQLText(" WHERE ", filter, " AND ")], "", ")")
+    }
+
+    /// Whether this is a confined query of a view whose conditions cannot be tested twice.
+    var avoidsIndexes: Bool { !confinement.isEmpty && layout.view != nil && layout.view?.retestingSQL == nil }
+
+    /// The conditions that test `confinement` on the row. SQLite does not test a condition by which it has searched an
+    /// index, and one damaged entry can lead that search to sound entries of other values. No index serves `CASE`.
+    /// Where SQLite replaces a column by the constant that it equals, `rowAgrees` compares the row with that constant.
+    private var confinementOfRow: [SQLText] {
+        guard !confinement.isEmpty else { return [] }
+        let tests: [SQLText] = confinement.map { $0.test.sql(on: qualified($0.column)) }
+        let retest = SQLText("CASE WHEN ", tests, " OR ", " THEN 1 END")
+        // A stand-in compares its rows itself.
+        guard layout.view == nil, !isChanged(layout), let source = sources[layout.name] else { return [retest] }
+        return [retest, source.rowAgrees(in: [Column.id] + confinement.map { $0.column })]
     }
 
     /// SQLite prefers any index that has the groups in order. If all groups are needed and the index lacks a column, a scan

@@ -16,6 +16,9 @@ package struct RecordQuery: Sendable {
     package var conditions: [Condition] = []
     /// One of them must hold too, unless there are none.
     package var alternatives: [Condition] = []
+    /// The caller may see only rows that meet one of these; empty: any row. `conditions` or `alternatives` select those
+    /// rows, mostly by an index. An index may be damaged, so the rows themselves are tested too.
+    package var confinement: [Condition] = []
     /// Each must occur in some column of the type `string`.
     package var words: [SearchWord] = []
     /// `nil`: a row for each record. Otherwise `order`, `columns` and `cursor` are about the columns of the totals.

@@ -17,7 +17,23 @@ struct TableSource: Sendable {
     let hasRowids: Bool
     /// Complete or not.
     let hasSearchIndex: Bool
+    /// The columns that some index has, also one of another program. `id` is among them.
+    let indexed: [CollectionLayout.Column]
     var expired: Expired = .none
+
+    /// The condition that the table's row has the values which the statement sees in these columns. SQLite takes them
+    /// from an index even if it visits the row, so only a second look-up reads the row. The plus sign keeps SQLite from
+    /// making a look-up for each column.
+    func rowAgrees(in columns: [CollectionLayout.Column]) -> SQLText {
+        let table: String = stored.quoted
+        let key: String = hasRowids ? "_rowid_" : "id"
+        let names: [String] = columns.map { $0.quoted }
+        return SQLText(
+            """
+            +((\(names.joined(separator: ", "))) IS (SELECT _row.\(names.joined(separator: ", _row.")) \
+            FROM main.\(table) _row NOT INDEXED WHERE _row.\(key) = \(table).\(key)))
+            """)
+    }
 
     /// The columns of a `SELECT` that shows the table as another declaration has it. A request may have begun before the
     /// table was changed. A column that is gone is read from the encoded record.
@@ -26,16 +42,18 @@ struct TableSource: Sendable {
             let same: CollectionLayout.Column? = stored.columns.first {
                 ($0.storedName, $0.type, $0.kind) == (column.storedName, column.type, column.kind)
             }
-            let decoded: String = "acs_field(\(RecordTable.encoding(in: layout)), '\(column.text)')"
+            let decoded: String =
+                "acs_field(\(RecordTable.encoding(in: layout)), '\(column.text)', '\(layout.name)/' || id)"
             return "\(same?.quoted ?? decoded) AS \(column.quoted)"
         }
         .joined(separator: ", ")
     }
 
-    /// Gives the connection the function `acs_field(encoding, column)`.
+    /// Gives the connection the function `acs_field(encoding, column, key)`. It is NULL if a damaged index has led to
+    /// the record of another key.
     static func register(on connection: borrowing Connection) {
         sqlite3_create_function_v2(
-            connection.handle, "acs_field", 2, SQLITE_UTF8 | SQLITE_DETERMINISTIC | SQLITE_DIRECTONLY, nil,
+            connection.handle, "acs_field", 3, SQLITE_UTF8 | SQLITE_DETERMINISTIC | SQLITE_DIRECTONLY, nil,
             { context, _, values in
                 func bytes(_ value: OpaquePointer?) -> [UInt8] {
                     Array(
@@ -44,6 +62,7 @@ struct TableSource: Sendable {
                 }
                 var reader: ByteReader = .init(bytes(values?[0]))
                 guard let record = (try? RowCodec.decode(from: &reader))?.record,
+                    record.key.text.string.utf8.elementsEqual(bytes(values?[2])),
                     let column = CollectionLayout.Column(text: Substring(decoding: bytes(values?[1]), as: UTF8.self))
                 else { return }
                 record.content(of: column).setResult(of: context)

@@ -62,6 +62,12 @@ final class ViewCompiler {
         return (String(Substring(text)), columns)
     }
 
+    /// `ViewTokens.retesting`, if it compiles. It does not if a condition has a bare name such as `left`.
+    func retesting(_ sql: String) -> String? {
+        guard let text = ViewTokens(sql).retesting else { return nil }
+        return (try? prepare("SELECT * FROM (SELECT * FROM (\(text)\n))")) == nil ? nil : text
+    }
+
     /// The places of the columns that have another type in some arm of a compound SELECT. SQLite reports the types of one
     /// arm only, which in a subquery is the last. So each arm becomes the last in its turn.
     private func mixedColumns(of sql: String, _ columns: [Column]) -> Set<Int> {

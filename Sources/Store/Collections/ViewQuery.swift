@@ -15,6 +15,9 @@ package struct ViewQuery: Hashable, Sendable {
 
     /// Without a semicolon at the end.
     package let sql: String
+    /// The SQL for a confined caller, which takes no index's word for a condition: see `ViewTokens.retesting`.
+    /// `nil`: there is no such form.
+    let retestingSQL: String?
     /// The collections that it reads.
     package let tables: [CollectionLayout]
     /// Whether its rows can change without a write, since it may ask for the time or a random number.
@@ -66,7 +69,8 @@ extension CollectionLayout {
             throw ViewQuery.Fault(message: "expected a column id, with another value in each row")
         }
         let query: ViewQuery = ViewQuery(
-            sql: text, tables: collections.filter { compiler.tables.contains($0.name) },
+            sql: text, retestingSQL: compiler.retesting(text),
+            tables: collections.filter { compiler.tables.contains($0.name) },
             isVolatile: compiler.isVolatile, hasMovingValues: compiler.isVolatile && ViewTokens(text).hasMovingValues,
             copied: compiler.plan.copied, nestedScans: compiler.plan.nestedScans)
         return CollectionLayout(view: name, query, columns: columns)

@@ -1,4 +1,4 @@
-/// The tokens of a view's valid SQL, for two facts that SQLite does not report.
+/// The tokens of a view's valid SQL, for facts that SQLite does not report, and for other forms of the SQL.
 struct ViewTokens {
     /// `text` has the blanks and comments before the token. `word` is the token alone, in small letters.
     private typealias Token = (text: String, word: String)
@@ -13,6 +13,14 @@ struct ViewTokens {
     ]
     private static let conditionStarts: Set<String> = ["where", "on", "having"]
     private static let conditionEnds: Set<String> = ["select", "values", "join", ",", "group", "window", "order"]
+    /// The words that can come right after a condition.
+    private static let conditionFollowers: Set<String> = [
+        ")", ",", "join", "inner", "cross", "left", "right", "full", "where", "group", "having", "window", "order",
+        "limit",
+        "union", "intersect", "except",
+    ]
+    /// These join without a written condition, or may give a condition another result each time.
+    private static let unrepeatableWords: Set<String> = ["using", "natural", "random", "randomblob"]
     /// A doubled quote reads as two tokens without a gap.
     private static let delimiters: [(start: String, end: String)] = [
         ("'", "'"), ("\"", "\""), ("`", "`"), ("[", "]"), ("--", "\n"), ("/*", "*/"),
@@ -59,6 +67,31 @@ struct ViewTokens {
             if !isInCondition { places.append(index) }
         }
         return places
+    }
+
+    /// The SQL with a copy of each condition that no index can serve, so that SQLite tests it on each row. Otherwise a
+    /// damaged index could join the rows of others. `nil`: a condition cannot be repeated.
+    var retesting: String? {
+        guard !tokens.contains(where: { Self.unrepeatableWords.contains($0.word) }) else { return nil }
+        var texts: [String] = tokens.map { $0.text }
+        for start in tokens.indices where Self.conditionStarts.contains(tokens[start].word) {
+            let end: Int = endOfCondition(after: start)
+            let condition: String = tokens[(start + 1)..<end].map { $0.text }.joined()
+            texts[start] += " ("
+            texts[end - 1] += ") AND CASE WHEN \(condition) THEN 1 END "
+        }
+        return texts.joined()
+    }
+
+    private func endOfCondition(after start: Int) -> Int {
+        var depth: Int = 0
+        for index in (start + 1)..<tokens.count {
+            let word: String = tokens[index].word
+            if depth == 0, Self.conditionFollowers.contains(word), tokens[index - 1].word != "." { return index }
+            if word == "(" { depth += 1 }
+            if word == ")" { depth -= 1 }
+        }
+        return tokens.count
     }
 
     /// The SQL with its compound SELECTs cut off behind one of their arms, in each combination. `constant` replaces each

@@ -23,9 +23,13 @@ extension Reader {
             if sources[table.name] == nil, let stored = try connection.layout(of: table.name) {
                 let kind: String = "SELECT 1 FROM pragma_index_xinfo('\(table.name)')"
                 let index: String = "SELECT 1 FROM sqlite_schema WHERE name = 'acs_search:\(table.name):index'"
+                let indexed: [String] = try connection.texts(
+                    "SELECT c.name FROM pragma_index_list('\(table.name)') i, pragma_index_info(i.name) c WHERE c.cid >= 0"
+                )
                 sources[table.name] = TableSource(
                     stored: stored, hasRowids: try connection.integer(kind) == 0,
-                    hasSearchIndex: try connection.integer(index) == 1)
+                    hasSearchIndex: try connection.integer(index) == 1,
+                    indexed: stored.columns.filter { $0 == .id || indexed.contains($0.name) })
             }
             guard var source = sources[table.name] else { throw .tableChanges(name: table.name) }
             if let time = query.expiredUpTo {
