@@ -179,6 +179,7 @@ final class MemberService: Sendable {
                 .clusterName: cluster.name, .nodeName: settings.name, .nodeID: store.nodeID,
                 .transport: transport.kind,
                 .bindAddress: transport.boundAddress, .advertiseAddress: local.address, .todoCount: store.todoCount,
+                .recordCount: store.recordCount,
             ])
         return try NodeDriver(
             core: core, transport: transport, keys: keys, store: store, clock: clock, gate: gate,

@@ -140,7 +140,9 @@ public final class Node: Sendable {
             // Nobody broadcasts these rows, so they would only fill the queue.
             store.committed.finish()
             publish(Parts(store, nil))
-            logger.log(.info, "Node is ready, standing alone", [.path: store.path, .todoCount: store.todoCount])
+            logger.log(
+                .info, "Node is ready, standing alone",
+                [.path: store.path, .todoCount: store.todoCount, .recordCount: store.recordCount])
             for stall in store.stallsAlone { logger.note(stall) }
             try? await gracefulShutdown()
         }

@@ -9,13 +9,13 @@ package enum NodeReadiness: Sendable, Equatable, CaseIterable {
     case opening
     /// The member serves no clients.
     case closed(Closure)
-    /// Other nodes cannot reach this one, so it may lack their changes. It still serves todos.
+    /// Other nodes cannot reach this one, so it may lack their changes. It still serves data.
     case unreachable
-    /// The node has heard no other node for longer than `cluster.max_staleness`. It still serves todos.
+    /// The node has heard no other node for longer than `cluster.max_staleness`. It still serves data.
     case stale
     /// A call to the disk has not returned for seconds. Writes fail; reads are still tried.
     case diskHangs
-    /// The node was told to stop. It may still serve todos.
+    /// The node was told to stop. It may still serve data.
     case stopping
 
     /// In the order of the declaration.

@@ -142,7 +142,7 @@ def kill(walk):
     watcher.expect("the verdict says so", "#page-verdict", "1 member failed")
     expect("it tells when it last heard the member", lambda: watcher.members()[victim.name]["remark"],
            lambda remark: is_recent(remark, "last heard", since=killed - datetime.timedelta(seconds=10)))
-    watcher.expect("the deleted todo waits", "#page-waits", "1 deleted todo waits for collection.")
+    watcher.expect("the deleted todo waits", "#page-waits", "1 tombstone waits for collection.")
     watcher.expect("the member holds up the collection", "#page-waits", f"{victim.name} holds up the collection")
     watcher.audit("failed")
 

@@ -13,7 +13,9 @@ package struct DatabaseSource {
     package init?(_ path: String, collection: String?, reading: FileReading) throws {
         guard path != "-", let database = try ForeignDatabase(path) else { return nil }
         guard !database.isOfNode else {
-            throw RecordFault("the input is the database of a node. Pipe it through 'export --from FILE'")
+            throw RecordFault(
+                "the input is the database of a node. Pipe it through 'export --from FILE', with --collection for records"
+            )
         }
         let catalog: DatabaseCatalog = try DatabaseCatalog(database)
         var entries: [DatabaseCatalog.Entry] = catalog.tables

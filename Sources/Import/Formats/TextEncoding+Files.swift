@@ -50,7 +50,7 @@ extension TextEncoding {
         (Array("BZh9".utf8), "compressed with bzip2. Pipe it through bzcat"),
         (
             Array("SQLite format 3\0".utf8),
-            "an SQLite database. Name its file in the command. For a node's file or a backup, use 'export --from FILE'"
+            "an SQLite database. Name its file in the command. For a node's file or a backup, use 'export --from FILE', with --collection for records"
         ),
         (Array("PAR1\u{15}".utf8), "a Parquet file. Convert it to CSV or JSON"),
         (Array("%PDF-".utf8), "a PDF document, not CSV or JSON"),

@@ -55,7 +55,7 @@ extension NodeError {
 
     fileprivate static let noHeir: Self = Self(.refused, "no other node is alive that could take the data")
     fileprivate static let hasRescued: Self = Self(
-        .refused, "only this node has its rescued todos: restore or drop them first")
+        .refused, "only this node has its rescued todos or records: restore or drop them first")
     fileprivate static let handOverFailed: Self = Self(
         .refused, "no synced node has confirmed in time that it has the data, so this node stays")
     fileprivate static let noSuchReplica: Self = Self(

@@ -40,6 +40,7 @@ package enum LogKey: String {
     case aheadMilliseconds = "replication.ahead_ms"
     case durationMilliseconds = "duration_ms"
     case todoCount = "store.todos"
+    case recordCount = "store.records"
     case takenOver = "store.taken_over"
     case edited = "store.edited"
     case removed = "store.removed"

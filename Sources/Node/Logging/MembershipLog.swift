@@ -138,7 +138,7 @@ struct MembershipLog {
             .warning,
             theirs != cluster
                 ? "A peer belongs to a cluster of another name: not joined. Check cluster.name and the seeds"
-                : "A peer belongs to another cluster of this name, which was made anew, went back in time, was restamped, or began apart: not joined. Start an outdated node without its database. If it has missed a restamping, run 'auto-cluster-sync clock --restamp' on it with the same time. To keep the todos of both, run 'auto-cluster-sync detach' on the databases of one of them",
+                : "A peer belongs to another cluster of this name, which was made anew, went back in time, was restamped, or began apart: not joined. Start an outdated node without its database. If it has missed a restamping, run 'auto-cluster-sync clock --restamp' on it with the same time. To keep the data of both, run 'auto-cluster-sync detach' on the databases of one of them",
             [.clusterName: cluster, .peerCluster: theirs, .peerAddress: place, .repeats: repeats])
     }
 

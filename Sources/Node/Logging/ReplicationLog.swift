@@ -45,7 +45,7 @@ struct ReplicationLog {
             if isReady, outcome.keptCount > 0, let repeats = repeated.note("floor \(peer.nodeID)", at: now) {
                 logger.log(
                     .error,
-                    "A peer takes living todos of this node for deleted, and this node keeps them: one of the two databases may be from a snapshot. If it is the peer's, stop the peer and start it empty. If the todos were deleted, run 'auto-cluster-sync evict --force' with this node's name on the peer",
+                    "A peer takes living todos of this node for deleted, or living records, and this node keeps them: one of the two databases may be from a snapshot. If it is the peer's, stop the peer and start it empty. If they were deleted, run 'auto-cluster-sync evict --force' with this node's name on the peer",
                     [.peerAddress: peer.address, .peerID: peer.nodeID, .count: outcome.keptCount, .repeats: repeats])
             }
             // Small repairs are common under load. Each peer gets one line for them in ten minutes.
@@ -105,11 +105,12 @@ struct ReplicationLog {
         case .resumed(.sweep): logger.info("Expired records are swept again")
         case .cannotEnter(let peer):
             logger.log(
-                .error, "A peer is too old to learn of collected deletes, and may serve deleted todos: upgrade it",
+                .error,
+                "A peer is too old to learn of collected deletes, and may serve deleted records and todos: upgrade it",
                 [.peerAddress: peer.address, .peerID: peer.nodeID])
         case .rosterFull:
             logger.error(
-                "This cluster has had too many nodes to collect tombstones: move its todos to a new one by export and import"
+                "This cluster has had too many nodes to collect tombstones: stop all nodes while they are synced, run 'auto-cluster-sync detach' on each database, and start them again. They keep all records and todos"
             )
         case .leftRoster(let replica):
             logger.log(
@@ -137,17 +138,17 @@ struct ReplicationLog {
         defer { isRetiring = closure == .retiring }
         switch closure {
         case .guest where isRetiring: logger.warning("Leaving has failed: this node returns to the roster")
-        case nil where isRetiring: logger.warning("Leaving has failed: this node serves todos again")
-        case nil: if isReady { logger.info("Node serves todos again") }
-        case .guest: logger.warning("This node was evicted or has old data: it serves no todos until it has caught up")
+        case nil where isRetiring: logger.warning("Leaving has failed: this node serves data again")
+        case nil: if isReady { logger.info("Node serves data again") }
+        case .guest: logger.warning("This node was evicted or has old data: it serves no data until it has caught up")
         case .nameTaken:
             logger.error(
                 "Another node has taken this node's name, so this node stops serving. It may have writes that no other node has: give it another node.name, and start it again"
             )
         case .otherKey, .otherTransport:
-            logger.error("A seed has another key or transport, and this node has no data: it serves no todos meanwhile")
+            logger.error("A seed has another key or transport, and this node has no data: it serves no data meanwhile")
         case .awaitingSeeds, .syncing, .halfLoaded: break
-        case .retiring: logger.info("Leaving for good: this node serves no more todos, and hands its data over")
+        case .retiring: logger.info("Leaving for good: this node serves no more clients, and hands its data over")
         case .copy:
             logger.error(
                 "A node with a copy of this database has started earlier, so this node stops serving: stop it, and run 'auto-cluster-sync adopt' on its file"

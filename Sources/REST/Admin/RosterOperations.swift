@@ -69,12 +69,12 @@ extension Operation {
         summary: "Restore rescued todos and records",
         note:
             "Creates them again, for the whole cluster. One whose `extern_id` or id exists stays among the rescued ones.",
-        body: .rescuedChoice, answer: Answer(status: .ok, note: "The todos are on the disk.", schema: .rescuedResult),
+        body: .rescuedChoice, answer: Answer(status: .ok, note: "They are on the disk.", schema: .rescuedResult),
         isAdmin: true)
 
     /// Removes these rows for good.
     package static let dropRescued = Operation(
         id: "admin-drop-rescued", method: .post, path: "/admin/rescued/drop", tag: AdminEndpoints.tag.name,
         summary: "Drop rescued todos and records", body: .rescuedChoice,
-        answer: Answer(status: .ok, note: "The todos are gone for good.", schema: .rescuedResult), isAdmin: true)
+        answer: Answer(status: .ok, note: "They are gone for good.", schema: .rescuedResult), isAdmin: true)
 }

@@ -7,7 +7,7 @@ internal import ACSStore
 internal import AutoClusterSyncNode
 internal import Transport
 
-/// Turns the changes of the store and of membership into events, and counts the changes of todos. Todos and
+/// Turns the changes of the store and of membership into events, and counts those of the store. Todos and
 /// records have a ring each, so that records cannot displace the events of todos.
 final class EventFeed: Sendable {
     let stream: EventStream<FeedEvent>
@@ -64,14 +64,23 @@ final class EventFeed: Sendable {
 
     /// See `StoreConfiguration.onChanges`.
     func note(_ changes: ItemChanges) {
-        let localCount: Int = changes[.todo]?.count { $0.origin == nil } ?? 0
-        localChanges.add(localCount)
-        remoteChanges.add((changes[.todo]?.count ?? 0) - localCount)
+        count(changes[.todo] ?? [])
+        count(changes[.record] ?? [])
         send(changes[.todo], to: stream) { .todo(ChangeEvent($0, in: nil, origin: $1)) }
         send(changes[.record], to: records) { [resources = resources.value] change, origin in
             (change.new ?? change.old).flatMap { resources[$0.key.collection] }.map {
                 ChangeEvent(change, in: $0, origin: origin)
             }
+        }
+    }
+
+    /// A conflict is stored as a record, but no client has written it.
+    private func count(_ changes: [ItemChange]) {
+        for change in changes {
+            if let record = (change.new ?? change.old)?.record, Conflict.isKey(record.key) {
+                continue
+            }
+            if change.origin == nil { localChanges.add(1) } else { remoteChanges.add(1) }
         }
     }
 

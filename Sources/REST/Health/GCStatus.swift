@@ -4,7 +4,7 @@ internal import ACSReplication
 internal import ACSStore
 internal import AutoClusterSyncNode
 
-/// The part of `/health/info` about deleted todos.
+/// The part of `/health/info` about deleted records and todos.
 struct GCStatus: Sendable, Equatable {
     static let schema = Schema.object(
         named: "Collection",

@@ -146,10 +146,10 @@ function waits(info) {
             `Changes of ${name} are missing here for ${durationText(lag)}${obstacle ? `: ${obstacle}` : ""}.`]),
         info.held_back
             && ["warn", `${counted(info.held_back, "row is", "rows are")} held back: another program spoilt the data.`],
-        tombstones && ["plain", `${counted(tombstones, "deleted todo waits", "deleted todos wait")} for collection.`],
+        tombstones && ["plain", `${counted(tombstones, "tombstone waits", "tombstones wait")} for collection.`],
         ...holdups.map(({ name, cause, since }) => (
             ["warn", `${name} holds up the collection: ${cause} since ${momentText(since)}.`])),
-        rescued && ["warn", `${counted(rescued, "rescued todo waits", "rescued todos wait")} for an operator.`],
+        rescued && ["warn", `${counted(rescued, "rescued row waits", "rescued rows wait")} for an operator.`],
     ].filter(Boolean);
     return pending.length ? pending : [["good", "Nothing pending."]];
 }

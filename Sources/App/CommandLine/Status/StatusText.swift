@@ -139,7 +139,7 @@ struct StatusText {
         let counts = [
             (info.integer("held_back"), "held-back row", "for a repair: another program has spoilt the data"),
             (
-                gc.integer("rescued"), info["record_count"] == nil ? "rescued todo" : "rescued row",
+                gc.integer("rescued"), "rescued row",
                 "for a decision: see 'auto-cluster-sync rescued'"
             ),
             (gc.integer("tombstones"), "tombstone", "for the next collection"),
