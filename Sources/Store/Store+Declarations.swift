@@ -15,7 +15,7 @@ extension Store {
         }
     }
 
-    /// Repeats a chore while it returns `true`. Other writes get a third of the writer's time.
+    /// Repeats a chore while it returns `true`, at the `Pace` of upkeep.
     func inParts(_ part: @escaping @Sendable (WriterCore) throws(StoreError) -> Bool) async throws(StoreError) {
         while true {
             let began: ContinuousClock.Instant = .now
@@ -23,7 +23,7 @@ extension Store {
             do throws(StoreError) { guard try await chore(part) else { return } } catch .busy, .overloaded {
                 try? await Task.sleep(for: .milliseconds(100))
             }
-            guard (try? await Task.sleep(for: (.now - began) / 2)) != nil else { throw .cancelled }
+            try await Pace.rest(since: began)
         }
     }
 }

@@ -14,7 +14,11 @@ extension Store {
         do throws(StoreError) {
             switch job {
             case .prove: isDone = try await prove()
-            case .advanceTables: isDone = try await !chore { (core) throws(StoreError) in try core.advanceTables() }
+            case .advanceTables:
+                isDone = try await !chore { (core) throws(StoreError) in
+                    core.database.checkpointEarly()
+                    return try core.advanceTables()
+                }
             case .scrub: return (.success(.done), try await advance(&scrub))
             case .repair(let isAfterScrub): try await repair(after: isAfterScrub ? scrub : nil)
             case .collect(let age): isDone = try await !collectAlone(age: age)
@@ -41,7 +45,10 @@ extension Store {
     /// and recovers removed files. Writes wait meanwhile. `outsideChanges` counts the findings.
     /// Throws if a fault remains.
     package func repair(after scrub: Scrub?) async throws(StoreError) {
-        try await chore { (core) throws(StoreError) in try core.repair(buckets: scrub?.suspects ?? []) }
+        try await chore { (core) throws(StoreError) in
+            try core.repair(buckets: scrub?.suspects ?? [])
+            core.database.checkpointEarly()
+        }
     }
 
     /// Makes a step of the first pass after a start from a saved tree. Writes wait meanwhile, for about 2 ms. Returns

@@ -33,16 +33,16 @@ struct UpkeepTests {
         return { job in starts.filter { $0.job == job }.map(\.time) }
     }
 
-    @Test("The proof takes a third of the time, and the scrub follows it")
+    @Test("The proof rests as long as it has worked, and the scrub follows it")
     func proof() {
-        let times = starts(for: 3) { job, time in job == .prove ? (time < 90 ? .unfinished : .done, 10) : (.done, 0) }
-        #expect(times(.prove) == [0, 30, 60, 90])
+        let times = starts(for: 3) { job, time in job == .prove ? (time < 24 ? .unfinished : .done, 4) : (.done, 0) }
+        #expect(times(.prove) == [0, 8, 16, 24])
         #expect(times(.scrub) == [1_000, 2_000])
         #expect(times(.repair(isAfterScrub: false)) == [0])
         #expect(times(.repair(isAfterScrub: true)) == [1_000, 2_000])
     }
 
-    @Test("Work on tables takes two thirds of the time, also in the pause after a slow repair")
+    @Test("Work on tables rests for one slice at most, and runs in the pause after a slow repair")
     func tables() {
         let times = starts(tableWork: 2_500..<3_090) { job, _ in
             job == .advanceTables ? (.unfinished, 20) : (.done, job == .repair(isAfterScrub: false) ? 1_000 : 0)

@@ -81,12 +81,10 @@ package struct UpkeepSchedule: Sendable {
     package mutating func note(_ outcome: Outcome, of job: Job, duration: Duration, at now: EngineInstant) {
         switch (job, outcome) {
         case (.prove, .done): (due.prove, due.scrub) = (nil, Self.tick(now))
-        // The proof takes at most a third of the writer's time.
-        case (.prove, .unfinished): due.prove = now + min(duration * 2, .milliseconds(100))
+        case (.prove, .unfinished): due.prove = now + Pace.rest(after: duration)
         // Repairs that repeat hold up writes for at most a tenth of the time.
         case (.prove, .failed): due.prove = Self.tick(now, after: duration * 9)
-        // Other writes get a third of the writer's time.
-        case (.advanceTables, .unfinished): due.advanceTables = now + min(duration / 2, .milliseconds(100))
+        case (.advanceTables, .unfinished): due.advanceTables = now + Pace.rest(after: duration)
         case (.advanceTables, _): due.advanceTables = Self.tick(now, after: .seconds(1))
         case (.repair, _): (due.repair, isAfterScrub) = (Self.tick(now, after: duration * 9), false)
         // A step that fails is made again. The repair reports a cause that lasts.

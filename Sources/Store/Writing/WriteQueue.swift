@@ -111,6 +111,13 @@ final class WriteQueue: @unchecked Sendable {
     /// Number of waiting requests. A merge counts as one.
     var waitingCount: Int { condition.withLock { locals.count + merges.count } }
 
+    /// Call this as a part of upkeep begins. The result tells whether the part has to end: see `Pace`. Without a writer
+    /// thread it never does, so the simulator does not depend on the processor.
+    func beginPart(at start: ContinuousClock.Instant = .now) -> () -> Bool {
+        guard vitals.thread.value != nil else { return { false } }
+        return { .now - start >= Pace.slice && self.waitingCount > 0 }
+    }
+
     /// See `Store.isIdle`.
     var isIdle: Bool { condition.withLock { taken == nil && locals.isEmpty && merges.isEmpty && chores.isEmpty } }
 

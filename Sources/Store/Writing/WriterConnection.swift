@@ -10,6 +10,8 @@ final class WriterConnection {
     /// SQLite's page cache during an import. It holds a key index of a million rows, and the rows of a request.
     private static let largeCacheBytes: Int = 64 << 20
     static let maxUsualRowCount: Int = 8_000
+    /// A checkpoint of so many pages of the log takes about one `Pace.slice`.
+    private static let earlyCheckpointPages: Int = 256
 
     let connection: Connection
     let vitals: WriterVitals
@@ -122,6 +124,14 @@ final class WriterConnection {
         try? connection.execute("PRAGMA wal_checkpoint(PASSIVE)")
     }
 
+    /// Makes a short checkpoint, so that only a busy writer gets to the long one within a commit. For the upkeep.
+    ///
+    /// Another program may restart a log that has nothing to copy, and a checkpoint at that moment could lose its commit.
+    func checkpointEarly() {
+        guard largeWrites == nil, connection.uncopiedLogPages >= Self.earlyCheckpointPages, !seemsLogCut else { return }
+        try? connection.execute("PRAGMA wal_checkpoint(PASSIVE)")
+    }
+
     /// Undoes `expect` when no large writes come any more. Call this about once a second.
     func relax() throws(StoreError) {
         largeWrites?.turnCount -= 1
@@ -227,6 +237,18 @@ final class WriterConnection {
 }
 
 extension Connection {
+    /// The pages of the log that no checkpoint has copied: `mxFrame` less `nBackfill` (https://sqlite.org/walformat.html,
+    /// section 2.1).
+    var uncopiedLogPages: Int {
+        var file: UnsafeMutablePointer<sqlite3_file>?
+        var header: UnsafeMutableRawPointer?
+        guard sqlite3_file_control(handle, "main", SQLITE_FCNTL_FILE_POINTER, &file) == SQLITE_OK,
+            file?.pointee.pMethods.pointee.xShmMap(file, 0, 32_768, 0, &header) == SQLITE_OK, let header
+        else { return 0 }
+        return Int(header.load(fromByteOffset: 16, as: UInt32.self))
+            - Int(header.load(fromByteOffset: 96, as: UInt32.self))
+    }
+
     /// Applies the settings of the writer. Throws `cannotOpen` for a file that is read-only.
     func prepareForWriting(_ configuration: StoreConfiguration, path: String) throws(StoreError) {
         guard !isReadOnly else { throw .cannotOpen(path: path, reason: "the file is read-only") }
