@@ -96,13 +96,15 @@ struct Shop {
         }
     }
 
-    /// Makes a verified backup of the first node, and removes it.
+    /// Makes a verified backup of the first node.
     func backUp() throws(BenchmarkError) {
-        defer { unlink(path("backup.db")) }
         // A long wait for a new index leaves the node behind for some seconds, and its backup would warn of that.
         try wait("a synced node") { (try? nodes[0].info().synced) == true }
         try command(["backup", "backup.db"])
     }
+
+    /// Freeing a large file holds up the disk, so call this outside of a phase.
+    func removeBackup() { unlink(path("backup.db")) }
 
     func waitUntilEqual() throws(BenchmarkError) {
         try wait("equal nodes") {

@@ -112,6 +112,7 @@ package struct ShopBenchmark: Sendable {
             try shop.declare(ShopDeclaration.collections(hasNewField: true, hasNewIndex: true))
         }
         try run("Backup", shop.backUp)
+        shop.removeBackup()
 
         let update: ShopUpdate = ShopUpdate(shop: shop)
         let after: ShopPhase
