@@ -6,6 +6,7 @@ import json
 import math
 import os
 import pathlib
+import sqlite3
 import tempfile
 from collections.abc import Iterator
 
@@ -143,7 +144,7 @@ def fill(directory: pathlib.Path, free_bytes: int, node: Node) -> bool:
 
 
 @pytest.mark.isolated
-@pytest.mark.parametrize(("is_shared", "free_bytes"), [(False, 0), (True, 16 << 20)], ids=["own", "shared"])
+@pytest.mark.parametrize(("is_shared", "free_bytes"), [(False, 0), (True, 1_200 << 10)], ids=["own", "shared"])
 def test_a_full_disk_harms_no_node(is_shared: bool, free_bytes: int) -> None:
     """The backups have a disk of their own, or share that of the database."""
     with scheduled(1, keep=2) as ([node], directory):
@@ -164,3 +165,20 @@ def test_a_full_disk_harms_no_node(is_shared: bool, free_bytes: int) -> None:
         finally:
             node.kill()
             run("umount", directory)
+
+
+def test_a_backup_has_no_dropped_value(tmp_path: pathlib.Path) -> None:
+    """The ballast keeps the node from shrinking its file, which would remove the free pages."""
+    with Node(tmp_path, "node") as node:
+        node.settings["collections"] = {"notes": {"fields": {"text": "string"}, "indexes": [["text"]], "history": "1d"}}
+        start(node)
+        with contextlib.closing(sqlite3.connect(node.database, timeout=90)) as database:
+            database.execute("CREATE TABLE ballast AS SELECT zeroblob(2000000)")
+        for number in range(30):
+            node.ask("POST", "/api/notes", {"text": "pin 73914628 " * (1 + number**2)})
+        run(executable(), "backup", tmp_path / "before.db", "--url", node.url)
+        run(executable(), "drop", "--collection", "notes", "--yes", "--url", node.url)
+        run(executable(), "backup", tmp_path / "after.db", "--url", node.url)
+    before, after = ((tmp_path / name).read_bytes().count(b"73914628") for name in ["before.db", "after.db"])
+    assert before > 0
+    assert after == 0

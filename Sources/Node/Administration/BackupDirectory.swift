@@ -26,7 +26,6 @@ struct BackupDirectory: Sendable {
 
     /// Marks a backup that may lack writes. So `*.db` finds only good ones.
     static let doubtfulSuffix: String = ".doubtful"
-    private static let spareBytes: Int64 = 32 << 20
     /// A younger draft that cannot be read may be one that another cluster is writing.
     private static let draftLifeMilliseconds: Int64 = 3_600_000
 
@@ -104,9 +103,13 @@ struct BackupDirectory: Sendable {
         guard statvfs(path, &own) == 0, own.f_blocks > 0, statvfs(database, &other) == 0 else { return }
         let bytes: Int64 = FileSize.find(database)
         // Subvolumes of one disk have different device numbers, but the same size.
-        let needed: Int64 = own.f_blocks == other.f_blocks ? 2 * bytes + Self.spareBytes : bytes
-        guard Double(own.f_bavail) * Double(own.f_frsize) < Double(needed) else { return }
-        throw SystemFailure(code: ENOSPC, "the disk of \(path) is too full: a backup needs \((needed >> 20) + 1) MiB")
+        let isShared: Bool = own.f_blocks == other.f_blocks
+        let needed: Int64 = isShared ? 2 * bytes : bytes
+        let left: Int64 = Int64(min(Double(own.f_bavail) * Double(own.f_frsize), 1e18)) - needed
+        if isShared ? Snapshot.leavesRoom(freeBytes: left, fileBytes: bytes) : left >= 0 { return }
+        let reserve: String = isShared ? " besides the reserve for writes" : ""
+        throw SystemFailure(
+            code: ENOSPC, "the disk of \(path) is too full: a backup needs \((needed >> 20) + 1) MiB\(reserve)")
     }
 
     private func stem(at milliseconds: Int64) -> String {

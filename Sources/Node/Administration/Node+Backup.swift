@@ -1,7 +1,7 @@
 package import ACSReplication
 internal import ACSRuntime
 package import ACSStore
-package import Foundation
+internal import Glibc
 
 /// Copies of the node's data.
 extension Node {
@@ -33,14 +33,17 @@ extension Node {
             let target: NewFile = try await Blocking.run { try NewFile(at: path) }
             return try await withTaskCancellationHandler {
                 try await withBackup(isCancelled: { [life] in isCancelled.isSet || life.isStopping }) {
-                    file, copy, label in
+                    file, label in
                     // On one file system the copy only gets another name.
-                    let isMoved: Bool = rename(copy, target.draftPath) == 0
-                    while !isMoved, !isCancelled.isSet, let piece = try file.read(upToCount: 1 << 20), !piece.isEmpty {
-                        try piece.withUnsafeBytes(target.append)
+                    if rename(file.path, target.draftPath) != 0 {
+                        let draft = try BackupFile(target.draftPath)
+                        var offset: Int = 0
+                        while !isCancelled.isSet, case let piece = try file.read(1 << 20, at: offset), !piece.isEmpty {
+                            try piece.withUnsafeBytes(draft.append)
+                            offset += piece.count
+                        }
                     }
                     guard !isCancelled.isSet else { throw CancellationError() }
-                    if isMoved { try file.synchronize() }
                     let faults: String = try FileCheck(target.draftPath).faults.joined(separator: "; ")
                     guard faults.isEmpty else { throw StoreError.corrupt(path: "the backup", reason: faults) }
                     try target.finish(suffix: label.doubt == nil ? "" : doubtfulSuffix)
@@ -52,17 +55,17 @@ extension Node {
         } catch { throw failure(error) }
     }
 
-    /// Gives `body` a backup that is not verified: the open file, its path and its label. The file has no name afterwards, so
+    /// Gives `body` a backup that is synced but not verified, and its label. The file has no name afterwards, so
     /// its room is free however its reading ends. `body` may block.
     package func withBackup<Value: Sendable>(
         isCancelled: @escaping @Sendable () -> Bool,
-        _ body: @escaping @Sendable (FileHandle, String, BackupLabel) throws -> Value
+        _ body: @escaping @Sendable (BackupFile, BackupLabel) throws -> Value
     ) async throws -> Value {
         try await turns.backups.run {
             let snapshot: Snapshot = try await openedStore.snapshot(doubt: await doubt)
             return try await Blocking.run {
                 try snapshot.withBackup(isCancelled: isCancelled) {
-                    try body(try FileHandle(forReadingFrom: URL(fileURLWithPath: $0)), $0, snapshot.label)
+                    try body(try BackupFile($0), snapshot.label)
                 }
             }
         }

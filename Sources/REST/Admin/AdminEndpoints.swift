@@ -33,7 +33,7 @@ struct AdminEndpoints: Sendable {
         let (file, byteCount, label) = try await parts.node.withBackup(isCancelled: {
             !client.isThere() || parts.isStopping
         }) {
-            ($0, Int(SystemFiles().size(of: $1)), $2)
+            ($0, Int(SystemFiles().size(of: $0.path)), $1)
         }
         parts.node.logger.log(
             .info, "Sending a backup",
@@ -41,8 +41,10 @@ struct AdminEndpoints: Sendable {
         let body = ResponseBody(contentLength: byteCount) { writer in
             var rest = byteCount
             while rest > 0 {
-                let piece = try await Blocking.run { try file.read(upToCount: DownloadSlot.pieceBytes) }
-                guard let piece, !piece.isEmpty else { throw Problem.storageFailed }
+                let piece = try await Blocking.run { [rest] in
+                    try file.read(DownloadSlot.pieceBytes, at: byteCount - rest)
+                }
+                guard !piece.isEmpty else { throw Problem.storageFailed }
                 rest -= piece.count
                 if rest <= 0 { lease.release() }
                 try await writer.write(ByteBuffer(bytes: piece))

@@ -1,12 +1,9 @@
 internal import ACSRuntime
-internal import Glibc
 
 /// The database of a running node at one moment, from which one backup is made. Writes go on meanwhile.
 package struct Snapshot: Sendable {
     /// The backup is made beside the database, with this suffix.
     static let suffix = "-acs-backup"
-    /// A backup leaves this much of the disk free: twice the usual size of the log.
-    private static let spareBytes: Int64 = 32 << 20
 
     /// What the backup will say of itself.
     package let label: BackupLabel
@@ -33,25 +30,35 @@ package struct Snapshot: Sendable {
         let reader = reader.take()
         try checkRoom(for: path, reader)
         defer { for suffix in [""] + WatchedFiles.logSuffixes { try? files.system.remove(path + suffix) } }
-        try reader.connection.copy(to: path, vfsName: files.system.vfsName, isCancelled: isCancelled)
-        reader.connection.rollBack()
-        try writeLabel(to: path)
+        try write(to: try BackupFile(path), from: reader, isCancelled: isCancelled)
         return try body(path)
     }
 
-    /// A backup must not take the room that writes need.
+    /// Whether a database of `fileBytes` keeps the reserve of `DiskRoom`, if backups leave `freeBytes` on its disk. Its free
+    /// pages do not count, since the log grows during a backup.
+    package static func leavesRoom(freeBytes: Int64, fileBytes: Int64) -> Bool {
+        DiskRoom(capacity: freeBytes + fileBytes, fileBytes: fileBytes, freePageBytes: 0).admitsBuild(share: 0)
+    }
+
     private func checkRoom(for path: String, _ reader: Reader) throws(StoreError) {
-        var status = statvfs()
-        guard statvfs(files.path, &status) == 0 else { return }
-        let bytes = try reader.connection.integer(
-            "SELECT page_count * page_size FROM pragma_page_count, pragma_page_size")
-        guard Double(status.f_bavail) * Double(status.f_frsize) >= Double(bytes + Self.spareBytes) else {
-            throw .diskFull(path: path)
+        guard let room = try DiskRoom(of: files, reader.connection) else { return }
+        // The snapshot keeps the log from being emptied.
+        let left: Int64 = room.capacity - 2 * room.fileBytes - files.system.size(of: files.path + "-wal")
+        guard Self.leavesRoom(freeBytes: left, fileBytes: room.fileBytes) else { throw .diskFull(path: path) }
+    }
+
+    private func write(to file: BackupFile, from reader: Reader, isCancelled: () -> Bool) throws(StoreError) {
+        try reader.connection.copy(to: file.path, vfsName: files.system.vfsName) { () throws(StoreError) in
+            try file.endPart()
+            return isCancelled()
         }
+        reader.connection.rollBack()
+        var eraser: PageEraser = try writeLabel(to: file.path)
+        try eraser.erase(file, isCancelled: isCancelled)
     }
 
     /// A function of its own, so that the connection closes at the end.
-    private func writeLabel(to path: String) throws(StoreError) {
+    private func writeLabel(to path: String) throws(StoreError) -> PageEraser {
         let connection = try Connection(path: path, mode: .readWrite, vfsName: files.system.vfsName)
         // Without a write-ahead log the backup stays one file, also on a medium that is read-only.
         try connection.execute("PRAGMA journal_mode = OFF")
@@ -60,5 +67,6 @@ package struct Snapshot: Sendable {
             if !keepsEdits { try connection.revertLateEdits() }
         }
         try label.write(connection)
+        return try PageEraser(connection)
     }
 }

@@ -27,10 +27,11 @@ struct BackupCommand: AsyncParsableCommand {
         let (target, progress) = (try NewFile(file), TerminalProgress())
         defer { progress.clear() }
         progress.replace(with: "The node copies its database")
+        let draft = try BackupFile(target.draftPath)
         var byteCount = 0
         try await NodeClient.with(node) { client in
             try await client.download(.backup) { piece, totalBytes in
-                try target.append(piece)
+                try piece.withUnsafeReadableBytes(draft.append)
                 let before = byteCount >> 20
                 byteCount += piece.readableBytes
                 guard byteCount >> 20 > before else { return }
