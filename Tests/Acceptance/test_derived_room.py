@@ -1,0 +1,168 @@
+"""Dropped texts leave each copy and free their room, and a search index never locks a small disk."""
+
+import contextlib
+import itertools
+import time
+
+import pytest
+from harness import files
+from harness.clients import Client, cluster
+from harness.files import SECRET, await_sound, back_up, drop, execute, prose, query, traces, used_bytes
+from harness.nodes import Node, await_settled, eventually
+from test_reload import reload
+
+
+def collections(**notes):
+    return {"notes": {"fields": {"text": "string"}, **notes}, "others": {"fields": {"text": "string"}}}
+
+
+def secret_notes(count):
+    return [{"id": f"n{number}", "text": f"{prose(number, 200)} {SECRET}"} for number in range(count)]
+
+
+def insert_by_sql(node, count):
+    numbers = f"WITH numbers(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM numbers LIMIT {count})"
+    rows = f"SELECT 'sql' || n, '{SECRET} ' || hex(randomblob(40)) FROM numbers"
+    execute(node.database, f"{numbers} INSERT INTO notes (id, text) {rows}")
+
+
+def expect_no_traces(nodes):
+    for node in nodes:
+        assert traces(back_up(node)) == [], f"the backup of {node.name}"
+    for node in nodes:
+        node.stop()
+        execute(node.database, "VACUUM")
+        assert traces(node.database) == [], node.name
+
+
+def test_a_drop_purges_the_node_its_peer_and_a_node_that_was_away():
+    with cluster(3, {"collections": collections(search=True, history="7d", indexes=[["text"]])}) as nodes:
+        node, _, away = nodes
+        node.ask("PUT", "/api/others/kept", {})
+        empty_bytes = used_bytes(node.database)
+        Client(node).load("notes", secret_notes(200))
+        node.ask("PATCH", "/api/notes/n0", {"text": "The secret is in the history."})
+        await_settled(nodes)
+        away.stop()
+        assert traces(away.database)
+        drop(node)
+        away.start()
+        await_settled(nodes)
+        # The index alone had over 300 KiB. The tombstones may still be there.
+        eventually("the pages are free", lambda: all(used_bytes(n.database) < empty_bytes + 100_000 for n in nodes))
+        node.ask("PUT", "/api/notes/new?w=all", {"text": "green tea"})
+        await_settled(nodes)
+        for each in nodes:
+            assert Client(each).get("/api/notes?q=green").ids == ["new"]
+            assert Client(each).get("/api/others").ids == ["kept"]
+        expect_no_traces(nodes)
+
+
+@pytest.mark.parametrize("is_deleted", [False, True], ids=["living", "deleted before"])
+def test_a_drop_purges_a_single_text(is_deleted):
+    with cluster(1, {"collections": collections(search=True)}) as [node]:
+        node.ask("PUT", "/api/notes/pin", {"text": SECRET})
+        assert traces(back_up(node))
+        if is_deleted:
+            node.ask("DELETE", "/api/notes/pin")
+        drop(node)
+        expect_no_traces([node])
+
+
+def test_a_drop_covers_the_writes_by_sql_that_wait():
+    with cluster(1, {"collections": collections(search=True, history="7d")}) as [node]:
+        insert_by_sql(node, 5_000)
+        drop(node)
+        files.await_taken_over(node)
+        assert query(node.database, "SELECT id FROM notes") == []
+        expect_no_traces([node])
+
+
+def fill(client):
+    """Creates notes until the node refuses even a single one."""
+    numbers = itertools.count()
+    for at_once in [60, 1]:
+        status = 200
+        while status == 200:
+            requests = [
+                {"method": "PUT", "url": f"/api/notes/n{number}", "body": {"text": prose(number, 62)}}
+                for number in itertools.islice(numbers, at_once)
+            ]
+            status = client.send("POST /api/_batch", {"requests": requests}).status
+        assert status == 507
+
+
+@contextlib.contextmanager
+def full_node(folder):
+    with Node(folder, "node") as node, files.on_disk(node, 4):
+        node.settings["collections"] = collections(search=True)
+        node.start_ready()
+        fill(Client(node))
+        assert used_bytes(node.database) > 2 << 20
+        yield node
+
+
+def expect_room_after_drop(node):
+    drop(node)
+    Client(node).expect(201, "PUT /api/notes/new", {"text": prose(0, 1_000)})
+    eventually("the pages are free", lambda: used_bytes(node.database) < 1 << 20)
+    node.stop()
+    node.start_ready()
+    assert Client(node).get(f"/api/notes?q={prose(0, 1)}").ids == ["new"]
+    await_sound(node.database)
+
+
+@pytest.mark.isolated
+def test_a_full_node_with_search_drops(tmp_path):
+    with full_node(tmp_path) as node:
+        expect_room_after_drop(node)
+
+
+@pytest.mark.extended
+@pytest.mark.isolated
+@pytest.mark.parametrize(("sql_count", "keeps_search"), [(0, False), (1_200, True)])
+def test_a_full_node_with_search_restarts_deletes_reloads_and_drops(tmp_path, sql_count, keeps_search):
+    with full_node(tmp_path) as node:
+        client = Client(node)
+        node.kill()
+        node.start_ready()
+        node.stop()
+        insert_by_sql(node, sql_count)
+        node.start_ready()
+        for number in range(50):
+            client.expect(204, f"DELETE /api/notes/n{number}")
+        node.settings["collections"] = collections(search=keeps_search)
+        node.settings["views"] = {"ids": {"sql": "SELECT id FROM notes"}}
+        reload(node)
+        assert client.get(f"/api/notes?q={prose(50, 1)}").ids == ["n50"]
+        assert len(client.get("/api/notes?id:starts_with=sql&fields=id").ids) == sql_count
+        expect_room_after_drop(node)
+
+
+@pytest.mark.extended
+@pytest.mark.isolated
+@pytest.mark.parametrize("ballast_megabytes", [0, 220])
+def test_the_build_of_a_search_index_stops_before_the_reserve(tmp_path, ballast_megabytes):
+    """The reserve is a third of a full database, so the ballast raises it beyond the usual size of the log."""
+    with Node(tmp_path, "node") as node, files.on_disk(node, 32 + ballast_megabytes * 3 // 2):
+        node.settings["collections"] = collections()
+        node.start_ready()
+        client = Client(node)
+        for start in range(0, 1_500, 500):
+            client.load("notes", [{"id": f"n{n}", "text": prose(n, 200)} for n in range(start, start + 500)])
+        node.stop()
+        ballast = "INSERT INTO ballast VALUES (zeroblob(1 << 20)); PRAGMA wal_checkpoint;" * ballast_megabytes
+        execute(node.database, f"CREATE TABLE ballast (bytes); {ballast}")
+        # About half of the index fits.
+        filler = files.leave_free(node, used_bytes(node.database) // 3 + (3 << 19))
+        node.start_ready()
+        node.settings["collections"] = collections(search=True)
+        reload(node)
+        for _ in range(20):
+            time.sleep(0.2)
+            client.expect(201, "POST /api/others", {"text": "tea"})
+        assert not files.has_search_index(node.database)
+        assert client.get(f"/api/notes?q={prose(1_499, 1)}").ids == ["n1499"]
+        filler.unlink()
+        eventually("the build goes on to its end", lambda: files.has_search_index(node.database))
+        assert client.get(f"/api/notes?q={prose(1_499, 1)}").ids == ["n1499"]
