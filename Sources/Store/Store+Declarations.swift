@@ -7,7 +7,8 @@ extension Store {
     package func declare(_ layouts: [CollectionLayout]) async throws(StoreError) {
         do throws(StoreError) {
             try await inParts { (core) throws(StoreError) in try core.prepareTables(for: layouts) }
-            try await takeWaitingEdits()
+            // The new declarations may free the room that these edits lack.
+            do throws(StoreError) { try await takeWaitingEdits() } catch .diskFull {}
             try await chore { (core) throws(StoreError) in try core.declare(layouts) }
         } catch {
             try? await chore { $0.abandonBuilds() }

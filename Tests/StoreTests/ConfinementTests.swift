@@ -11,11 +11,13 @@ struct ConfinementTests {
         "SELECT * FROM products",
         pair + "JOIN products b ON b.parent = a.id",
         pair + "LEFT JOIN products b ON b.id = a.parent WHERE a.text NOTNULL OR a.id = 'it''s' -- where",
+        pair + "JOIN products b USING (parent)",
+        pair + "LEFT JOIN products AS b USING (user, \"parent\")",
         pair + ", products b WHERE b.user = a.user",
         "SELECT user AS id, user, min(text) AS low, max(text) AS high FROM products GROUP BY user HAVING count(*) > 0",
         "SELECT id, user, (SELECT min(text) FROM products WHERE parent = a.id) AS text FROM products a",
     ]
-    private static let scannedView = pair + "JOIN products b USING (parent)"
+    private static let scannedView = pair + "NATURAL JOIN (SELECT parent FROM products) JOIN products b ON b.id = a.id"
 
     /// Each user has three records, which refer to the first of them. The store is closed, so nothing mends an index.
     private func shop(users: Int) async throws -> Shop {

@@ -80,7 +80,7 @@ extension RecordQuery {
 
     /// What a client or the operator can do if the query takes too long.
     package var advice: String {
-        if avoidsIndexes { return "write the SQL of the view without USING, NATURAL and random numbers" }
+        if avoidsIndexes { return "write the joins of the view with ON, and use no random numbers" }
         guard layout.view == nil else { return "narrow it by a condition, or declare indexes for the SQL of the view" }
         if !layout.hasSearchIndex, SearchWord.indexQuery(for: words) != nil { return "declare search: true" }
         if let index = missingIndex { return "declare indexes: [[\(index.map(\.name).joined(separator: ", "))]]" }

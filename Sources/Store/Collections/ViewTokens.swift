@@ -20,7 +20,7 @@ struct ViewTokens {
         "union", "intersect", "except",
     ]
     /// These join without a written condition, or may give a condition another result each time.
-    private static let unrepeatableWords: Set<String> = ["using", "natural", "random", "randomblob"]
+    private static let unrepeatableWords: Set<String> = ["natural", "random", "randomblob"]
     /// A doubled quote reads as two tokens without a gap.
     private static let delimiters: [(start: String, end: String)] = [
         ("'", "'"), ("\"", "\""), ("`", "`"), ("[", "]"), ("--", "\n"), ("/*", "*/"),
@@ -79,6 +79,16 @@ struct ViewTokens {
             let condition: String = tokens[(start + 1)..<end].map { $0.text }.joined()
             texts[start] += " ("
             texts[end - 1] += ") AND CASE WHEN \(condition) THEN 1 END "
+        }
+        // `USING` takes no further condition, so a join with one row has it. The bare name is the left side's column.
+        for start in tokens.indices.dropFirst() where tokens[start].word == "using" {
+            guard let end = tokens[start...].firstIndex(where: { $0.word == ")" }) else { return nil }
+            let right: String = tokens[start - 1].text
+            let tests: [String] = tokens[(start + 1)..<end].dropFirst().filter { $0.word != "," }.map {
+                "(\($0.text) = \(right).\($0.text) OR \(right).\($0.text) ISNULL)"
+            }
+            texts[end] +=
+                " JOIN (SELECT 1 AS _using\(start)) ON CASE WHEN \(tests.joined(separator: " AND ")) THEN 1 END "
         }
         return texts.joined()
     }

@@ -41,6 +41,9 @@ final class HistoryReader {
                 isOwn: rows.isNull(5) ? nil : rows.integer(5) != 0, caughtUpTo: rows.integer(7),
                 before: try rows.replaced(), after: shown,
                 tombstone: rows.isNull(6) ? nil : rows.decodedRecord(6)?.record)
+            guard change.before?.key ?? key == key else {
+                throw .corrupt(path: rows.databasePath, reason: "an index leads to a version of another record")
+            }
             later?.earlierTombstone = change.tombstone
             if let later, !take(later) { return later.after }
             (shown, later) = (change.before, change.place == cursor ? nil : change)

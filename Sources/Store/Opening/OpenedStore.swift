@@ -113,7 +113,7 @@ struct OpenedStore {
             throw .cannotOpen(
                 path: file.path,
                 reason:
-                    "it was removed, and \(file.path + FileRecovery.suffix) may hold its todos. Give that file this "
+                    "it was removed, and \(file.path + FileRecovery.suffix) may hold its data. Give that file this "
                     + "name if 'auto-cluster-sync check' finds it sound; otherwise remove it")
         case .nothing: return
         case .other: throw .notADatabase(path: file.path)

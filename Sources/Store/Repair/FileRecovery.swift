@@ -59,7 +59,7 @@ struct FileRecovery {
         let (path, system) = (old.files.path, old.files.system)
         do throws(StoreError) { _ = try system.resolve(path) } catch {
             throw .ioError(
-                path: path, reason: "it was removed; give it a writable directory again. A stop would discard its todos"
+                path: path, reason: "it was removed; give it a writable directory again. A stop would discard its data"
             )
         }
         try lock.renew()
