@@ -27,6 +27,8 @@ extension NodeCore {
         case collected(GCRequest, GCAnswer?)
         /// The store has carried out `.endBulkLoad`, or has failed and tries again by itself.
         case bulkLoadEnded
+        /// The result of `.takeEdits`. `isDone`: the rows have all of those writes.
+        case editsTaken(isDone: Bool)
         /// The operator's `leave`: stop serving, leave the roster, and hand over. Ends with the event `retirementEnded`.
         case retire
         /// Takes `retire` back.
@@ -92,6 +94,9 @@ extension NodeCore {
         case sweep(upTo: Int64)
         /// Let the store build the indexes that a bulk load has left out, and report `.bulkLoadEnded`.
         case endBulkLoad
+        /// Let the store take over all that other programs have committed by now, noticed or not, and report `.editsTaken`.
+        /// One such request is under way at a time.
+        case takeEdits
         /// Ask the name service, then report `.resolved`.
         case resolve(String)
         /// Let the store take over this cluster identity. A walk may ask for the same. `Moment.cluster` shows when it

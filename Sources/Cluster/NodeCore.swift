@@ -175,6 +175,9 @@ package struct NodeCore: Sendable {
             carryOut(replication.collected(request, answer, at: moment.time), moment, &out)
         case .bulkLoadEnded:
             carryOut(replication.bulkLoadEnded(summary: moment.summary, at: moment.time), moment, &out)
+        case .editsTaken(let isDone):
+            carryOut(replication.editsTaken(isDone: isDone, summary: moment.summary, at: moment.time), moment, &out)
+            carryOut(replicationExchanges.serveHeld(&replication, moment, &out), moment, &out)
         case .retire: carryOut(replication.retire(at: moment.time), moment, &out)
         case .stay: carryOut(replication.stay(), moment, &out)
         case .evict(let name, let isForced):
@@ -197,6 +200,7 @@ package struct NodeCore: Sendable {
         while let effect = keys.nextEffect(at: moment.time) { carryOut(effect, moment, &out) }
         carryOut(replication.judgeClosure(moment.summary, at: moment.time), moment, &out)
         if replication.hasWaits { carryOut(replication.advanceWaits(at: moment.time), moment, &out) }
+        if replication.edits.takeRequest(at: moment.time) { out.append(.takeEdits) }
         findDeadline()
         return out
     }

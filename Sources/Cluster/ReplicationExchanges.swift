@@ -12,7 +12,7 @@ struct ReplicationExchanges: Sendable {
         case dialling(ReplicationPeer)
         case walking(Walking, with: NodeID, Role)
         case pushing
-        /// The peer's first message is awaited.
+        /// The peer's first message is awaited, or is among the held ones.
         case serving
         /// The rows of a push are being merged.
         case merging
@@ -26,12 +26,17 @@ struct ReplicationExchanges: Sendable {
         case following(since: EngineInstant, mayCompress: Bool)
     }
 
+    /// How long a walk waits for this node's edits. Then it goes on without them, since it also repairs.
+    private static let editPatience: Duration = .seconds(1)
+
     private let node: NodeID
     private let maxServedWalks: Int
     private let walkLimit: WalkLimit
     private var talks: Conversations<Talk>
     private var pushes = PushQueues()
     private var servedWalks: Set<ExchangeID> = []
+    /// The walks of peers that wait for this node's edits, oldest first.
+    private var held: [(id: ExchangeID, open: WalkMessage, since: EngineInstant)] = []
     /// Exchanges that wait for a merge.
     private var merges: [ReplicationEngine.MergeToken: ExchangeID] = [:]
     /// When each exchange began. The reading of a clock in it may have waited that long.
@@ -45,7 +50,11 @@ struct ReplicationExchanges: Sendable {
 
     func peer(of id: ExchangeID) -> PeerAddress? { talks[id]?.peer }
 
-    var nextDeadline: EngineInstant? { talks.nextDeadline }
+    var nextDeadline: EngineInstant? {
+        guard let since = held.first?.since else { return talks.nextDeadline }
+        let end: EngineInstant = since + Self.editPatience
+        return min(talks.nextDeadline ?? end, end)
+    }
 
     var occupancy: [Occupancy] {
         [
@@ -139,7 +148,7 @@ struct ReplicationExchanges: Sendable {
     mutating func expire(
         _ engine: inout ReplicationEngine, _ moment: Moment, _ out: inout [NodeCore.Effect]
     ) -> [ReplicationEngine.Effect] {
-        var effects: [ReplicationEngine.Effect] = []
+        var effects: [ReplicationEngine.Effect] = serveHeld(&engine, moment, &out)
         for id in talks.takeDue(at: moment.time) {
             effects += abandon(id, .exchange(.noAnswer), &engine, moment, &out)
         }
@@ -193,7 +202,11 @@ struct ReplicationExchanges: Sendable {
             case (.serving, .open(let open)):
                 if isFresh { engine.noteClock(of: open.node, open.wallMilliseconds, at: moment.time) }
                 if !open.cluster.isForeign(to: moment.cluster) { engine.noteOpened(open, at: moment.time) }
-                return try serve(message, id, &engine, moment, &out)
+                guard open.terms?.asksForEdits == true else { return try serve(message, id, &engine, moment, &out) }
+                engine.edits.want(at: moment.time)
+                talks.put(.serving, id)
+                held.append((id, message, moment.time))
+                return serveHeld(&engine, moment, &out)
             case (.serving, .foreignOpen): return try serve(message, id, &engine, moment, &out)
             default: throw .malformed
             }
@@ -265,9 +278,24 @@ struct ReplicationExchanges: Sendable {
 
     // MARK: - Served
 
+    /// Serves the held walks whose edits are taken over, or whose time is up.
+    mutating func serveHeld(
+        _ engine: inout ReplicationEngine, _ moment: Moment, _ out: inout [NodeCore.Effect]
+    ) -> [ReplicationEngine.Effect] {
+        var effects: [ReplicationEngine.Effect] = []
+        while let (id, open, since) = held.first, engine.edits.covers(since) || moment.time - since >= Self.editPatience
+        {
+            held.removeFirst()
+            do throws(WalkError) { effects += try serve(open, id, heldSince: since, &engine, moment, &out) } catch {
+                effects += abandon(id, error, &engine, moment, &out)
+            }
+        }
+        return effects
+    }
+
     private mutating func serve(
-        _ open: WalkMessage, _ id: ExchangeID, _ engine: inout ReplicationEngine, _ moment: Moment,
-        _ out: inout [NodeCore.Effect]
+        _ open: WalkMessage, _ id: ExchangeID, heldSince: EngineInstant? = nil, _ engine: inout ReplicationEngine,
+        _ moment: Moment, _ out: inout [NodeCore.Effect]
     ) throws(WalkError) -> [ReplicationEngine.Effect] {
         let leader = if case .open(let open) = open { open.node } else { node }
         let isStranger = if case .open(let open) = open { engine.isStranger(leader, of: open.cluster) } else { false }
@@ -279,16 +307,16 @@ struct ReplicationExchanges: Sendable {
         var walking = Walking(
             WalkResponder(
                 node: node, isSynced: engine.isSynced, wallMilliseconds: UInt64(clamping: moment.wallMilliseconds),
-                heads: engine.storedHeads(for: leader, at: moment.time), limit: walkLimit))
+                heads: engine.storedHeads(for: leader, at: moment.time),
+                editLagMilliseconds: heldSince.map { engine.edits.lagMilliseconds(at: $0) } ?? 0, limit: walkLimit))
         let turn = try walking.received(open)
         servedWalks.insert(id)
         let version: UInt8 =
             if case .open(let open) = open { min(open.highestVersion, engine.versions.upperBound) } else { 0 }
         // Within one machine, bytes travel faster than zlib compresses them.
         let mayCompress: Bool = version >= WalkMessage.compressionVersion && talks[id]?.peer.isLoopback == false
-        return follow(
-            turn, id, walking, with: leader, .following(since: moment.time, mayCompress: mayCompress), &engine, moment,
-            &out)
+        let role: Role = .following(since: heldSince ?? moment.time, mayCompress: mayCompress)
+        return follow(turn, id, walking, with: leader, role, &engine, moment, &out)
     }
 
     private mutating func take(
@@ -358,6 +386,7 @@ struct ReplicationExchanges: Sendable {
     private mutating func remove(_ id: ExchangeID) {
         servedWalks.remove(id)
         began[id] = nil
+        held.removeAll { $0.id == id }
         talks.remove(id)
     }
 

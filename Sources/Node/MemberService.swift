@@ -166,6 +166,7 @@ final class MemberService: Sendable {
         membership.joining.joinTimeout = cluster.joinTimeout
         membership.joining.isBootstrap = cluster.isBootstrap
         var replication: ReplicationConfiguration = profiled
+        replication.awaitsEdits = true
         replication.syncTimeout = cluster.syncTimeout
         replication.gcInterval = settings.database.gcInterval
         replication.memberRetention = cluster.memberRetention

@@ -64,10 +64,24 @@ extension Node {
         return end.notAsked
     }
 
-    /// Waits up to 5 s until the records have the large writes of other programs.
+    /// Waits up to 5 s until the records have what other programs have written so far. A full disk is no reason to
+    /// refuse, since a drop has to free it. The core then confirms nothing.
     func awaitEdits(of store: Store) async throws(NodeError) {
-        for _ in 0..<100 where store.waitingEditCount > 0 { try? await Task.sleep(for: .milliseconds(50)) }
-        guard case let count = store.waitingEditCount, count > 0 else { return }
+        let isLate: Bool = await withTaskGroup(of: Bool.self) { group in
+            group.addTask {
+                do throws(StoreError) { try await store.takeWaitingEdits() } catch {
+                    guard case .diskFull = error else { return true }
+                }
+                return false
+            }
+            group.addTask {
+                try? await Task.sleep(for: .seconds(5))
+                return true
+            }
+            defer { group.cancelAll() }
+            return await group.next() ?? true
+        }
+        guard isLate, case let count = store.waitingEditCount, count > 0 else { return }
         throw NodeError(.unavailable, "the node is still taking over about \(count) writes by SQL; try again later")
     }
 

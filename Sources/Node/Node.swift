@@ -155,6 +155,9 @@ public final class Node: Sendable {
             logger.log(
                 .error, "The node stops with a fault of its database: writes may be lost here", [.reason: "\(error)"])
         }
+        if await driver?.hasLateEdits == true {
+            logger.warning("Another program has written during the stop, which other nodes may lack: keep the database")
+        }
         await store?.close()
     }
 

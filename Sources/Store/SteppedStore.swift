@@ -221,6 +221,13 @@ package final class SteppedStore {
         return isDone ? .done : .unfinished
     }
 
+    /// A step of `Store.takeWaitingEdits`, with its result; `nil`: more steps follow. `mark` is `nil` before the first one.
+    package func takeWaitingEdits(before mark: inout Int?) throws(StoreError) -> Bool? {
+        let end: Int = if let mark { mark } else { try opened.core.markEdits() }
+        mark = end
+        return try opened.core.takeEdits(before: end) ? nil : !opened.core.state.tableWork.hasUnadmittedEdits
+    }
+
     /// Makes a whole pass of the scrub, with its repairs: see `Store.repair`.
     package func scrub() throws(StoreError) {
         var scrub = Scrub()

@@ -7,17 +7,16 @@ extension Store {
     package var waitingEditCount: Int { rows.shared.tableWork.value.editCount }
 
     /// Returns when the records have the writes that other programs have committed before this call.
-    package func takeWaitingEdits() async throws(StoreError) {
-        let last: Int64 = try await chore { (core) throws(StoreError) in
-            try core.takeOutsideChanges()
-            return try core.database.connection.integer("SELECT max(rowid) FROM acs_edits")
+    /// `false`: they have to wait until all replicas can carry records.
+    @discardableResult
+    package func takeWaitingEdits() async throws(StoreError) -> Bool {
+        let (mark, work): (Int, TableWork) = try await chore { (core) throws(StoreError) in
+            (try core.markEdits(), core.state.tableWork)
         }
-        guard waitingEditCount > 0 else { return }
-        try await inParts { (core) throws(StoreError) in
-            guard core.state.tableWork.editCount > 0 else { return false }
-            try core.advanceTables()
-            return try core.database.connection.integer("SELECT min(rowid) <= \(last) FROM acs_edits") == 1
+        if work.hasEdits(before: mark) {
+            try await inParts { (core) throws(StoreError) in try core.takeEdits(before: mark) }
         }
+        return !work.hasUnadmittedEdits
     }
 
     /// Makes one record agree with its row, so that a read by id shows what lists show. If the store cannot write, the read

@@ -12,13 +12,6 @@ extension Store {
     /// Reports the records that have expired since the last call to `StoreConfiguration.onChanges`.
     package func reportExpiries() async throws(StoreError) {
         guard nextExpiry != nil else { return }
-        // The node that sweeps must get a renewal by SQL in time, however many edits wait before it.
-        var place: ExpiryPlace? = waitingEditCount > 0 ? try await chore { $0.context.reportedExpiry } : nil
-        while let start = place {
-            place = try? await write { [soon = wallMilliseconds + 1_000] (transaction) throws(StoreError) in
-                try transaction.expiringAfterEdits(after: start, upTo: soon).last?.place
-            }
-        }
         while try await chore({ (core) throws(StoreError) in try core.reportExpiries() }) {
             // Readers and clients need the processor too.
             guard (try? await Task.sleep(for: .milliseconds(2))) != nil else { return }

@@ -75,8 +75,8 @@ extension Script {
 
 extension World {
     /// A cluster in which each node has the record `things/lease`.
-    func leaseRecord(milliseconds: Int64 = 3_000) {
-        for node in nodes { node.files?.declaration.next = .whole }
+    func leaseRecord(milliseconds: Int64 = 3_000, declaring declaration: Things.Declaration = .whole) {
+        for node in nodes { node.files?.declaration.next = declaration }
         found(0..<3)
         write(.create(text: "x"), keys: ["things/lease"], on: 0, timeToLive: .milliseconds(milliseconds))
         require("the record") { $0.haveAll("things/lease") }

@@ -23,6 +23,7 @@ package actor NodeDriver {
         case collect(GCRequest)
         case saveKeys(KeyringFile)
         case endBulkLoad
+        case takeEdits
     }
 
     private var core: NodeCore
@@ -55,6 +56,8 @@ package actor NodeDriver {
     private var damageCount: Int = 0
     nonisolated let positions: Positions = Positions()
     nonisolated let commitWaits: CommitWaits = .init()
+    /// The result of the hand-over, and the value of `editedRowCount` that it covers.
+    private var handOver: (isSafe: Bool, editedRowCount: Int) = (false, 0)
     private var acceptedCount: UInt64 = 0
     /// The deadline until which the timer sleeps.
     private var armedDeadline = EngineInstant.zero
@@ -128,6 +131,16 @@ package actor NodeDriver {
         await feed(.leave)
         _ = await farewells.next()
         try? await Task.sleep(for: NodeCore.farewell)
+    }
+
+    /// Whether the store has noticed writes of other programs that came too late for a successful hand-over.
+    var hasLateEdits: Bool {
+        handOver.isSafe && (store.waitingEditCount > 0 || editedRowCount != handOver.editedRowCount)
+    }
+
+    private var editedRowCount: Int {
+        let changes: OutsideChanges = store.outsideChanges
+        return changes.takenOver + changes.edited + changes.removed
     }
 
     /// Leaves the roster, and waits until another node has everything. `nil`: the node has stopped, or it stays since
@@ -314,8 +327,10 @@ package actor NodeDriver {
             case .waitEnded(let id, let end): if let reply = waiters?.removeValue(forKey: id) { reply(end) }
             case .sweep(let time): sweeps.append([time])
             case .endBulkLoad: jobs.append([.endBulkLoad])
+            case .takeEdits: jobs.append([.takeEdits])
             case .openAPI: gate.set(Self.closure(of: &core, at: moment))
             case .emit(let event):
+                if case .replication(.handedOver(.safe)) = event { handOver.isSafe = true }
                 if case .replication(.closed) = event { movesGate = true }
                 if case .replication(.retirementEnded(let end)) = event {
                     for ends in retirements { ends.append([end]) }
@@ -379,6 +394,11 @@ package actor NodeDriver {
         case .endBulkLoad:
             do { try await store.endBulkLoad() } catch { log.noteStoreFailure(error, at: clock.now) }
             await feed(.bulkLoadEnded)
+        case .takeEdits:
+            // The upkeep meets the same failure, and reports it.
+            let isDone: Bool = (try? await store.takeWaitingEdits()) == true
+            if !handOver.isSafe { handOver.editedRowCount = editedRowCount }
+            await feed(.editsTaken(isDone: isDone))
         case .collect(let request):
             var answer: GCAnswer?
             do { answer = try await store.collect(request) } catch { log.noteStoreFailure(error, at: clock.now) }

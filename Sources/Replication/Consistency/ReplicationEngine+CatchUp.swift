@@ -13,7 +13,8 @@ extension ReplicationEngine {
     }
 
     func endOfCatchUp(since began: EngineInstant) -> Wait.End {
-        let known: [String] = otherReplicas.filter { !hasWalked(with: $0.nodeID, since: began) }.map(\.name)
+        var known: [String] = otherReplicas.filter { !hasWalked(with: $0.nodeID, since: began) }.map(\.name)
+        if !edits.covers(began) { known.append(gc.keeper.local?.name ?? "\(own.id.origin)") }
         let names: [String] = Set(known).sorted() + (knowsCluster ? [] : [Wait.unknownMembers])
         var end: Wait.End = Wait.End(names.isEmpty ? .met : .timedOut)
         end.notAsked = names

@@ -17,6 +17,7 @@ extension ReplicationEngine {
     package mutating func begin(_ wait: Wait, id: UInt64, at now: EngineInstant) -> [Effect] {
         guard waits.entries.count < Wait.maxCount else { return [.waitEnded(id, Wait.End(.crowded))] }
         waits.entries.append(Waits.Entry(id: id, wait: wait, began: now))
+        if wait == .caughtUp { edits.want(at: now) }
         return []
     }
 
@@ -56,7 +57,7 @@ extension ReplicationEngine {
                 if end == nil { unconfirmed = max(unconfirmed, head) }
                 asksForCopies = asksForCopies || end == nil || count > 1
             case .caughtUp:
-                let isMet: Bool = caughtUp.map { $0 >= entry.began } ?? false
+                let isMet: Bool = caughtUp.map { $0 >= entry.began } == true && edits.covers(entry.began)
                 end = isMet || isOverdue ? endOfCatchUp(since: entry.began) : nil
             }
             if let end {

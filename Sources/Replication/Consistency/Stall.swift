@@ -48,7 +48,9 @@ package struct Stall: Hashable, Sendable {
             return
                 "this node does not know its cluster yet; it has to meet its seeds, so take those that are gone out of cluster.seeds on every node"
         }
-        guard !absent.isEmpty else { return "every replica has to be synced, and most clocks have to agree" }
+        guard !absent.isEmpty else {
+            return "every replica has to be synced, and most clocks have to agree; waiting writes by SQL hold it up too"
+        }
         return Absence.allCases.compactMap { kind -> String? in
             let names: [String] = absent.filter { absence($0) == kind }.sorted()
             let list: String = names.prefix(10).joined(separator: ", ") + (names.count > 10 ? " and more" : "")

@@ -27,7 +27,7 @@ struct Waits: Sendable {
     var confirmed: [NodeID: UInt64] = [:]
     /// See `listConfirmedHeads`. It is stored only to reuse its memory.
     private(set) var confirmedHeads: [UInt64] = []
-    /// For each peer, the beginning of the last complete walk that this node has led.
+    /// For each peer, the furthest `WalkUnderWay.reach` of the walks that this node has led.
     var walkedAt: [NodeID: EngineInstant] = [:]
     var debts: [NodeID: Debt] = [:]
     /// The number of this node's stream in the last question for confirmations.

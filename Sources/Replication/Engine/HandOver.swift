@@ -9,7 +9,7 @@ package struct HandOver: Hashable, Sendable {
 
     /// The result of the hand-over.
     package enum End: Hashable, Sendable {
-        /// Another node has every write that was acknowledged here.
+        /// Another node has every write that was acknowledged here, or committed by another program.
         case safe
         /// The roster has no other replica.
         case alone
@@ -17,16 +17,24 @@ package struct HandOver: Hashable, Sendable {
         case unsure
     }
 
-    let deadline: EngineInstant
+    /// While edits wait, a walk proves nothing. It still saves the clients' writes, so one begins after each such pause.
+    static let editPause: Duration = .milliseconds(200)
+
+    let began: EngineInstant
     var end: End?
 
-    init(at now: EngineInstant) { deadline = now + Self.limit }
+    init(at now: EngineInstant) { began = now }
+
+    var deadline: EngineInstant { began + Self.limit }
 
     /// The end, if it needs no further walk. `isAlone`: the roster has no other replica.
-    func verdict(_ table: PeerTable, own: TreeSummary, mark: UInt32, isAlone: Bool, at now: EngineInstant) -> End? {
+    func verdict(
+        _ table: PeerTable, own: TreeSummary, mark: UInt32, _ edits: EditBarrier, isAlone: Bool, at now: EngineInstant
+    ) -> End? {
         if table.isEmpty { return isAlone ? .alone : .unsure }
         let reports = table.peers.lazy.map { table.state($0.nodeID).report }
-        if reports.contains(where: { $0.isReady && $0.summary == own && $0.mark == mark }) { return .safe }
+        let isEqual: Bool = reports.contains { $0.isReady && $0.summary == own && $0.mark == mark }
+        if isEqual, edits.covers(began) { return .safe }
         return now < deadline ? nil : .unsure
     }
 }

@@ -84,6 +84,8 @@ package struct ReplicationConfiguration: Hashable, Sendable {
     package var memberRetention: Duration?
     /// How long a node that leaves for good waits for the confirmation of a peer.
     package var retirementLimit: Duration = .seconds(15)
+    /// Whether other programs can write to the database, so that the driver has to answer the requests of `EditBarrier`.
+    package var awaitsEdits: Bool = false
     /// Empty outside of the simulator.
     package var disabled: Set<Switch> = []
 

@@ -87,9 +87,12 @@ extension ReplicationEngine {
         let purpose = walks[peer.nodeID]?.purpose ?? .repair
         // These walks prove something of one replica, and its address may have changed hands.
         let isNamed: Bool = purpose != .repair || [.sweep, .token].contains(walks[peer.nodeID]?.reason)
+        // A walk for any reason counts for the sweep and the catch-ups that began before it.
+        let isAwaited: Bool = sweep.upTo != nil || waits.entries.contains { $0.wait == .caughtUp }
         return WalkErrand(
             purpose: purpose, seniority: copies.seniority, donor: isNamed ? peer.nodeID : nil,
-            version: versions.upperBound, mayResume: mayResume(with: peer))
+            version: versions.upperBound, mayResume: mayResume(with: peer),
+            asksForEdits: isAwaited && configuration.awaitsEdits)
     }
 
     mutating func askCopy(at now: EngineInstant) -> [Effect] {
@@ -119,12 +122,12 @@ extension ReplicationEngine {
 
     /// A walk that this node led has ended; `outcome` is `nil` after a failure.
     mutating func gcWalkEnded(
-        with node: NodeID, _ outcome: WalkOutcome?, began: EngineInstant, at now: EngineInstant
+        with node: NodeID, _ outcome: WalkOutcome?, of walk: WalkUnderWay, at now: EngineInstant
     ) -> [Effect] {
         var effects: [Effect] = []
         gc.admission.walkEnded(with: node)
         if let outcome, let outSince = gc.admission.outSince {
-            if outSince <= began { gc.retirement?.note(outcome) }
+            if outSince <= walk.began { gc.retirement?.note(outcome, of: walk) }
             // The mark of an unproven eviction stays in the roster as long as a peer may have a doubtful floor.
             let mayReturn = !outcome.isBehind && (gc.admission.isShutOut || peersAgree(at: now))
             if mayReturn, gc.retirement == nil, !surroundings.hasLostName, let local = gc.keeper.local {

@@ -10,6 +10,7 @@ extension ReplicationEngine {
     package mutating func beginHandOver(summary: TreeSummary, at now: EngineInstant) -> [Effect] {
         guard handOver == nil else { return [] }
         handOver = HandOver(at: now)
+        edits.want(at: now)
         // First, this heartbeat tells the other nodes that this one is no longer open or synced.
         return [heartbeat(summary, at: now)] + advanceHandOver(summary, at: now)
     }
@@ -18,12 +19,17 @@ extension ReplicationEngine {
     mutating func advanceHandOver(_ summary: TreeSummary, at now: EngineInstant) -> [Effect] {
         guard let handOver, handOver.end == nil else { return [] }
         let mark = gc.state.mark
-        if let end = handOver.verdict(table, own: summary, mark: mark, isAlone: otherReplicas.isEmpty, at: now) {
+        if let end = handOver.verdict(table, own: summary, mark: mark, edits, isAlone: otherReplicas.isEmpty, at: now) {
             if end == .safe { unshared.noteCompared(asOf: now, at: now) }
             return endHandOver(end)
         }
         let heirs = ranked(peers, at: now)
-        return begin(request(.handOver, with: heirs, until: handOver.deadline), at: now).map(Effect.walk)
+        var request: WalkRequest = request(.handOver, with: heirs, until: handOver.deadline)
+        if !edits.covers(handOver.began) {
+            request.notBefore = handOver.began + HandOver.editPause
+            request.rule.pause = HandOver.editPause
+        }
+        return begin(request, at: now).map(Effect.walk)
     }
 
     mutating func endHandOver(_ end: HandOver.End) -> [Effect] {

@@ -9,7 +9,8 @@ extension ReplicationEngine {
         }
         guard !table.isEmpty else { return [.emit(.retirementEnded(.noHeir))] }
         guard gc.rescuedCount == 0 else { return [.emit(.retirementEnded(.hasRescued))] }
-        gc.retirement = Retirement(until: now + configuration.retirementLimit)
+        gc.retirement = Retirement(at: now, limit: configuration.retirementLimit)
+        edits.want(at: now)
         return amendOwnEntry(isIn: false)
     }
 

@@ -66,15 +66,19 @@ extension ReplicationEngine {
         }
         effects += syncWalkFinished(with: node, outcome, since: walk.began, summary, at: now)
         if outcome.isHandedOver { unshared.noteCompared(asOf: walk.began, at: now) }
-        if walk.reason == .handOver, outcome.isHandedOver { effects += endHandOver(.safe) }
+        if walk.reason == .handOver, outcome.isHandedOver, let handOver, walk.carriesEdits(upTo: handOver.began) {
+            effects += endHandOver(.safe)
+        }
         noteGap(node, at: now)
         if outcome.isComplete, let start, start.origin == node {
             heldHeads.noteWalk(with: start, since: walk.began)
             if uses(.earlierStarts) { heldHeads.holdStarts(before: start) }
-            if table.has(node) { waits.walkedAt[node] = walk.began }
-            noteSweepWalk(with: node, since: walk.began)
+            if let reach = walk.reach(of: outcome) {
+                if table.has(node) { waits.walkedAt[node] = max(waits.walkedAt[node] ?? reach, reach) }
+                noteSweepWalk(with: node, since: reach)
+            }
         }
-        return effects + gcWalkEnded(with: node, outcome, began: walk.began, at: now) + advanceSweep(at: now)
+        return effects + gcWalkEnded(with: node, outcome, of: walk, at: now) + advanceSweep(at: now)
     }
 
     /// A walk that a peer led with this node has ended well. `began`: when it began.
@@ -95,7 +99,7 @@ extension ReplicationEngine {
         readiness.sync?.walkFailed(with: node)
         noteObstacle(error, with: node, at: now)
         noteGap(node, at: now)
-        let effects = gcWalkEnded(with: node, nil, began: walk.began, at: now)
+        let effects = gcWalkEnded(with: node, nil, of: walk, at: now)
         return (table[node].map { [.emit(.walkFailed($0, error))] } ?? []) + effects
     }
 
@@ -150,6 +154,7 @@ extension ReplicationEngine {
             request.candidates.removeAll { isLoading($0.nodeID, at: now) }
         }
         let begun = walks.begin(request, streams, at: now)
+        for peer in begun { walks.update(peer.nodeID) { [edits] in $0.edits = edits } }
         if request.reason != .copy { stats.startedWalks += begun.count }
         return begun
     }

@@ -47,6 +47,8 @@ package struct ReplicationEngine: Sendable {
     package internal(set) var unshared: UnsharedWrites = UnsharedWrites()
     /// See `MembershipEngine.dialOutOnly`. It changes only the advice for the operator.
     package var dialOutOnly: [String] = []
+    /// How far the rows have the writes of other programs.
+    package var edits: EditBarrier
 
     let configuration: ReplicationConfiguration
     var generator: SeededGenerator
@@ -73,6 +75,7 @@ package struct ReplicationEngine: Sendable {
     package init(configuration: ReplicationConfiguration, nodeID: NodeID, start: UInt64, seed: UInt64) {
         self.configuration = configuration
         generator = SeededGenerator(seed: seed)
+        edits = EditBarrier(isNeeded: configuration.awaitsEdits)
         own = OwnStream(StreamID(origin: nodeID, start: start), configuration)
         streams = Streams(limit: configuration.maxStreams)
         gc = GarbageCollection(
@@ -187,6 +190,12 @@ package struct ReplicationEngine: Sendable {
         // A new peer learns this node's head and root at once, not with the next regular heartbeat.
         if !change.newcomers.isEmpty, greetsPeers { effects.append(heartbeat(summary, at: now)) }
         return effects + advanceSync(summary, at: now)
+    }
+
+    /// The store has answered the request of `edits`. `isDone`: the rows have all edits from before that request.
+    package mutating func editsTaken(isDone: Bool, summary: TreeSummary, at now: EngineInstant) -> [Effect] {
+        edits.noteAnswer(isDone: isDone, at: now)
+        return advanceHandOver(summary, at: now)
     }
 
     /// Sets the cluster that the store belongs to. Changes of other clusters are not merged.

@@ -33,7 +33,8 @@ enum WalkReason: Hashable, Sendable, CaseIterable {
         case .hole: return outcome.isProductive
         case .handOver: return outcome.isHandedOver
         case .round: return outcome.isProof
-        case .token, .sweep, .catchUp: return outcome.isComplete
+        case .token: return outcome.isComplete
+        case .sweep, .catchUp: return outcome.isComplete && outcome.peerEditLagMilliseconds == 0
         // Only the peer's next heartbeat tells.
         case .mark: return false
         }

@@ -17,6 +17,8 @@ struct WalkUnderWay: Hashable, Sendable {
     var heads: [ReplicationMessage.StreamHead] = []
     /// The peer's floor lacks a round that this node has: it comes from another history.
     var hasForked = false
+    /// As of the beginning. The walk may miss edits that were taken over later.
+    var edits: EditBarrier?
 
     init(of followed: FollowedStream?, for request: WalkRequest, at now: EngineInstant) {
         (reason, rule, purpose) = (request.reason, request.rule, request.purpose)
@@ -24,5 +26,14 @@ struct WalkUnderWay: Hashable, Sendable {
         start = followed?.start
         end = followed?.window.end
         lossCount = followed?.window.lossCount ?? 0
+    }
+
+    /// Whether the walk offers the peer all of this node's edits from before this time.
+    func carriesEdits(upTo instant: EngineInstant) -> Bool { edits?.covers(instant) == true }
+
+    /// The time up to which a complete walk has brought the peer's writes, its edits included; `nil`: there is none.
+    func reach(of outcome: WalkOutcome) -> EngineInstant? {
+        let uptime: Duration = (began - EngineInstant.zero) - .milliseconds(outcome.peerEditLagMilliseconds)
+        return outcome.peerEditLagMilliseconds == .max || uptime < .zero ? nil : EngineInstant.zero + uptime
     }
 }

@@ -206,6 +206,7 @@ package struct WalkInitiator: Walk {
     private mutating func end(_ done: WalkMessage.Done) -> WalkTurn {
         (outcome.isPeerSynced, outcome.hasPeerAll) = (done.isSynced, done.hasAll)
         (outcome.isPeerBehind, outcome.hasPeerRoster) = (done.isBehind, done.hasRoster)
+        outcome.peerEditLagMilliseconds = done.editLagMilliseconds
         outcome.isBehind = visit.isGuest
         if !visit.hasTerms { outcome.refusedCount = 0 }
         return enter()

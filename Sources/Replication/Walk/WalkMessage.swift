@@ -31,6 +31,8 @@ package import Transport
 ///
 /// In version 4 a donor may compress `rows`: see `WalkMessage+Compression`.
 ///
+/// If the terms ask for edits and some still wait, `done` has bit 4, and ends with their lag: u32 in ms.
+///
 /// Each message has the first version with its layout. `refusal`, and `open` up to its highest version, have this layout in
 /// every version. A node opens in version 2 if the peer's tags name that version.
 ///
@@ -102,6 +104,8 @@ package enum WalkMessage: Hashable, Sendable {
         package var isBehind = false
         /// The donor has stored the initiator's roster.
         package var hasRoster = false
+        /// See `EditBarrier.lagMilliseconds`, as of the arrival of `open`. It is 0 unless the terms ask for edits.
+        package var editLagMilliseconds: UInt32 = 0
     }
 
     /// `done` of a donor that has stored all rows that it was sent.
@@ -195,7 +199,11 @@ package enum WalkMessage: Hashable, Sendable {
             return bytes
         case .finish: return Self.header(6)
         case .done(let done):
-            return Self.header(7) + [UInt8(bits: done.isSynced, !done.hasAll, done.isBehind, done.hasRoster)]
+            let hasLag: Bool = done.editLagMilliseconds > 0
+            var bytes: [UInt8] = Self.header(7)
+            bytes.append(UInt8(bits: done.isSynced, !done.hasAll, done.isBehind, done.hasRoster, hasLag))
+            if hasLag { bytes.append(bigEndian: done.editLagMilliseconds) }
+            return bytes
         case .accepted(let wallMilliseconds, let heads):
             var bytes = Self.header(10)
             bytes.append(bigEndian: wallMilliseconds)

@@ -4,6 +4,8 @@ package struct WalkOutcome: Hashable, Sendable {
     package var isPeerSynced = false
     /// The donor has stored all rows that it was sent. Set for the initiator only.
     package var hasPeerAll = true
+    /// See `WalkMessage.Done.editLagMilliseconds`. Set for the initiator only.
+    package var peerEditLagMilliseconds: UInt32 = 0
     /// This side still lacks the floor of the other one.
     package var isBehind = false
     /// The donor lacks this side's floor. Set for the initiator only, like the next three.

@@ -31,6 +31,7 @@ package struct WalkResponder: Walk {
     private let isSynced: Bool
     private let wallMilliseconds: UInt64
     private let heads: [ReplicationMessage.StreamHead]
+    private let editLagMilliseconds: UInt32
     private let limit: WalkLimit
     private var state = State.waiting
     /// The greatest key hash that digests have covered so far.
@@ -47,10 +48,11 @@ package struct WalkResponder: Walk {
     /// this node's wall clock. `heads`: how far streams have come, counting only changes in the store.
     package init(
         node: NodeID, isSynced: Bool, wallMilliseconds: UInt64 = 0, heads: [ReplicationMessage.StreamHead] = [],
-        limit: WalkLimit = WalkLimit()
+        editLagMilliseconds: UInt32 = 0, limit: WalkLimit = WalkLimit()
     ) {
         self.node = node
         self.heads = heads
+        self.editLagMilliseconds = editLagMilliseconds
         self.isSynced = isSynced
         self.wallMilliseconds = wallMilliseconds
         self.limit = limit
@@ -240,7 +242,7 @@ package struct WalkResponder: Walk {
         state = .over
         let done = WalkMessage.Done(
             isSynced: isSynced, hasAll: outcome.isWhole && !hosting.hasOverflowed, isBehind: hosting.isBehind,
-            hasRoster: hosting.hasRoster)
+            hasRoster: hosting.hasRoster, editLagMilliseconds: editLagMilliseconds)
         outcome.isBehind = hosting.isBehind
         if !hosting.hasTerms { outcome.refusedCount = 0 }
         return WalkTurn(sending: messages + [WalkMessage.done(done).encoded()], then: .finished(outcome))

@@ -20,21 +20,24 @@ package struct WalkErrand: Hashable, Sendable {
     let version: UInt8
     /// Whether to ask for the rest of an interrupted bulk load.
     let mayResume: Bool
+    /// See `WalkTerms.asksForEdits`.
+    let asksForEdits: Bool
 
     /// By default an ordinary walk.
     package init(
         purpose: WalkPurpose = .repair, seniority: UInt64 = 0, donor: NodeID? = nil,
-        version: UInt8 = ReplicationMessage.versions.upperBound, mayResume: Bool = false
+        version: UInt8 = ReplicationMessage.versions.upperBound, mayResume: Bool = false, asksForEdits: Bool = false
     ) {
         (self.donor, self.version, self.mayResume) = (donor, version, mayResume)
         self.purpose = purpose
+        self.asksForEdits = asksForEdits
         self.seniority = seniority
     }
 }
 
 /// The part of `open` that version 2 has added.
 ///
-///     seniority u64, digest of the GC state u64, step u8, flags u8 (1: guest, 2: donor u64 follows)
+///     seniority u64, digest of the GC state u64, step u8, flags u8 (1: guest, 2: donor u64 follows, 4: asks for edits)
 package struct WalkTerms: Hashable, Sendable {
     /// The purpose, without its proposal.
     enum Step: UInt8, Sendable { case repair, gather, propose }
@@ -44,12 +47,15 @@ package struct WalkTerms: Hashable, Sendable {
     let step: Step
     /// The initiator lacks the donor's floor, and wants to know which of its rows the donor refuses.
     let isGuest: Bool
+    /// The donor is to take over its waiting edits first, or else to tell their lag. Releases up to 0.5.0 ignore this.
+    package let asksForEdits: Bool
     let donor: NodeID?
 
     init(_ errand: WalkErrand, digest: UInt64, isGuest: Bool) {
         (seniority, donor) = (errand.seniority, errand.donor)
         self.digest = digest
         self.isGuest = isGuest
+        asksForEdits = errand.asksForEdits
         step =
             switch errand.purpose {
             case .repair: .repair
@@ -61,7 +67,7 @@ package struct WalkTerms: Hashable, Sendable {
     func append(to bytes: inout [UInt8]) {
         bytes.append(bigEndian: seniority)
         bytes.append(bigEndian: digest)
-        bytes += [step.rawValue, UInt8(bits: isGuest, donor != nil)]
+        bytes += [step.rawValue, UInt8(bits: isGuest, donor != nil, asksForEdits)]
         if let donor { bytes.append(bigEndian: donor.rawValue) }
     }
 
@@ -72,6 +78,7 @@ package struct WalkTerms: Hashable, Sendable {
         self.step = step
         let flags = try reader.integer(UInt8.self)
         isGuest = flags & 1 != 0
+        asksForEdits = flags & 4 != 0
         donor = flags & 2 != 0 ? NodeID(try reader.integer()) : nil
     }
 }

@@ -1,5 +1,8 @@
 /// The table `acs_edits`, in which triggers note the rows of collections that other programs have written, and the times of
 /// these writes. For the writer's thread, within its transaction.
+///
+/// Between two parts the first entry is blank: its collection is empty. That mark survives a dump, and older releases skip it.
+/// Tools keep the order of rowids but not their values, so no rowid is remembered beyond a transaction.
 final class EditLog {
     /// One note. An update makes two.
     struct Entry {
@@ -16,6 +19,8 @@ final class EditLog {
 
     private let part: Statement
     private let delete: Statement
+    private let insertBlank: Statement
+    private let extent: Statement
     private let times: EditTimes
     private let findTimes: Statement
     private let deleteTimes: Statement
@@ -25,6 +30,10 @@ final class EditLog {
     init(on connection: borrowing Connection) throws(StoreError) {
         part = try Statement(Self.nextPart, on: connection)
         delete = try Statement("DELETE FROM acs_edits WHERE rowid <= ?1", on: connection)
+        insertBlank = try Statement(
+            "INSERT INTO acs_edits (rowid, collection, record_id) VALUES (?1, '', '')", on: connection)
+        extent = try Statement(
+            "SELECT (SELECT max(rowid) FROM acs_edits) - (SELECT min(rowid) FROM acs_edits) + 1", on: connection)
         times = try EditTimes(on: connection)
         findTimes = try Statement(Self.ofRow, on: connection)
         deleteTimes = try Statement("DELETE FROM acs_times WHERE collection = ?1 AND record_id = ?2", on: connection)
@@ -34,9 +43,9 @@ final class EditLog {
             "SELECT (SELECT max(rowid) FROM acs_times) - (SELECT min(rowid) FROM acs_times)", on: connection)
     }
 
-    /// Whether a node has stopped in the middle of the edits. The numbers begin again whenever the table is empty.
+    /// Whether a node has stopped in the middle of the edits. Release 0.5.0 left no blank entry, only a gap.
     static func isPartlyTaken(_ connection: borrowing Connection) -> Bool {
-        (try? connection.integer("SELECT min(rowid) > 1 FROM acs_edits")) == 1
+        (try? connection.integer("SELECT collection = '' OR rowid > 1 FROM acs_edits ORDER BY rowid LIMIT 1")) == 1
     }
 
     func isEmpty() throws(StoreError) -> Bool { try !part.run() }
@@ -46,6 +55,12 @@ final class EditLog {
         guard try !isEmpty() else { return 0 }
         defer { span.reset() }
         return try span.step() ? Int(Int32(clamping: span.integer(0))) + 1 : 1
+    }
+
+    /// At least the number of entries, without a scan.
+    func length() throws(StoreError) -> Int {
+        defer { extent.reset() }
+        return try extent.step() ? Int(Int32(clamping: extent.integer(0))) : 0
     }
 
     /// See `nextPart`.
@@ -69,6 +84,6 @@ final class EditLog {
 
     func remove(through entry: Entry?) throws(StoreError) {
         if let entry { try delete.run(entry.number) }
-        if try isEmpty() { try clearTimes.run() }
+        if try isEmpty() { try clearTimes.run() } else if let entry { try insertBlank.run(entry.number) }
     }
 }

@@ -2,10 +2,15 @@
 struct TableWork: Equatable, Sendable {
     /// See `Store.waitingEditCount`.
     var editCount: Int = 0
+    /// By how much this process has shortened `EditLog.length`. Rowids cannot mark a place, since `VACUUM` may change them.
+    var takenLength: Int = 0
     /// Other programs have written to the tables of collections while records were not admitted.
     var hasUnadmittedEdits: Bool = false
     /// Whether a search index is not complete, or a table is to be built anew.
     var hasBuilds: Bool = false
+
+    /// See `WriterCore.markEdits`.
+    func hasEdits(before mark: Int) -> Bool { editCount > 0 && takenLength < mark }
 
     /// Whether the upkeep has something to do.
     var isDue: Bool { editCount > 0 || hasBuilds }

@@ -29,7 +29,9 @@ extension Transaction {
             bytes += try take(edit, at: wall, broadcasts: bytes <= 2 * Self.editPartBytes)
             return !inPart || bytes < min(Self.editPartBytes, bytesForLog)
         }
+        let length: Int = try state.tables.log.length()
         while try state.tables.takeEdits(takeOne), !inPart {}
+        state.tableWork.takenLength += try length - state.tables.log.length()
         state.tableWork.hasUnadmittedEdits = false
     }
 

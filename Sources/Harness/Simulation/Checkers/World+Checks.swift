@@ -197,6 +197,9 @@ extension World {
     func checkHandOver(of node: SimulatedNode) {
         let others = present.filter { $0.index != node.index }
         guard !node.isCopy else { return }
+        if let told = node.process?.toldToGoAt, let write = node.files?.oldestOutsideWrite, write.at < told {
+            violate(.leaving, "\(node.name) leaves, and has not taken over the edit of \(write.key)")
+        }
         for row in node.replica.sortedRows {
             // The row that the others will agree on once they have exchanged theirs.
             let theirs = others.compactMap { $0.replica.rows[row.key.text] }

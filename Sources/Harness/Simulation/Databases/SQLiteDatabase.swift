@@ -26,6 +26,8 @@ final class SQLiteDatabase: NodeDatabase {
     private let without: Set<Mechanism>
     /// What the next process declares, and what the last one has made the table for.
     var declaration = (next: Things.Declaration.none, made: Things.Declaration.none)
+    /// The time that a step of `NodeCore.Effect.takeEdits` takes on a quick disk.
+    var editStepTime: Duration = .milliseconds(1)
     private var store: SteppedStore?
     private var heldVersion: UInt8 = 0
     private let told: LockedBox<StoreKnowledge> = LockedBox(StoreKnowledge())
@@ -116,6 +118,7 @@ final class SQLiteDatabase: NodeDatabase {
         return true
     }
 
+    var oldestOutsideWrite: OutsideWrite? { outside.writes.first }
     var hasOutsideWrites: Bool { !outside.writes.isEmpty }
     func hasOutsideWrite(to key: ByteString) -> Bool { outside.writes.contains { $0.key == key } }
     var readingCount: Int { store?.readingCount ?? 0 }

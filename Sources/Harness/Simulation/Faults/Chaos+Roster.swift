@@ -22,7 +22,9 @@ extension Chaos {
     /// A node leaves for good. The operator starts it again later, with its database.
     func retire(_ world: World) {
         let index = world.pick(0..<world.nodes.count)
-        guard world.isServing(index), world.isQuiet(world.nodes[index]), world.hasSeed(besides: [index]) else { return }
+        guard world.isServing(index), world.isDrained(world.nodes[index]), world.hasSeed(besides: [index]) else {
+            return
+        }
         guard world.nodes[index].versions.hasGC else { return }
         if world.chance(0.8) { world.nodes[index].rescuedCount = 0 }
         world.retire(index)

@@ -134,6 +134,8 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case tableEdits
     /// While edits are taken over in parts, a write or merge first takes the edit of its own record.
     case editFirst
+    /// A hand-over, a sweep and a catch-up wait for the earlier writes of other programs, with `StoreKind.sqlite`.
+    case editBarrier
     /// A request with a token waits until its node has the token's writes.
     case tokenWait
     /// A node walks with a peer that holds the writes of a token, if their stream does not bring them.

@@ -12,6 +12,10 @@ enum Things {
         /// A create lacks `completed`, and an update has to keep it.
         case textOnly
         case none
+        /// `textOnly` with the column `expires_at`. Only scripts choose it.
+        case leases
+
+        static let allCases: [Declaration] = [.whole, .renamed, .textOnly, .none]
 
         var textColumn: String? { self == .none ? nil : self == .renamed ? "title" : "text" }
         var hasCompleted: Bool { self == .whole || self == .renamed }
@@ -23,6 +27,7 @@ enum Things {
                 hasCompleted ? CollectionLayout.Column("completed", .boolean) : nil,
                 hasCompleted
                     ? CollectionLayout.Column("count", .integer, kind: self == .whole ? .counter : .plain) : nil,
+                self == .leases ? CollectionLayout.Column.expiresAt : nil,
             ]
             let indexes = self == .renamed ? [["completed", textColumn]] : []
             var layout = CollectionLayout(name, fields: columns.compactMap { $0 }, indexes: indexes)

@@ -129,6 +129,9 @@ package struct MutationCheck: Sendable {
         Scene(
             .tableEdits, "none", .udp, nodes: 3, seconds: 10, writes: 5, store: .sqlite,
             rates: ["records": 1, "outside-writes": 120]),
+        Scene(
+            .editBarrier, "none", .udp, nodes: 3, seconds: 10, writes: 5, store: .sqlite,
+            rates: ["records": 0.5, "outside-writes": 240, "leaves": 12]),
     ]
 
     /// The plan of one run, with or without the mechanism.

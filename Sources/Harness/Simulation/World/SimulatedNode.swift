@@ -206,6 +206,8 @@ final class SimulatedProcess {
     var unanswered = Deque<[DatabaseResult]>()
     /// The process takes no more writes and is about to end.
     var isLeaving = false
+    /// The time of the first order to stop or to retire.
+    var toldToGoAt: EngineInstant?
     /// It leads a command on keys.
     var isRollingKeys = false
     /// The number of members that its last command on keys has listed.

@@ -59,6 +59,10 @@ extension World {
 
     /// Hands one input to the core of a node, and sends what follows from it.
     func order(_ input: NodeCore.Input, on index: Int) {
+        switch input {
+        case .leave, .retire: if let process = nodes[index].process { process.toldToGoAt = process.toldToGoAt ?? now }
+        default: break
+        }
         feed(input, to: index)
         settle(index)
     }
@@ -122,6 +126,7 @@ extension World {
         case .endBulkLoad:
             commit(.endBulkLoad, on: index)
             interruptBulkLoad(of: index)
+        case .takeEdits: takeEdits(on: node)
         case .openAPI: open(index)
         case .emit(let event): note(event, of: index)
         }

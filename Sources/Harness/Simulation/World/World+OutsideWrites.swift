@@ -1,3 +1,4 @@
+internal import ACSCluster
 internal import ACSReplication
 internal import ACSStore
 internal import Transport
@@ -65,6 +66,47 @@ extension World {
         say("\(node.name): \(sql)")
         if record.kind == .record { traces.noteSeen(row) }
         for write in writes { ledger.allow(write, by: node.nodeID) }
+        if pick(4) == 0 { checkCatchUp(of: nodes[pick(nodes.count)], with: node) }
+    }
+
+    /// A catch-up that begins now does not succeed while an earlier edit waits on one of its replicas.
+    private func checkCatchUp(of asker: SimulatedNode, with writer: SimulatedNode) {
+        // Version 1 has no way to ask for edits.
+        guard isServing(asker.index), asker.versions.hasGC, writer.versions.hasGC, let files = writer.files else {
+            return
+        }
+        wait(for: .caughtUp, on: asker.index) { [began = now] world, end in
+            guard end.cause == .met, let write = files.oldestOutsideWrite, write.at <= began, writer.files === files,
+                asker.replica.gc.state.roster.replicas.contains(where: { $0.nodeID == files.nodeID }),
+                !world.nodes.contains(where: { $0.isCopy && $0.nodeID == files.nodeID })
+            else { return }
+            world.violate(.token, "\(asker.name) has caught up without the edit of \(write.key) on \(writer.name)")
+        }
+    }
+
+    /// Carries out `NodeCore.Effect.takeEdits`, step by step.
+    func takeEdits(on node: SimulatedNode, before mark: Int? = nil) {
+        guard let files = node.files else { return }
+        let time: Duration = now < node.disk.slowUntil ? options.faults.slowCommit : files.editStepTime
+        perform(in: time, whileRunning: node.index) { world in
+            var mark: Int? = mark
+            guard let isDone = world.stepEdits(on: node, &mark) else { return world.takeEdits(on: node, before: mark) }
+            world.order(.editsTaken(isDone: isDone), on: node.index)
+        }
+    }
+
+    /// See `SteppedStore.takeWaitingEdits`.
+    private func stepEdits(on node: SimulatedNode, _ mark: inout Int?) -> Bool? {
+        guard !node.isPausedNow, isMended || now >= node.disk.hangsUntil else { return nil }
+        var isDone: Bool? = false
+        do throws(StoreError) {
+            try node.files?.keepUp(at: reading(node)) { (store) throws(StoreError) in
+                isDone = try store.takeWaitingEdits(before: &mark)
+            }
+        } catch { noteFailure(error, of: node.index) }
+        noteOutsideWrites(on: node)
+        if node.replica.committed.waiting.count > 0 { schedule(.tell, on: node.index, in: .zero) }
+        return isDone
     }
 
     /// Enters the outside writes that the store has taken over into the ledger. From now on they must not be lost. Call

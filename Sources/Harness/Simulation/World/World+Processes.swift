@@ -110,6 +110,7 @@ extension World {
         replication.versions = node.versions
         replication.retirementLimit = .seconds(4)
         replication.disabled = disabledRules()
+        replication.awaitsEdits = node.files != nil && !options.without.contains(.editBarrier)
         if hasShortMemory { replication.syncTimeout = .seconds(5) }
         let model: any TransportModel
         switch options.transport {
@@ -208,14 +209,17 @@ extension World {
 
     /// Waits until the writes that were accepted are committed and answered.
     private func leaveWhenDrained(_ index: Int) {
-        if isQuiet(nodes[index]) { return order(.leave, on: index) }
+        if isDrained(nodes[index]) { return order(.leave, on: index) }
         perform(in: .milliseconds(5), whileRunning: index) { $0.leaveWhenDrained(index) }
     }
 
+    /// Whether the node is drained, and has taken over all writes of other programs.
+    func isQuiet(_ node: SimulatedNode) -> Bool { isDrained(node) && !node.hasOutsideWrites }
+
     /// Whether no commit is under way, all callers have their answers, and the peers know all changes.
-    func isQuiet(_ node: SimulatedNode) -> Bool {
+    func isDrained(_ node: SimulatedNode) -> Bool {
         !node.disk.isCommitting && !node.replica.isBusy && node.process?.unanswered.isEmpty != false
-            && node.replica.committed.waiting.count == 0 && !node.hasOutsideWrites
+            && node.replica.committed.waiting.count == 0
     }
 
     /// Pauses the process for `time`. Does nothing where none runs or it is paused already.

@@ -1,0 +1,15 @@
+/// Takes over the edits up to a moment, however many follow it.
+extension WriterCore {
+    /// Notices all that other programs have committed. Returns the value of `TableWork.takenLength` at which the records
+    /// will have it.
+    func markEdits() throws(StoreError) -> Int {
+        try takeOutsideChanges()
+        return try state.tableWork.takenLength + (state.tableWork.editCount > 0 ? state.tables.log.length() : 0)
+    }
+
+    /// Takes over a part of the edits before a result of `markEdits`. Returns whether more of them wait.
+    func takeEdits(before mark: Int) throws(StoreError) -> Bool {
+        if state.tableWork.hasEdits(before: mark) { try advanceTables() }
+        return state.tableWork.hasEdits(before: mark)
+    }
+}
