@@ -59,7 +59,7 @@ KINDS = {
     "tables": {"notes": replacing(prose(200, 1).encode(), b"damaged"), "sqlite_autoindex_notes_1": KEY},
     "search": {"acs_search:notes:index_data": sector, "acs_search:notes:index_idx": last_bit},
     "tree": {"tree": sector},
-    "statistics": {"sqlite_stat1": replacing(b"400 1", b"001 1")},
+    "statistics": {"sqlite_stat1": replacing(b"400 ", b"001 ")},
 }
 
 
