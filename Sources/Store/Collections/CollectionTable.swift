@@ -134,7 +134,8 @@ final class CollectionTable {
     /// Reads records of about `maxBytes` from the key `start` on, and adds the wanted ones. Damaged ones are left out; their
     /// repair fills the table again.
     func fill(
-        from start: String? = nil, upTo maxBytes: Int = .max, where isWanted: (UserRecord) -> Bool = { _ in true },
+        from start: String? = nil, upTo maxBytes: Int = .max, until isOver: () -> Bool = { false },
+        where isWanted: (UserRecord) -> Bool = { _ in true },
         _ connection: borrowing Connection
     ) throws(StoreError) -> Filled {
         var (filled, bytes): (Filled, Int) = (Filled(), 0)
@@ -143,7 +144,7 @@ final class CollectionTable {
         try records.statement.bind(start ?? prefix, at: 1)
         while try records.next(), records.statement.withRawBytes(1, { $0.starts(with: prefix.utf8) }) {
             guard let row = records.verifiedRow(), let record = row.record else { continue }
-            guard bytes < maxBytes else {
+            guard bytes < maxBytes, bytes == 0 || !isOver() else {
                 filled.next = record.key.text.string
                 break
             }

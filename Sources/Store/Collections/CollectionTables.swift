@@ -186,14 +186,16 @@ struct CollectionTables {
 
     /// Does a part of the work that lets `reconcile` give these layouts new tables in a short time. Returns `false` if
     /// none was left.
-    mutating func buildPart(of layouts: [CollectionLayout], _ connection: borrowing Connection)
+    mutating func buildPart(
+        of layouts: [CollectionLayout], until isOver: () -> Bool = { false }, _ connection: borrowing Connection
+    )
         throws(StoreError) -> Bool
     {
         for layout in layouts where try !isPrepared(layout, connection) {
             if builds[layout.name]?.layout != layout {
                 builds[layout.name] = try TableBuild(layout, adding: addedColumns(of: layout), on: connection)
             }
-            try builds[layout.name]?.fillPart(connection)
+            try builds[layout.name]?.fillPart(until: isOver, connection)
             return true
         }
         return false

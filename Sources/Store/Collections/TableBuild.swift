@@ -43,9 +43,10 @@ struct TableBuild {
     }
 
     /// A sparse build that finds too many values begins again as a full one.
-    mutating func fillPart(_ connection: borrowing Connection) throws(StoreError) {
+    mutating func fillPart(until isOver: () -> Bool, _ connection: borrowing Connection) throws(StoreError) {
         guard let start = place else { return }
-        let part: CollectionTable.Filled = try table.fill(from: start, upTo: Self.partBytes, where: needs, connection)
+        let part: CollectionTable.Filled = try table.fill(
+            from: start, upTo: Self.partBytes, until: isOver, where: needs, connection)
         (place, shownCount) = (part.next, shownCount + part.rowCount)
         mistypedCount += part.mistypedCount
         if !added.isEmpty, shownCount > Self.maxSparseCount { self = try Self(layout, adding: [], on: connection) }

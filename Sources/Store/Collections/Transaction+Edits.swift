@@ -17,17 +17,17 @@ extension Transaction {
     mutating func takeNextEdits() throws(StoreError) {
         changes.outside.invalidIDs += try state.tables.setInvalidRowsAside(inPart: true, database.connection)
         if changes.outside.invalidIDs > 0 { changes.asideTables = try AsideTables.names(database.connection) }
-        try takeEdits(inPart: true)
+        try takeEdits(inPart: true, until: context.queue.beginPart())
         try countEdits(areAdmitted: true)
     }
 
     /// Takes over all edits, or only the oldest ones.
-    mutating func takeEdits(inPart: Bool = false) throws(StoreError) {
+    mutating func takeEdits(inPart: Bool = false, until isOver: () -> Bool = { false }) throws(StoreError) {
         let wall: WallReading = context.wallForEdits
         var bytes: Int = 0
         func takeOne(_ edit: CollectionTables.Edit) throws(StoreError) -> Bool {
             bytes += try take(edit, at: wall, broadcasts: bytes <= 2 * Self.editPartBytes)
-            return !inPart || bytes < min(Self.editPartBytes, bytesForLog)
+            return !inPart || bytes < min(Self.editPartBytes, bytesForLog) && !isOver()
         }
         let length: Int = try state.tables.log.length()
         while try state.tables.takeEdits(takeOne), !inPart {}

@@ -79,14 +79,18 @@ extension Transaction {
     }
 
     private mutating func build(_ layouts: [CollectionLayout]) throws(StoreError) {
-        if try !state.tables.buildPart(of: layouts, database.connection) { try reconcileCollections() }
+        if try !state.tables.buildPart(of: layouts, until: context.queue.beginPart(), database.connection) {
+            try reconcileCollections()
+        }
     }
 
     /// Builds a part of the tables for the next declarations. Returns whether more follows.
     mutating func prepareTables(for layouts: [CollectionLayout]) throws(StoreError) -> Bool {
         let changed: [CollectionLayout] = layouts.filter { !state.tables.fits($0) }
         state.tables.isPreparing = true
-        guard try state.tables.buildPart(of: changed, database.connection) else { return false }
+        guard try state.tables.buildPart(of: changed, until: context.queue.beginPart(), database.connection) else {
+            return false
+        }
         try checkRoomForBuild()
         return true
     }

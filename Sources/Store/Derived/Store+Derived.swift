@@ -1,5 +1,4 @@
 internal import ACSRuntime
-internal import Glibc
 
 extension Store {
     /// Whether a query has met damage since the last whole verification. Read from memory.
@@ -29,7 +28,7 @@ extension Store {
                     let inspection = try Inspection(files, isCancelled: { isCancelled.isSet }) {
                         (worked) throws(StoreError) in
                         guard !isCancelled.isSet else { throw .cancelled }
-                        usleep(UInt32(min(worked, .milliseconds(100)) / .microseconds(1)))
+                        Pace.block(after: worked)
                     }
                     return try find(inspection)
                 }
