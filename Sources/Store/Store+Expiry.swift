@@ -18,8 +18,7 @@ extension Store {
         }
     }
 
-    /// Replaces the records that expired up to this time by tombstones. Takes a third of the writer's time at most, so
-    /// that clients and the merges of peers keep up.
+    /// Replaces the records that expired up to this time by tombstones. Works in parts: see `Pace`.
     package func sweep(upTo time: Int64) async throws(StoreError) {
         var place: ExpiryPlace? = ExpiryPlace(milliseconds: .min)
         while let start = place, !Task.isCancelled {
@@ -27,7 +26,7 @@ extension Store {
             place = try await write { (transaction) throws(StoreError) in
                 try transaction.sweep(after: start, upTo: time)
             }
-            if place != nil { try? await Task.sleep(for: min((.now - began) * 2, .milliseconds(100))) }
+            if place != nil { try? await Pace.rest(since: began) }
         }
     }
 
