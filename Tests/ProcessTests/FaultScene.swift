@@ -7,7 +7,7 @@ import Transport
 /// A cluster on a network of its own. Clients write to it while faults happen; their ledgers say what the nodes may
 /// show afterwards.
 ///
-/// A scene lasts 4 s, or `AUTO_CLUSTER_SYNC_FAULT_SECONDS`. A seed determines its random choices. A failure reports the
+/// A scene lasts at least 4 s, or `AUTO_CLUSTER_SYNC_FAULT_SECONDS`. A seed determines its random choices. A failure reports the
 /// seed, and `AUTO_CLUSTER_SYNC_FAULT_SEED` sets it.
 final class FaultScene {
     static let seconds = Double(setting("SECONDS") ?? "") ?? 4
@@ -18,6 +18,7 @@ final class FaultScene {
     private let seed: UInt64
     private var ledger = WriteLedger()
     private let records: RecordLoad
+    private let acknowledged = AtomicCount()
     private var writeCount = 0
     /// Writes whose outcome the clients do not know.
     var unknownCount: Int {
@@ -52,7 +53,9 @@ final class FaultScene {
             }
             ledger.add(
                 try await withThrowingTaskGroup(of: WriteLedger.self) { group in
-                    for var client in clients { group.addTask { await client.run(until: stop) } }
+                    for var client in clients {
+                        group.addTask { [acknowledged] in await client.run(until: stop, counting: acknowledged) }
+                    }
                     for node in nodes {
                         group.addTask { [records, client = cluster[node].client] in
                             await records.run(on: node, client, until: stop)
@@ -62,10 +65,18 @@ final class FaultScene {
                     // Stops the clients also when `body` throws: the group waits for them.
                     defer { stop.set() }
                     try await body()
+                    let now = ContinuousClock.now
+                    while await goesOn(until: now) { try await pass(0.1) }
                     stop.set()
                     return try await group.reduce(into: WriteLedger()) { $0.add($1) }
                 })
         }
+    }
+
+    /// A busy machine needs longer than `end` for the writes that `agrees` demands.
+    func goesOn(until end: ContinuousClock.Instant) async -> Bool {
+        let hasLoad = await records.acknowledgedCount > 5 * nodes.count && acknowledged.value > 20 * nodes.count
+        return .now < end + .seconds(hasLoad ? 0 : 90)
     }
 
     /// Writes to a node for the scene itself. The ledger judges this write like those of the clients.

@@ -28,9 +28,10 @@ struct LoadClient: Sendable {
     }
 
     /// Writes until `stop` is set, and returns the ledger.
-    mutating func run(until stop: AtomicFlag) async -> WriteLedger {
+    mutating func run(until stop: AtomicFlag, counting acknowledged: AtomicCount = AtomicCount()) async -> WriteLedger {
         while !stop.isSet {
             let outcome = chance(0.2) ? await writeShared() : await writeOwned()
+            if outcome == .acknowledged { acknowledged.add() }
             // After a failure the client goes on, but more slowly.
             try? await Task.sleep(for: .milliseconds(outcome == .acknowledged ? 25 : 50))
         }

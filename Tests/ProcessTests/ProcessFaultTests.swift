@@ -10,7 +10,7 @@ struct ProcessFaultTests {
         let cluster = scene.cluster
         try await scene.underLoad {
             let end = ContinuousClock.now + .seconds(FaultScene.seconds)
-            while ContinuousClock.now < end {
+            while await scene.goesOn(until: end) {
                 let count = Int.random(in: 1...3, using: &scene.generator)
                 let victims = scene.nodes.shuffled(using: &scene.generator).prefix(count)
                 try await scene.pass(.random(in: 0.05...0.6, using: &scene.generator))
@@ -31,7 +31,7 @@ struct ProcessFaultTests {
         let cluster = scene.cluster
         try await scene.underLoad {
             let end = ContinuousClock.now + .seconds(FaultScene.seconds)
-            while ContinuousClock.now < end {
+            while await scene.goesOn(until: end) {
                 let index = Int.random(in: scene.nodes, using: &scene.generator)
                 try cluster.process(index).signal(SIGSTOP)
                 try await scene.pass(.random(in: 0.1...(FaultScene.seconds / 2), using: &scene.generator))
