@@ -64,15 +64,14 @@ struct Upkeep: Sendable {
         }
     }
 
-    /// Verifies after the start, and then for about a hundredth of the time. A pass over a large file takes minutes, so it
+    /// Verifies after the start, and then for about a hundredth of one processor. A pass over a large file takes minutes, so it
     /// runs beside the jobs.
     private func verifyDerivedData() async {
         var failures = RepeatedLog(interval: .seconds(60))
         while await SecondTick.next() {
             let start: ContinuousClock.Instant = .now
-            var pauseFactor: Int = 100
-            do throws(StoreError) { try await store.verifyDerivedData() } catch {
-                pauseFactor = 10
+            var work: Duration = .zero
+            do throws(StoreError) { work = try await store.verifyDerivedData() } catch {
                 if error.isDamage, let repeats = failures.note("\(error)", at: SecondTick.now) {
                     logger.log(
                         .error, "The database has a fault that the node cannot repair",
@@ -80,7 +79,7 @@ struct Upkeep: Sendable {
                 }
             }
             let duration: Duration = .now - start
-            let end: ContinuousClock.Instant = .now + duration * pauseFactor
+            let end: ContinuousClock.Instant = .now + max(work * 100, duration * 5)
             repeat {
                 guard (try? await Task.sleep(for: max(.seconds(10), duration))) != nil else { return }
             } while .now < end && !store.suspectsDamage

@@ -14,7 +14,7 @@ package enum Obstacle: String, Hashable, Sendable, CaseIterable {
     case store
     /// Rows of the peer are passed over, since another program has spoilt them in this node's database.
     case passedOver = "passed_over"
-    /// One of the two nodes keeps todos that the floor of the other one takes for deleted.
+    /// One of the two nodes keeps rows that the floor of the other one takes for deleted.
     case disputedFloor = "disputed_floor"
 
     init(_ error: WalkError) {
@@ -37,7 +37,7 @@ package enum Obstacle: String, Hashable, Sendable, CaseIterable {
         case .version: "the peer speaks no version that is spoken here"
         case .store: "this node's store fails"
         case .disputedFloor:
-            "one of the two keeps todos that the other takes for deleted: see disputed_floor in the manual"
+            "one of the two keeps rows that the other takes for deleted: see disputed_floor in the manual"
         case .passedOver: "another program has spoilt rows in this node's database"
         }
     }

@@ -13,7 +13,7 @@ package struct PeerReplicationStatus: Hashable, Sendable {
     package var summary: TreeSummary?
     /// Why its data does not arrive; `nil`: nothing is in the way.
     package var obstacle: Obstacle?
-    /// With `disputedFloor`: this node keeps todos that the peer takes for deleted. Otherwise it refuses those of the peer.
+    /// With `disputedFloor`: this node keeps rows that the peer takes for deleted. Otherwise it refuses those of the peer.
     package var keepsTodos: Bool = false
 
     /// The obstacle, for the operator.
@@ -21,8 +21,8 @@ package struct PeerReplicationStatus: Hashable, Sendable {
         guard obstacle == .disputedFloor else { return obstacle?.description }
         let side: String =
             keepsTodos
-            ? "this node keeps todos that the peer takes for deleted"
-            : "the peer keeps todos that this node takes for deleted"
+            ? "this node keeps rows that the peer takes for deleted"
+            : "the peer keeps rows that this node takes for deleted"
         return "\(side): see disputed_floor in the manual"
     }
 }

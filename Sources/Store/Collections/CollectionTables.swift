@@ -123,6 +123,13 @@ struct CollectionTables {
         try database.connection.discard(part)
         guard let layout = try database.connection.layout(of: part.name) else { return [] }
         replaced[part.name] = Replacement(reader: reader, theirs: theirs)
+        // This copy hides the table, and needs none of its indexes. If a page of rows is damaged, the indexes lead past it.
+        try? reader.connection.execute(
+            """
+            CREATE TEMP TABLE \(layout.quoted) AS SELECT * FROM main.\(layout.quoted) NOT INDEXED
+              WHERE +id IN (SELECT record_id FROM acs_times WHERE collection = \(name)) ORDER BY _rowid_ DESC;
+            CREATE INDEX temp.acs_ids ON \(layout.quoted) (id)
+            """)
         let rows: TableReader? = try? TableReader(layout, beside: reader.recordByKey.statement)
         let edits = try Statement(
             "SELECT record_id, what, max(rowid) FROM acs_times WHERE collection = \(name) GROUP BY record_id",

@@ -185,6 +185,8 @@ extension RecordTable {
             + " AND _r.extern_id = \(key) AND +_r.presence_time <= ?)"
     }
 
+    static let anyBetween: String = "SELECT 1 FROM acs_records WHERE extern_id > ?1 AND extern_id <= ?2"
+
     static let afterID: String = RowTables.select(.all, in: .records) + " WHERE id > ?1 ORDER BY id"
 
     /// Whether the table's present row has a record.

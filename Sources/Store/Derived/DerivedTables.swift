@@ -27,14 +27,6 @@ enum DerivedTables: DerivedData {
         let table: CollectionTable? = try intactTable(part.name, database.connection)
         guard table != nil || part.hasDamagedPages else { return }
         guard let table, let keys = part.keys else {
-            if !part.hasDamagedPages, try !transaction.state.tables.log.isEmpty() {
-                // A sound index finds the rows of the waiting edits. Two rows with one id make this fail.
-                do throws(StoreError) {
-                    return try database.connection.execute(
-                        "REINDEX main.\(part.name.quotedForSQL); UPDATE acs_tables SET is_stale = 1 WHERE name = '\(part.name)'"
-                    )
-                } catch .failed {}
-            }
             return transaction.changes.outside.dropped += try transaction.state.tables.replace(part, database)
         }
         for key in keys where try !transaction.state.tables.log.has(key.id, in: part.name) {

@@ -12,7 +12,7 @@ final class Inspection {
         pause: @escaping (Duration) throws(StoreError) -> Void = { _ in }
     ) throws(StoreError) {
         connection = try Connection(path: path, mode: .inspection(isImmutable: isImmutable), vfsName: vfsName)
-        cancellation = Cancellation(isCancelled)
+        cancellation = Cancellation(everySteps: 2_000, isCancelled)
         self.pause = pause
         cancellation.watch(connection)
         IndexSums.register(on: connection.handle)

@@ -56,11 +56,23 @@ extension Connection {
         try text("SELECT sql FROM sqlite_schema WHERE type <> 'trigger' AND name = \(name.literalForSQL)")
     }
 
+    /// For work on a file without a writer, which may touch these kinds too. Returns the number of parts with damaged pages.
+    @discardableResult
+    func recreateDamaged() throws(StoreError) -> Int {
+        let parts: [DerivedPart] = try PageCheck(self).parts.filter {
+            [.tree, .indexes, .statistics].contains($0.kind)
+        }
+        guard !parts.isEmpty else { return 0 }
+        try transaction { () throws(StoreError) in for part in parts { try recreate(part) } }
+        return parts.count
+    }
+
     /// Makes an index anew, or a table empty.
     func recreate(_ part: DerivedPart) throws(StoreError) {
         let create: String = try definition(of: part.name)
         try discard(part)
-        try execute(create)
+        // Only `ANALYZE` can make the tables of statistics.
+        if part.kind != .statistics { try execute(create) }
     }
 
     /// Removes the part's table or index, within the caller's transaction. `DROP` would follow the pointers of damaged pages,

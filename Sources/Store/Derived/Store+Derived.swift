@@ -1,42 +1,59 @@
+internal import Glibc
 internal import ACSRuntime
 
 extension Store {
     /// Whether a query has met damage since the last whole verification. Read from memory.
     package var suspectsDamage: Bool { hasMetDamage.isSet }
 
-    /// Verifies all derived data on a thread of its own, and has the writer rebuild what is wrong. Throws `corrupt` if other
-    /// pages are damaged, and `cancelled` soon after the task is cancelled.
-    package func verifyDerivedData() async throws(StoreError) {
+    /// Verifies all derived data on a thread of its own, and has the writer rebuild what is wrong. Returns that thread's
+    /// processor time. Throws `corrupt` if other pages are damaged. Throws `cancelled` soon after the task is cancelled, or
+    /// the writer needs the room of the log.
+    @discardableResult
+    package func verifyDerivedData() async throws(StoreError) -> Duration {
+        var work: Duration = .zero
         // The damage of an index may hide that of its table.
-        for _ in 0..<3 { guard try await rebuild(foundBy: PageCheck.parts) else { break } }
+        for _ in 0..<3 { guard try await rebuild(counting: &work, foundBy: PageCheck.parts) else { break } }
         for kind in DerivedKind.allCases {
-            try await rebuild { (inspection) throws(StoreError) in try kind.data.verify(inspection) }
+            try await rebuild(counting: &work) { (inspection) throws(StoreError) in
+                let parts: [DerivedPart] = try kind.data.verify(inspection)
+                guard parts.contains(where: \.isDamage) else { return parts }
+                // Pages may have gone bad since their check, and must not be dropped like sound ones.
+                let damaged: [DerivedPart] = try PageCheck.parts(inspection)
+                return damaged.isEmpty ? parts : damaged
+            }
         }
         hasMetDamage.set(false)
+        return work
     }
 
     /// Returns whether there was anything to rebuild.
     @discardableResult
-    private func rebuild(foundBy find: @escaping @Sendable (Inspection) throws(StoreError) -> [DerivedPart])
-        async throws(StoreError) -> Bool
-    {
+    private func rebuild(
+        counting work: inout Duration,
+        foundBy find: @escaping @Sendable (Inspection) throws(StoreError) -> [DerivedPart]
+    ) async throws(StoreError) -> Bool {
         let files: WatchedFiles = try await chore { $0.database.files }
         let isCancelled = AtomicFlag()
-        let result: Result<[DerivedPart], StoreError>? = await withTaskCancellationHandler {
+        let claims: AtomicCount = writer.queue.vitals.logClaims
+        let isOver: @Sendable () -> Bool = { [before = claims.value] in isCancelled.isSet || claims.value != before }
+        let result: Result<([DerivedPart], Duration), StoreError>? = await withTaskCancellationHandler {
             try? await Blocking.run {
                 Result { () throws(StoreError) in
-                    let inspection = try Inspection(files, isCancelled: { isCancelled.isSet }) {
-                        (worked) throws(StoreError) in
-                        guard !isCancelled.isSet else { throw .cancelled }
+                    let inspection = try Inspection(files, isCancelled: isOver) { (worked) throws(StoreError) in
+                        guard !isOver() else { throw .cancelled }
                         Pace.block(after: worked)
                     }
-                    return try find(inspection)
+                    let parts: [DerivedPart] = try find(inspection)
+                    var time = timespec()
+                    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time)
+                    return (parts, .seconds(time.tv_sec) + .nanoseconds(time.tv_nsec))
                 }
             }
         } onCancel: {
             isCancelled.set(true)
         }
-        guard let parts = try result?.get() else { throw .overloaded }
+        guard let (parts, time) = try result?.get() else { throw .overloaded }
+        work += time
         guard !parts.isEmpty else { return false }
         return try await chore { (core) throws(StoreError) in try core.rebuild(parts) }
     }

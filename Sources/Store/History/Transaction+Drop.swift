@@ -43,6 +43,11 @@ extension Transaction {
         )
         .map(\.key).filter { $0 <= end ?? $0 }
         for key in keys { try delete(key) }
+        // A damaged record or key would survive in silence.
+        let left = try Statement(RecordTable.anyBetween, on: database.connection)
+        if try left.run(last?.text.string ?? collection + "/", keys.last?.text.string ?? collection + "0") {
+            throw .corrupt(path: path, reason: "a record of \(collection) cannot be found by its key")
+        }
         let marker: RowKey = Drops.marker(of: collection)
         let old: StoredRow? = try row(marker)
         let stamp: Stamp = try creation(after: old?.encoded.header.latestStamp.time, atMilliseconds: nil).1

@@ -23,6 +23,7 @@ package enum IdentityChange: Sendable {
     private func change(_ path: String) throws(StoreError) -> NodeID {
         let connection = try Connection(path: path, mode: .readWrite)
         _ = try LeftLog.check(connection, path: path, in: SystemFiles())
+        try connection.recreateDamaged()
         try connection.execute("PRAGMA synchronous = FULL")
         let defaults = StoreConfiguration(path: path)
         let nodeID = defaults.newNodeID()

@@ -23,12 +23,11 @@ struct Opening {
         do throws(StoreError) {
             opening = try Self.read(connection, configuration, path, wall, checksIndexes: checksIndexes)
         } catch .corrupt(let path, let reason) {
-            // Perhaps only an index or the saved tree is damaged.
-            let parts: [DerivedPart] = try PageCheck(connection).parts.filter { [.tree, .indexes].contains($0.kind) }
-            guard !checksIndexes || !parts.isEmpty else { throw .corrupt(path: path, reason: reason) }
-            try connection.transaction { () throws(StoreError) in for part in parts { try connection.recreate(part) } }
+            // Perhaps only derived data is damaged.
+            let count: Int = try connection.recreateDamaged()
+            guard !checksIndexes || count > 0 else { throw .corrupt(path: path, reason: reason) }
             opening = try Self.read(connection, configuration, path, wall, checksIndexes: true)
-            opening.loaded.changes.damagedIndexes += parts.count
+            opening.loaded.changes.damagedIndexes += count
         }
         // The log is switched on only now, so that a new file has this program's mark in its header from the beginning.
         guard try connection.text("PRAGMA journal_mode = WAL") == "wal" else {
@@ -85,7 +84,10 @@ struct Opening {
     private mutating func restore(_ connection: borrowing Connection) throws(StoreError) -> Bool {
         let restored: SavedTree.Restored
         do throws(StoreError) {
-            guard let found = try SavedTree.restore(of: cluster, connection) else { return false }
+            guard let found = try SavedTree.restore(of: cluster, connection) else {
+                if try !SavedTree.isSound(connection) { loaded.changes.damagedIndexes += 1 }
+                return false
+            }
             restored = found
         } catch .corrupt {
             return false

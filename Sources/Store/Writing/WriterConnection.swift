@@ -172,6 +172,7 @@ final class WriterConnection {
                 trimLog()
                 return true
             }
+            vitals.logClaims.add()
             tryCount += 1
             usleep(4_000)
         }
@@ -190,7 +191,7 @@ final class WriterConnection {
             return
         }
         dropUncommittedLog()
-        checkpoint()
+        if (try? emptyLog()) == false { vitals.logClaims.add() }
     }
 
     /// Throws `diskFull` if the commit would leave no room for a checkpoint. Only a checkpoint frees the room of the log, so

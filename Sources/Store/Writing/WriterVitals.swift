@@ -13,6 +13,8 @@ final class WriterVitals: Sendable {
 
     /// Grows while the writer computes or waits for a lock. It stands still within a call to the disk.
     let progress = AtomicCount()
+    /// Grows when the writer needs the room of the log. A verification then gives up its snapshot.
+    let logClaims = AtomicCount()
     /// The fault that the last write met.
     let failure = LockedBox<DiskFault?>(nil)
     /// Whether the log was larger than `WriterConnection.maxUsualLogBytes` after the last try to empty it.
