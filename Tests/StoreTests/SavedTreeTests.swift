@@ -112,7 +112,7 @@ struct SavedTreeTests {
             ("INSERT INTO todos (id, extern_id, todo) VALUES (5, 'other', 'text')", OutsideChanges(takenOver: 1)),
             ("UPDATE stamps SET presence_origin = 1 WHERE id = 7", OutsideChanges(damaged: 1)),
             ("DELETE FROM tombstones", OutsideChanges()), ("DROP TRIGGER tree_after_delete_on_todos", OutsideChanges()),
-            ("UPDATE tree SET checksum = checksum + 1 WHERE part = 9", OutsideChanges()),
+            ("UPDATE tree SET checksum = checksum + 1 WHERE part = 9", OutsideChanges(damagedIndexes: 1)),
             ("DELETE FROM tree WHERE part = 9", OutsideChanges()),
             ("UPDATE cluster SET key0 = key0 + 1", OutsideChanges()),
         ])
