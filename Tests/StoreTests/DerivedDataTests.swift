@@ -5,8 +5,10 @@ import Testing
 
 @Suite("Derived data")
 struct DerivedDataTests {
-    @Test("a large table with a destroyed page is built anew beside writes, and keeps edits and a user's index")
-    func replacedTable() async throws {
+    @Test(
+        "a large table with a destroyed page is built anew beside writes, and keeps edits and a user's index",
+        arguments: [false, true])
+    func replacedTable(restarts: Bool) async throws {
         let shop = try Shop()
         let name = FieldValue.Content.string(String(repeating: "x", count: 3_000))
         _ = try await shop.store.write((100..<900).map { product(.create, "\($0)", ["name": name]) })
@@ -24,6 +26,7 @@ struct DerivedDataTests {
         #expect(shop.store.outsideChanges.dropped == ["the writes by SQL to 1 rows in damaged pages of products"])
         #expect(shop.store.upkeepStatus.hasTableWork)
         try await shop.write(.create, "new")
+        if restarts { try await shop.restart() }
         try await shop.finishTables()
         #expect(try shop.rows("SELECT count(*), sum(\"order\") FROM products INDEXED BY mine") == ["801|7"])
         #expect(try shop.rows("PRAGMA integrity_check") == ["ok"])

@@ -30,8 +30,6 @@ struct CollectionTables {
     private struct Replacement {
         /// Until the next `reconcile`: a connection that still sees the damaged table.
         var reader: Reader?
-        /// The indexes and triggers that other programs had put on it.
-        var theirs: [ForeignSchema.Object] = []
     }
 
     var declared: [CollectionLayout] = []
@@ -122,7 +120,8 @@ struct CollectionTables {
         let reader = try Reader(database.files)
         try database.connection.discard(part)
         guard let layout = try database.connection.layout(of: part.name) else { return [] }
-        replaced[part.name] = Replacement(reader: reader, theirs: theirs)
+        replaced[part.name] = Replacement(reader: reader)
+        try ForeignSchema.keep(theirs, of: part.name, database.connection)
         // This copy hides the table, and needs none of its indexes. If a page of rows is damaged, the indexes lead past it.
         try? reader.connection.execute(
             """
@@ -308,21 +307,24 @@ struct CollectionTables {
             if let layout, fits(layout) {
                 creates += try connection.dropTriggers(of: layout, withView: withViews)
             } else {
-                theirs += try retire(each.name, connection)
+                let objects: [ForeignSchema.Object] = try retire(each.name, connection)
+                if savesRoom, layout != nil {
+                    try ForeignSchema.keep(objects, of: each.name, connection)
+                } else {
+                    theirs += objects
+                }
             }
         }
         made.removeAll { [replaced] in replaced[$0.name] != nil }
-        replaced = replaced.filter { name, _ in declared.contains { $0.name == name } }.mapValues {
-            Replacement(theirs: $0.theirs)
-        }
+        replaced = replaced.filter { name, _ in declared.contains { $0.name == name } }.mapValues { _ in Replacement() }
         for layout in declared where tables[layout.name] == nil {
             if savesRoom || isReplaced(layout.name), try !isPrepared(layout, connection),
                 try connection.kind(of: layout.name).isEmpty
             {
-                replaced[layout.name] = replaced[layout.name] ?? Replacement()
+                replaced[layout.name] = Replacement()
                 continue
             }
-            theirs += replaced.removeValue(forKey: layout.name)?.theirs ?? []
+            replaced[layout.name] = nil
             try make(layout, connection)
             if tables[layout.name] != nil { creates += try connection.dropTriggers(of: layout, withView: withViews) }
         }
@@ -335,7 +337,7 @@ struct CollectionTables {
             tables[layout.name] = try CollectionTable(layout, on: connection)
         }
         // Indexes and triggers of other programs stay if their table and columns do.
-        changes.dropped = try ForeignSchema.restore(theirs, connection)
+        changes.dropped = try ForeignSchema.restore(theirs + ForeignSchema.takeKept(connection), connection)
         return changes
     }
 

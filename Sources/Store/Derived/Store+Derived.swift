@@ -2,7 +2,7 @@ internal import Glibc
 internal import ACSRuntime
 
 extension Store {
-    /// Whether a query has met damage since the last whole verification. Read from memory.
+    /// Whether a query has met damage since the last verification began. Read from memory.
     package var suspectsDamage: Bool { hasMetDamage.isSet }
 
     /// Verifies all derived data on a thread of its own, and has the writer rebuild what is wrong. Returns that thread's
@@ -10,6 +10,7 @@ extension Store {
     /// the writer needs the room of the log.
     @discardableResult
     package func verifyDerivedData() async throws(StoreError) -> Duration {
+        hasMetDamage.set(false)
         var work: Duration = .zero
         // The damage of an index may hide that of its table.
         for _ in 0..<3 { guard try await rebuild(counting: &work, foundBy: PageCheck.parts) else { break } }
@@ -22,7 +23,6 @@ extension Store {
                 return damaged.isEmpty ? parts : damaged
             }
         }
-        hasMetDamage.set(false)
         return work
     }
 

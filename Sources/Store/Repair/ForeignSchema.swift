@@ -62,6 +62,27 @@ enum ForeignSchema {
         return (indexes, dropped)
     }
 
+    /// Stores the objects of a collection until it has a table again.
+    static func keep(_ objects: [Object], of collection: String, _ connection: borrowing Connection) throws(StoreError)
+    {
+        for object in objects {
+            try connection.execute("CREATE TABLE IF NOT EXISTS acs_kept (collection, name, sql)")
+            try Statement("INSERT INTO acs_kept VALUES (?1, ?2, ?3)", on: connection).run(
+                collection, object.name, object.sql)
+        }
+    }
+
+    /// The results of `keep` whose table is back.
+    static func takeKept(_ connection: borrowing Connection) throws(StoreError) -> [Object] {
+        guard try connection.kind(of: "acs_kept") == "table" else { return [] }
+        let take = try Statement(
+            "DELETE FROM acs_kept WHERE collection IN (SELECT name FROM acs_tables) RETURNING name, sql", on: connection
+        )
+        var objects: [Object] = []
+        while try take.step() { objects.append(Object(name: take.text(0), sql: take.text(1))) }
+        return objects
+    }
+
     /// Makes these objects anew, as far as the tables and their rows allow.
     static func restore(_ objects: [Object], _ connection: borrowing Connection) throws(StoreError) -> [String] {
         var dropped: [String] = []

@@ -172,7 +172,6 @@ final class WriterConnection {
                 trimLog()
                 return true
             }
-            vitals.logClaims.add()
             tryCount += 1
             usleep(4_000)
         }

@@ -54,7 +54,9 @@ extension WriterCore {
         throws(StoreError) -> Bool
     {
         switch remedy {
-        case .emptyLog: if room == nil { database.checkpoint() } else { _ = database.emptyLogAfterQuickReads() }
+        case .emptyLog:
+            database.vitals.logClaims.add()
+            if room == nil { database.checkpoint() } else { _ = database.emptyLogAfterQuickReads() }
         case .suspend(let suspects):
             guard (try? ForeignSchema.hasSuspects(database.connection)) == true else { return false }
             options.suspects = suspects
