@@ -72,6 +72,7 @@ struct Upkeep: Sendable {
             let start: ContinuousClock.Instant = .now
             var work: Duration = .zero
             do throws(StoreError) { work = try await store.verifyDerivedData() } catch {
+                if error.isDamage { work = .now - start }
                 if error.isDamage, let repeats = failures.note("\(error)", at: SecondTick.now) {
                     logger.log(
                         .error, "The database has a fault that the node cannot repair",
@@ -81,7 +82,7 @@ struct Upkeep: Sendable {
             let duration: Duration = .now - start
             let end: ContinuousClock.Instant = .now + max(work * 100, duration * 5)
             repeat {
-                guard (try? await Task.sleep(for: max(.seconds(10), duration))) != nil else { return }
+                guard (try? await Task.sleep(for: max(.seconds(10), work * 5))) != nil else { return }
             } while .now < end && !store.suspectsDamage
         }
     }

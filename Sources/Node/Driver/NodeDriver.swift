@@ -57,7 +57,7 @@ package actor NodeDriver {
     nonisolated let positions: Positions = Positions()
     nonisolated let commitWaits: CommitWaits = .init()
     /// The result of the hand-over, and the value of `editedRowCount` that it covers.
-    private var handOver: (isSafe: Bool, editedRowCount: Int) = (false, 0)
+    private var handOver: (hasBegun: Bool, isSafe: Bool, editedRowCount: Int?) = (false, false, nil)
     private var acceptedCount: UInt64 = 0
     /// The deadline until which the timer sleeps.
     private var armedDeadline = EngineInstant.zero
@@ -128,6 +128,7 @@ package actor NodeDriver {
     /// Makes sure that other nodes have this node's changes, says farewell, and gives the farewell time to spread. The
     /// core has a deadline for this.
     func leave() async {
+        handOver.hasBegun = true
         await feed(.leave)
         _ = await farewells.next()
         try? await Task.sleep(for: NodeCore.farewell)
@@ -395,9 +396,10 @@ package actor NodeDriver {
             do { try await store.endBulkLoad() } catch { log.noteStoreFailure(error, at: clock.now) }
             await feed(.bulkLoadEnded)
         case .takeEdits:
+            let isForHandOver: Bool = handOver.hasBegun && handOver.editedRowCount == nil
             // The upkeep meets the same failure, and reports it.
             let isDone: Bool = (try? await store.takeWaitingEdits()) == true
-            if !handOver.isSafe { handOver.editedRowCount = editedRowCount }
+            if isForHandOver, isDone { handOver.editedRowCount = editedRowCount }
             await feed(.editsTaken(isDone: isDone))
         case .collect(let request):
             var answer: GCAnswer?
