@@ -1,3 +1,5 @@
+internal import ACSRuntime
+
 /// What the writer does when a transaction fails.
 extension WriterCore {
     private enum Remedy: Equatable {
