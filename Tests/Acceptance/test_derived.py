@@ -90,6 +90,7 @@ class Case:
         self.kind = kind
         self.btree = btree
         self.is_zeroed = is_zeroed
+        self.change = whole_page if is_zeroed else KINDS[kind][btree]
         self.notes = dict(NOTES)
 
     @property
@@ -106,8 +107,7 @@ class Case:
         numbers = query(file, f"SELECT pageno {where}")
         content = file.read_bytes()
         pages = {number: content[(number - 1) * PAGE_BYTES : number * PAGE_BYTES] for number in numbers}
-        change = whole_page if self.is_zeroed else KINDS[self.kind][self.btree]
-        changed = change(pages, leaves[len(leaves) // 2]).items() - pages.items()
+        changed = self.change(pages, leaves[len(leaves) // 2]).items() - pages.items()
         assert changed
         with file.open("r+b") as output:
             for number, page in changed:
@@ -296,6 +296,17 @@ def test_derived_data_mends_itself(tmp_path, kind, btree, is_zeroed, event):
         node.database.write_bytes(sound_file(LARGE_ROW_COUNT if is_large else 400))
         node.database.chmod(0o600)
         event(Case(node, kind, btree, is_zeroed))
+
+
+@pytest.mark.parametrize("btree", ["acs_expiries", "acs_history:notes:id", "acs:notes:tag"])
+def test_a_fault_that_only_the_check_of_pages_finds_stops_no_start(tmp_path, btree):
+    """Byte 7 of a page counts its unused fragments, which no scan needs."""
+    with declared(tmp_path) as node:
+        node.database.write_bytes(sound_file(400))
+        node.database.chmod(0o600)
+        case = Case(node, "indexes", btree, is_zeroed=False)
+        case.change = lambda pages, leaf: {leaf: pages[leaf][:7] + bytes([pages[leaf][7] ^ 1]) + pages[leaf][8:]}
+        kill(case)
 
 
 def test_each_kind_has_a_row(tmp_path):

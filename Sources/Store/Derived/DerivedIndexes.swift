@@ -8,9 +8,13 @@ enum DerivedIndexes: DerivedData {
         try inspection.parts(of: .indexes, failing: isSound)
     }
 
-    /// SQLite cannot build an index in parts.
+    /// SQLite cannot build an index in parts. Without room for it, a collection does without the index.
     static func rebuild(_ part: DerivedPart, in transaction: inout Transaction) throws(StoreError) {
-        try transaction.database.connection.recreate(part)
+        if transaction.options.savesRoom, part.name.hasPrefix("acs:") {
+            try transaction.database.connection.discard(part)
+        } else {
+            try transaction.database.connection.recreate(part)
+        }
         transaction.changes.hasExpiryChanged = true
     }
 
@@ -40,6 +44,22 @@ enum DerivedIndexes: DerivedData {
             }
         }
         return parts
+    }
+
+    /// All indexes of a table, if each fault of its check lies outside of the pages of its rows and keys. A scan overlooks
+    /// such faults as a wrong count of free bytes, and the check names only a page.
+    static func suspects(of table: String, _ connection: borrowing Connection) throws(StoreError) -> [DerivedPart] {
+        let name: String = table.literalForSQL
+        let indexes: [String] = try DerivedKind.indexes.names(where: "tbl_name = \(name)", connection)
+        guard !indexes.isEmpty, let pages = connection.faultyPages(of: table) else { return [] }
+        let trees: [String] = try connection.texts(
+            "SELECT name FROM sqlite_schema WHERE rootpage > 0 AND tbl_name = \(name)")
+        for tree in trees where !indexes.contains(tree) {
+            let isFaulty: String =
+                "SELECT 1 FROM dbstat WHERE name = \(tree.literalForSQL) AND pageno IN (\(pages.joined(separator: ", ")))"
+            guard (try? connection.integer(isFaulty)) == 0 else { return [] }
+        }
+        return indexes.map { DerivedPart(kind: .indexes, name: $0, hasDamagedPages: true) }
     }
 
     /// The queries for both sums; `nil` if the index is gone, or has an expression.

@@ -1,5 +1,5 @@
-/// A connection of its own for verifying a file. It reads in short snapshots, so the log can be reused meanwhile. For one
-/// thread.
+/// A connection of its own for verifying a file. It takes a new snapshot for each index and each part of a table, so the log
+/// can be reused in between. For one thread.
 final class Inspection {
     let connection: Connection
     let cancellation: Cancellation

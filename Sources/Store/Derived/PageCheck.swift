@@ -14,7 +14,9 @@ struct PageCheck: Sendable {
                 fault = "*** it cannot be read"
             }
             // A page that two trees share may be that of rows.
-            guard let fault, !fault.contains("2nd reference") else { return }
+            guard let fault else { return }
+            let all: [String] = (try? connection.texts("PRAGMA quick_check")) ?? [fault]
+            guard !all.contains(where: { $0.contains("2nd reference") }) else { return }
             do throws(StoreError) { parts = try Self.derivedParts(connection) } catch .corrupt {}
             if !parts.isEmpty { self.fault = nil }
         }
@@ -35,6 +37,7 @@ struct PageCheck: Sendable {
         var parts: [DerivedPart] = []
         for table in try ["sqlite_schema"] + connection.checkableTables() where try !connection.hasSoundPages(table) {
             var found: [DerivedPart] = try DerivedIndexes.unreadable(of: table, connection)
+            if found.isEmpty { found = try DerivedIndexes.suspects(of: table, connection) }
             for kind in DerivedKind.allCases where found.isEmpty {
                 found = try kind.names(where: "name = \(table.literalForSQL)", connection).map {
                     DerivedPart(kind: kind, name: $0, hasDamagedPages: true)

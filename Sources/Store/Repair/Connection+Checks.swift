@@ -110,6 +110,20 @@ extension Connection {
         }
     }
 
+    /// The page of each fault that the quick check finds in a table and its indexes, in digits. `nil`: a fault has no page.
+    func faultyPages(of table: String) -> [Substring]? {
+        guard let reports = try? faults(of: [table], by: "quick_check") else { return nil }
+        var pages: [Substring] = []
+        for line in reports.flatMap({ $0.lowercased().split(separator: "\n") })
+        where !line.hasPrefix("***") && !line.hasPrefix(Self.miscount) {
+            guard let start = line.firstRange(of: "page ")?.upperBound,
+                case let digits = line[start...].prefix(while: { ("0"..."9").contains($0) }), !digits.isEmpty
+            else { return nil }
+            pages.append(digits)
+        }
+        return pages.isEmpty ? nil : pages
+    }
+
     /// Runs the pragma on each of these tables that SQLite can check.
     private func faults(of tables: [String], by pragma: String) throws(StoreError) -> [String] {
         var faults: [String] = []
