@@ -284,6 +284,11 @@ extension Logger {
                 .warning, "Dropped what another program had put on a table, since the node could not write with it",
                 [.reason: dropped])
         }
+        for name in changes.unindexed.sorted() {
+            log(
+                .warning, "The disk has no room for an index, so lists are slow: make room, and restart the node",
+                [.collection: name])
+        }
         if changes.damaged > 0 {
             log(
                 .warning, "Rows of the database file were damaged: copies on other nodes replace them",

@@ -72,8 +72,9 @@ struct Upkeep: Sendable {
             let start: ContinuousClock.Instant = .now
             var work: Duration = .zero
             do throws(StoreError) { work = try await store.verifyDerivedData() } catch {
-                if error.isDamage { work = .now - start }
-                if error.isDamage, let repeats = failures.note("\(error)", at: SecondTick.now) {
+                let isLasting: Bool = if case .diskFull = error { true } else { error.isDamage }
+                if isLasting { work = .now - start }
+                if isLasting, let repeats = failures.note("\(error)", at: SecondTick.now) {
                     logger.log(
                         .error, "The database has a fault that the node cannot repair",
                         [.reason: "\(error)", .repeats: repeats])

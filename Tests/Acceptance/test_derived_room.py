@@ -166,3 +166,33 @@ def test_the_build_of_a_search_index_stops_before_the_reserve(tmp_path, ballast_
         filler.unlink()
         eventually("the build goes on to its end", lambda: files.has_search_index(node.database))
         assert client.get(f"/api/notes?q={prose(1_499, 1)}").ids == ["n1499"]
+
+
+@pytest.mark.isolated
+@pytest.mark.parametrize("by_restart", [False, True], ids=["reload", "restart"])
+def test_a_new_index_leaves_the_reserve_alone(tmp_path, by_restart):
+    with Node(tmp_path, "node") as node, files.on_disk(node, 48):
+        node.settings["collections"] = collections()
+        node.start_ready()
+        client = Client(node)
+        client.load("notes", [{"id": f"n{n}", "text": prose(n, 100)} for n in range(3_000)])
+        node.stop()
+        execute(node.database, "CREATE TABLE ballast AS SELECT zeroblob(12 << 20) AS bytes")
+        # The index has 3 MB. The reload has room to build it, but only within the reserve. The restart has none.
+        filler = files.leave_free(node, (3 << 20) if by_restart else used_bytes(node.database) // 3 + (2 << 20))
+        if not by_restart:
+            node.start_ready()
+        node.settings["collections"] = collections(indexes=[["text"]])
+        if by_restart:
+            node.start_ready()
+        else:
+            reload(node)
+        index = "SELECT 1 FROM sqlite_schema WHERE name = 'acs:notes:text'"
+        assert not query(node.database, index)
+        eventually("the log has a warning", lambda: "no room for an index" in node.log.read_text())
+        client.expect(507 if by_restart else 201, "POST /api/others", {"text": "tea"})
+        assert client.get(f"/api/notes?text:starts_with={prose(7, 1)}").ids == ["n7"]
+        node.stop()
+        filler.unlink()
+        node.start_ready()
+        assert query(node.database, index)

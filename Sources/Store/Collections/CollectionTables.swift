@@ -42,6 +42,11 @@ struct CollectionTables {
     /// Whether the transaction may have changed `Connection.mistypedCounts` or `undeclaredCollections`. Reset this at its
     /// end.
     var haveFiguresChanged: Bool = false
+    /// The large tables whose new indexes have found no room. Only the next declarations or the next start try again, since
+    /// writes wait during each try.
+    var unindexed: Set<String> = []
+    /// Whether the last `reconcile` has built an index on a large table.
+    private(set) var hasIndexedLargeTable: Bool = false
     private var made: [Made] = []
     /// The tables that follow the records and are not stale, each with whether it has rowids.
     private var sound: [String: Bool] = [:]
@@ -287,7 +292,7 @@ struct CollectionTables {
     /// Call this after `open`. A collection whose name another table or a view has gets no table. Returns the tables that
     /// were not as this node had made them, and what could not be put on the new ones. `renewing`: these get a new table if
     /// that takes only a short time. `withViews`: see `CollectionLayout.createTriggers`. `savesRoom`: large tables are left to
-    /// the upkeep.
+    /// the upkeep, and get no new index.
     @discardableResult
     mutating func reconcile(
         renewing: [CollectionLayout] = [], withViews: Bool = false, savesRoom: Bool = false,
@@ -329,7 +334,9 @@ struct CollectionTables {
             if tables[layout.name] != nil { creates += try connection.dropTriggers(of: layout, withView: withViews) }
         }
         let served: [CollectionLayout] = declared.filter { tables[$0.name] != nil }
-        if try !BulkLoad.isUnderWay(connection) { creates += try connection.dropOtherIndexes(of: served) }
+        let wereUnindexed: Set<String> = unindexed
+        creates += try dueIndexes(of: served, savesRoom: savesRoom, connection)
+        changes.unindexed = unindexed.subtracting(wereUnindexed)
         if !served.isEmpty { try connection.execute(RecordTable.createExpiringKeys) }
         try connection.create(creates)
         // The statements and the statistics of a table depend on its indexes.
@@ -339,6 +346,26 @@ struct CollectionTables {
         // Indexes and triggers of other programs stay if their table and columns do.
         changes.dropped = try ForeignSchema.restore(theirs + ForeignSchema.takeKept(connection), connection)
         return changes
+    }
+
+    /// Drops the indexes that these layouts lack. Returns the statements of the missing ones that are to be built now.
+    private mutating func dueIndexes(
+        of layouts: [CollectionLayout], savesRoom: Bool, _ connection: borrowing Connection
+    )
+        throws(StoreError) -> [String]
+    {
+        hasIndexedLargeTable = false
+        guard try !BulkLoad.isUnderWay(connection) else { return [] }
+        var due: [String] = []
+        for (table, creates) in try connection.dropOtherIndexes(of: layouts) {
+            if try !connection.isSmall(table) {
+                if savesRoom { unindexed.insert(table) }
+                guard !unindexed.contains(table) else { continue }
+                hasIndexedLargeTable = true
+            }
+            due += creates
+        }
+        return due
     }
 
     /// Adds the layout's last fields to its table, if the table is large and few records have a value for them.

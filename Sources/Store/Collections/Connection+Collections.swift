@@ -42,21 +42,20 @@ extension Connection {
     }
 
     /// Drops the node's indexes that these layouts lack, and returns the statements that make the missing ones.
-    func dropOtherIndexes(of layouts: [CollectionLayout])
-        throws(StoreError) -> [String]
-    {
+    func dropOtherIndexes(of layouts: [CollectionLayout]) throws(StoreError) -> [(table: String, creates: [String])] {
         let all: [String] = try texts(
             "SELECT name FROM sqlite_schema WHERE type = 'index' AND name GLOB 'acs:*:*'")
         let byTable: [Substring: [String]] = Dictionary(grouping: all) { $0.dropFirst(4).prefix { $0 != ":" } }
-        var creates: [String] = []
+        var missing: [(table: String, creates: [String])] = []
         for layout in layouts {
             let (wanted, found): ([String: String], [String]) = (
                 layout.createIndexes.merging(layout.createEditIndexes) { $1 }, byTable[layout.name[...]] ?? []
             )
             for name in found where wanted[name] == nil { try execute("DROP INDEX \(name.quotedForSQL)") }
-            creates += wanted.sorted(by: <).filter { !found.contains($0.key) }.map(\.value)
+            let creates: [String] = wanted.sorted(by: <).filter { !found.contains($0.key) }.map(\.value)
+            if !creates.isEmpty { missing.append((layout.name, creates)) }
         }
-        return creates
+        return missing
     }
 
     /// What has this name, without regard to case: `table`, `view` or `index`; empty if nothing has.

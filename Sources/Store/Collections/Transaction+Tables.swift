@@ -23,6 +23,7 @@ extension Transaction {
     mutating func declare(_ layouts: [CollectionLayout]) throws(StoreError) {
         state.tables.declared = layouts
         state.tables.isPreparing = false
+        state.tables.unindexed = []
         try reconcileCollections()
         if let taken = layouts.first(where: { state.tables.tables[$0.name] == nil && !state.tables.isReplaced($0.name) }
         ) {
@@ -49,6 +50,7 @@ extension Transaction {
         let renewed: [CollectionLayout] = try state.tables.log.isEmpty() ? outdated : []
         changes.outside += try state.tables.reconcile(
             renewing: renewed, withViews: state.wantsCheckViews, savesRoom: options.savesRoom, database.connection)
+        if state.tables.hasIndexedLargeTable { try checkRoomForBuild() }
         try state.search.create(searched, database.connection)
         try countEdits(areAdmitted: isAdmitted)
         changes.asideTables = try AsideTables.names(database.connection)

@@ -39,7 +39,9 @@ extension WriterCore {
             return false
         }
         do throws(StoreError) {
-            try transact { (transaction) throws(StoreError) in try transaction.advanceTables() }
+            try transact(Transaction.Options(isPatient: true)) { (transaction) throws(StoreError) in
+                try transaction.advanceTables()
+            }
         } catch {
             if case .diskFull = error, state.tables.isBuilding, !state.tables.isPreparing { abandonBuilds() }
             throw error

@@ -14,15 +14,22 @@ extension Store {
         var work: Duration = .zero
         // The damage of an index may hide that of its table.
         for _ in 0..<3 { guard try await rebuild(counting: &work, foundBy: PageCheck.parts) else { break } }
+        var lackOfRoom: StoreError?
         for kind in DerivedKind.allCases {
-            try await rebuild(counting: &work) { (inspection) throws(StoreError) in
-                let parts: [DerivedPart] = try kind.data.verify(inspection)
-                guard parts.contains(where: \.isDamage) else { return parts }
-                // Pages may have gone bad since their check, and must not be dropped like sound ones.
-                let damaged: [DerivedPart] = try PageCheck.parts(inspection)
-                return damaged.isEmpty ? parts : damaged
+            do throws(StoreError) {
+                try await rebuild(counting: &work) { (inspection) throws(StoreError) in
+                    let parts: [DerivedPart] = try kind.data.verify(inspection)
+                    guard parts.contains(where: \.isDamage) else { return parts }
+                    // Pages may have gone bad since their check, and must not be dropped like sound ones.
+                    let damaged: [DerivedPart] = try PageCheck.parts(inspection)
+                    return damaged.isEmpty ? parts : damaged
+                }
+            } catch .diskFull(let path) {
+                // The repair of a later kind may need less.
+                lackOfRoom = .diskFull(path: path)
             }
         }
+        if let lackOfRoom { throw lackOfRoom }
         return work
     }
 

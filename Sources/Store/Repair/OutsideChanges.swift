@@ -20,6 +20,8 @@ package struct OutsideChanges: Hashable, Sendable {
     package var invalidIDs: Int = 0
     /// The latest indexes, triggers and generated columns of other programs that had to go, each in words or as its SQL.
     package var dropped: [String] = []
+    /// The collections that do without some of their indexes, for lack of room.
+    package var unindexed: Set<String> = []
 
     private static let maxDroppedCount: Int = 20
 
@@ -50,6 +52,7 @@ package struct OutsideChanges: Hashable, Sendable {
         left.recoveredFiles += right.recoveredFiles
         left.alteredTables += right.alteredTables
         left.invalidIDs += right.invalidIDs
+        if !right.unindexed.isEmpty { left.unindexed.formUnion(right.unindexed) }
         guard !left.dropped.isEmpty || !right.dropped.isEmpty else { return }
         left.dropped = (left.dropped + right.dropped).suffix(max(maxDroppedCount, right.dropped.count))
     }

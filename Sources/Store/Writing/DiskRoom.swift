@@ -11,7 +11,7 @@ struct DiskRoom: Equatable {
     /// The part of `fileBytes` that is in free pages.
     let freePageBytes: Int64
 
-    /// Whether tables and search indexes may be built. They stop earlier than clients. `share`: see `checkRoomForBuild`.
+    /// Whether tables and indexes may be built. They stop earlier than clients. `share`: see `checkRoomForBuild`.
     func admitsBuild(share: Double) -> Bool {
         unusedBytes - Int64(Double(fileBytes - freePageBytes) * share) >= reserve + reserve / 4
     }

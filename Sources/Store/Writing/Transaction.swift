@@ -15,6 +15,8 @@ struct Transaction {
         var suspects: ForeignSchema.Suspects?
         /// See `isShortOfRoom`.
         var savesRoom: Bool = false
+        /// Whether the body is tried again and again while it lacks room. It interrupts no reader of the log for that.
+        var isPatient: Bool = false
         var rebuilt: [DerivedPart] = []
         /// Whether the transaction repairs damage. Further damage then starts no other repair.
         var isRepair: Bool = false

@@ -57,7 +57,7 @@ extension WriterCore {
     {
         switch remedy {
         case .emptyLog:
-            database.vitals.logClaims.add()
+            if !options.isPatient { database.vitals.logClaims.add() }
             if room == nil { database.checkpoint() } else { _ = database.emptyLogAfterQuickReads() }
         case .suspend(let suspects):
             guard (try? ForeignSchema.hasSuspects(database.connection)) == true else { return false }
