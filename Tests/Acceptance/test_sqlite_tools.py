@@ -76,10 +76,19 @@ def test_sqlite_utils_reads_and_tidies_the_file():
         load(node, range(100))
         assert {"table": "notes", "count": 100} in json.loads(sqlite_utils("tables", node.database, "--counts"))
         assert prose(99, 1) in sqlite_utils("dump", node.database)
-        for command in ["analyze", "optimize"]:
+        for command in ["analyze", "optimize", "rebuild-fts"]:
             sqlite_utils(command, node.database)
         load(node, [100])
         expect_notes(node, range(101))
+
+
+def test_the_next_write_notices_a_search_index_that_a_tool_has_emptied():
+    with cluster(1, SEARCHED) as [node]:
+        load(node, range(10))
+        index = '"acs_search:notes:index"'
+        execute(node.database, f"INSERT INTO {index} ({index}) VALUES ('rebuild')")
+        load(node, [10])
+        assert Client(node).get(f"/api/notes?q={prose(3, 1)}").ids == ["n0003"]
 
 
 @pytest.mark.parametrize("is_running", [True, False], ids=["running", "stopped"])
@@ -132,7 +141,7 @@ def lock_between_parts(connection, is_midway):
     connection.execute(f"PRAGMA busy_timeout = {PATIENCE_SECONDS * 1_000:.0f}")
 
 
-@pytest.mark.extended
+@pytest.mark.measured
 @pytest.mark.parametrize("begin", [table_build, index_build, take_over])
 def test_tools_are_safe_between_the_parts_of_long_work(begin):
     with cluster(1, {"collections": {"notes": {"fields": FIELDS, "search": begin is not index_build}}}) as [node]:

@@ -72,10 +72,23 @@ struct SearchIndexes {
             if lastID >= 0, names.contains(name),
                 try connection.definition(of: Self.name(of: name)) == Self.create(name)
             {
-                do throws(StoreError) { try add(name, lastID: lastID, connection) } catch .corrupt, .failed {}
+                do throws(StoreError) {
+                    let isEmptied: Bool = try Self.isEmptied(name, connection)
+                    try add(name, lastID: lastID, connection)
+                    if isEmptied, lastID == .max { try advance(name, to: 0, connection) }
+                } catch .corrupt, .failed {}
             }
             if indexes[name] == nil { try drop(name, connection) }
         }
+    }
+
+    /// Whether the index has no segment although its collection has records. A tool's `rebuild` fills it from the empty table.
+    /// FTS5 keeps its own two records under the ids 1 and 10.
+    private static func isEmptied(_ name: String, _ connection: borrowing Connection) throws(StoreError) -> Bool {
+        guard try connection.integer("SELECT max(id) FROM \((Self.name(of: name) + "_data").quotedForSQL)") <= 10 else {
+            return false
+        }
+        return try Statement(RecordTable.anyOfCollection, on: connection).run(name)
     }
 
     /// `DROP TABLE` fails for a damaged index, since it opens the index first.
