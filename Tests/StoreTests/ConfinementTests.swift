@@ -120,6 +120,24 @@ struct ConfinementTests {
         #expect(unaffected == [])
     }
 
+    @Test("a flipped row number in another program's index shows it no value of another")
+    func foreignIndex() async throws {
+        let shop = try await shop(users: 4)
+        try OtherProgram(shop.directory.file()).run(
+            """
+            DROP INDEX "acs:products:user"; CREATE INDEX mine ON products (text); PRAGMA journal_mode = DELETE
+            """)
+        let reader = try Reader(path: shop.directory.file())
+        var query = try query(shop.layout)
+        query.conditions.append((shop.layout.fields[2], .compare(.equal, .string("of 2"))))
+        var misledCount = 0
+        try forEachFlip(in: shop, reader) { flip in
+            #expect((try? reader.page(query, timeLimit: .seconds(90)))?.rowCount ?? 0 == 0, "\(flip)")
+            misledCount += (try? reader.page(trustingIndexes(query), timeLimit: .seconds(90)))?.rowCount ?? 0
+        }
+        #expect(misledCount > 0)
+    }
+
     @Test("its lists and views still read only its own part of each index")
     func cost() async throws {
         let shop = try await shop(users: 700)
@@ -149,6 +167,12 @@ struct ConfinementTests {
             ("SELECT * FROM (SELECT id, user, 1 AS left FROM products) p WHERE p.left", false),
             ("SELECT * FROM (SELECT id, user, 1 AS left FROM products) WHERE left", true),
             ("SELECT id, user FROM products WHERE random() NOTNULL", true),
+            (
+                """
+                SELECT id, user FROM (SELECT * FROM products JOIN (SELECT id FROM products) i USING (id)
+                  JOIN (SELECT id AS other, -id AS place FROM products) ON other = id ORDER BY 7 LIMIT 1)
+                """, true
+            ),
         ])
     func sameRows(sql: String, isScanned: Bool) async throws {
         let shop = try await shop(users: 4)

@@ -145,7 +145,7 @@ extension RecordQuery {
         let retest = SQLText("CASE WHEN ", tests, " OR ", " THEN 1 END")
         // A stand-in compares its rows itself.
         guard layout.view == nil, !isChanged(layout), let source = sources[layout.name] else { return [retest] }
-        return [retest, source.rowAgrees(in: [Column.id] + confinement.map { $0.column })]
+        return [retest, source.rowAgrees(in: source.indexed)]
     }
 
     /// SQLite prefers any index that has the groups in order. If all groups are needed and the index lacks a column, a scan

@@ -82,7 +82,9 @@ struct ViewTokens {
         }
         // `USING` takes no further condition, so a join with one row has it. The bare name is the left side's column.
         for start in tokens.indices.dropFirst() where tokens[start].word == "using" {
-            guard let end = tokens[start...].firstIndex(where: { $0.word == ")" }) else { return nil }
+            guard !numbersColumnsOfStar, let end = tokens[start...].firstIndex(where: { $0.word == ")" }) else {
+                return nil
+            }
             let right: String = tokens[start - 1].text
             let tests: [String] = tokens[(start + 1)..<end].dropFirst().filter { $0.word != "," }.map {
                 "(\($0.text) = \(right).\($0.text) OR \(right).\($0.text) ISNULL)"
@@ -91,6 +93,13 @@ struct ViewTokens {
                 " JOIN (SELECT 1 AS _using\(start)) ON CASE WHEN \(tests.joined(separator: " AND ")) THEN 1 END "
         }
         return texts.joined()
+    }
+
+    /// Whether the SQL may sort or group by the number of a column that a bare `*` selects. A further join would move it.
+    private var numbersColumnsOfStar: Bool {
+        let pairs: [(first: String, second: String)] = zip(tokens, tokens.dropFirst()).map { ($0.word, $1.word) }
+        return pairs.contains { $0.second == "*" && ["select", "distinct", "all", ","].contains($0.first) }
+            && pairs.drop { $0.first != "by" }.contains { ["by", ","].contains($0.first) && Int($0.second) != nil }
     }
 
     private func endOfCondition(after start: Int) -> Int {
