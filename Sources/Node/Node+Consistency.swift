@@ -1,3 +1,4 @@
+internal import ACSNodeConfiguration
 internal import ACSCluster
 internal import struct Foundation.Data
 package import ACSReplication
@@ -54,8 +55,10 @@ extension Node {
     /// are down, or whose data has not come by then. A node that has not met its cluster adds `Wait.unknownMembers`.
     package func catchUp() async throws(NodeError) -> [String] {
         let store: Store = try servingStore
-        try await awaitEdits(of: store)
-        guard !standsAlone else { return store.holdupsAlone.map(\.replica.name).sorted() }
+        let hasEdits: Bool = try await awaitEdits(of: store)
+        guard !standsAlone else {
+            return (store.holdupsAlone.map(\.replica.name) + (hasEdits ? [] : [configuration.nodeName])).sorted()
+        }
         guard let driver else { throw NodeError(notReady: readiness) }
         let end: Wait.End = await driver.wait(.caughtUp)
         guard end.cause == .met || !end.notAsked.isEmpty else {
@@ -65,23 +68,23 @@ extension Node {
     }
 
     /// Waits up to 5 s until the records have what other programs have written so far. A full disk is no reason to
-    /// refuse, since a drop has to free it. The core then confirms nothing.
-    func awaitEdits(of store: Store) async throws(NodeError) {
-        let isLate: Bool = await withTaskGroup(of: Bool.self) { group in
+    /// refuse, since a drop has to free it. The result is `false` then.
+    @discardableResult
+    func awaitEdits(of store: Store) async throws(NodeError) -> Bool {
+        let failure: StoreError? = await withTaskGroup(of: StoreError?.self) { group in
             group.addTask {
-                do throws(StoreError) { try await store.takeWaitingEdits() } catch {
-                    guard case .diskFull = error else { return true }
-                }
-                return false
+                do throws(StoreError) { try await store.takeWaitingEdits() } catch { return error }
+                return nil
             }
             group.addTask {
                 try? await Task.sleep(for: .seconds(5))
-                return true
+                return .cancelled
             }
             defer { group.cancelAll() }
-            return await group.next() ?? true
+            return await group.next() ?? nil
         }
-        guard isLate, case let count = store.waitingEditCount, count > 0 else { return }
+        guard let failure, case let count = store.waitingEditCount, count > 0 else { return true }
+        if case .diskFull = failure { return false }
         throw NodeError(.unavailable, "the node is still taking over about \(count) writes by SQL; try again later")
     }
 

@@ -51,6 +51,13 @@ def test_a_stop_hands_over_or_warns(pair: list[Node]) -> None:
     require(arrived == 20_000 or "keep the database" in node.log.read_text(), f"{arrived} rows, and no warning")
 
 
+def test_a_stop_hands_a_small_write_over(pair: list[Node]) -> None:
+    heir, node = pair
+    insert(node, 10)
+    node.stop()
+    eventually("the rows have arrived", lambda: column(heir, "SELECT count(*) FROM stock") == [10])
+
+
 def test_a_sweep_spares_a_lease_that_was_renewed_in_a_stopped_node() -> None:
     with cluster(3, DECLARATIONS) as nodes:
         sweeper, node, third = sorted(nodes, key=lambda each: column(each, "SELECT node_id FROM node")[0] % 2**64)

@@ -59,6 +59,16 @@ struct LargeEditTests {
         #expect(saved == ["2000"])
     }
 
+    @Test("a copy gets no second node while an increment waits that no node has noticed", arguments: [false, true])
+    func unnoticedIncrement(isIncrement: Bool) async throws {
+        let shop = try Shop(Shop.mergingLayout())
+        try await shop.write(.create, "tea")
+        await shop.store.close()
+        let change = isIncrement ? "stock = stock + 1" : "name = 'Tea'"
+        try OtherProgram(shop.directory.file()).run("UPDATE products SET \(change)")
+        #expect(((try? IdentityChange.adopt.apply(to: shop.directory.file())) == nil) == isIncrement)
+    }
+
     @Test("a changed declaration loses no waiting edit", arguments: [false, true])
     func redeclared(byRestart: Bool) async throws {
         let shop = try Shop()
@@ -80,7 +90,8 @@ struct LargeEditTests {
                 return write
             })
         try await shop.edit("UPDATE products SET expires_at = NULL")
-        clock.milliseconds += 2_000
+        // The other nodes need the renewal before the old end.
+        clock.milliseconds += sweepsHere ? 2_000 : 500
         if sweepsHere {
             try await shop.store.sweep(upTo: clock.milliseconds)
         } else {

@@ -52,7 +52,8 @@ extension Operation {
         [
             .required("interval", Schema.integer(1...3_600).noted("The seconds between two rates.").example(5)),
             .required("requests", series.noted("Answered requests, without those for health and metrics.")),
-            .required("local_changes", series.noted("Changes of records and todos that this node has made.")),
+            .required(
+                "local_changes", series.noted("Changes of records and todos that this node has made, and expiries.")),
             .required("remote_changes", series.noted("Changes of records and todos that have come from other nodes.")),
         ])
 }

@@ -1,3 +1,5 @@
+internal import ACSReplication
+
 /// The table `acs_edits`, in which triggers note the rows of collections that other programs have written, and the times of
 /// these writes. For the writer's thread, within its transaction.
 ///
@@ -46,6 +48,20 @@ final class EditLog {
     /// Whether a node has stopped in the middle of the edits. Release 0.5.0 left no blank entry, only a gap.
     static func isPartlyTaken(_ connection: borrowing Connection) -> Bool {
         (try? connection.integer("SELECT collection = '' OR rowid > 1 FROM acs_edits ORDER BY rowid LIMIT 1")) == 1
+    }
+
+    /// Whether an update of a counter waits. Each node that takes it over adds the difference.
+    static func hasIncrements(_ connection: borrowing Connection) throws(StoreError) -> Bool {
+        for name in try connection.texts("SELECT name FROM acs_tables") {
+            let fields: [CollectionLayout.Column] = try connection.layout(of: name)?.fields ?? []
+            for (place, field) in fields.enumerated() where field.kind == .counter {
+                let select = try Statement(
+                    "SELECT 1 FROM acs_times WHERE collection = ?1 AND what GLOB '[01]*' AND substr(what, ?2, 1) = '1'",
+                    on: connection)
+                if try select.run(name, Int64(place + 1)) { return true }
+            }
+        }
+        return false
     }
 
     func isEmpty() throws(StoreError) -> Bool { try !part.run() }

@@ -3,6 +3,13 @@ internal import Transport
 
 /// The end of records with a time to live.
 extension Transaction {
+    /// Takes over the waiting edits of some of the records that expire up to `time`. Returns where to go on; `nil` at the end.
+    mutating func takeRenewals(after start: ExpiryPlace, upTo time: Int64) throws(StoreError) -> ExpiryPlace? {
+        let found = try database.rows.records.expiring(after: start, upTo: time)
+        for case (_, let listed?) in found { try takeEdit(of: listed.encoded.key) }
+        return found.last?.place
+    }
+
     /// Replaces some of the records that expired up to `time` by tombstones. Returns where to go on; `nil` at the end.
     mutating func sweep(after start: ExpiryPlace, upTo time: Int64) throws(StoreError) -> ExpiryPlace? {
         let found = try database.rows.records.expiring(after: start, upTo: time)

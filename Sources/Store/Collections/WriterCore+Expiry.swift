@@ -15,14 +15,7 @@ extension WriterCore {
             if !back.isEmpty { changes.reset(.record) }
             return false
         }
-        var found = try database.rows.records.expiring(after: last, upTo: now)
-        // Lists show a waiting renewal, so its record must not be reported as gone.
-        if state.tableWork.editCount > 0, !found.isEmpty {
-            let keys: [RowKey] = found.compactMap { $0.record?.encoded.key }
-            try? transact { (transaction) throws(StoreError) in for key in keys { try transaction.takeEdit(of: key) } }
-            found = try database.rows.records.expiring(after: last, upTo: now)
-            guard found.compactMap({ $0.record?.encoded.key }) == keys else { return true }
-        }
+        let found = try database.rows.records.expiring(after: last, upTo: now)
         context.reportedExpiry = found.last?.place ?? ExpiryPlace(milliseconds: now)
         for (_, row) in found { changes.note(from: row?.item, to: nil) }
         return !found.isEmpty

@@ -30,15 +30,18 @@ package enum IdentityChange: Sendable {
         try connection.transaction { () throws(StoreError) in
             _ = try Schema.migrate(connection, path: path) { nodeID }
             try RecordTable.install(connection)
+            let isBackup: Bool = try connection.kind(of: "acs_backup") == "table"
             try BackupLabel.remove(connection)
             try Statement("UPDATE node SET node_id = ?1", on: connection).run(nodeID.rawValue)
             switch self {
             case .adopt:
-                guard EditLog.isPartlyTaken(connection) else { break }
+                // No other node has the edits of a backup.
+                let hasIncrements: Bool = try EditLog.hasIncrements(connection)
+                guard EditLog.isPartlyTaken(connection) || hasIncrements && !isBackup else { break }
                 throw .cannotOpen(
                     path: path,
                     reason: "its node was still taking over writes by SQL, whose increments a second node would count "
-                        + "again; let that node finish, and copy the file then")
+                        + "again; let that node finish and copy the file then, or start this node empty")
             case .detach:
                 try GCRecord.forgetMembers(connection)
                 _ = try connection.rewriteRecords { $0.detached == $0 ? nil : $0.detached }
