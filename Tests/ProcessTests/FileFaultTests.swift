@@ -78,9 +78,11 @@ struct FileFaultTests {
         try await cluster.checkRecordLoad()
     }
 
-    @Test("a backup does not take the last megabytes of a disk, and an export needs none")
+    @Test("a backup does not take the reserve of a disk, and an export needs no room")
     func tightDisk() async throws {
         let cluster = try await start(Transports.all[0])
+        // The copy would fit into this, but not beside the least reserve.
+        try disk.fill(leavingKilobytes: 1_024)
         #expect(try await cluster[0].client.send("POST", "/admin/backup").isProblem(507))
         #expect(try await cluster[0].client.get("/admin/export").text.contains(text))
     }

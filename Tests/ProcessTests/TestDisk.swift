@@ -44,6 +44,11 @@ final class TestDisk {
     /// Fills the disk.
     func fill() throws { try mounts.shell("cat /dev/zero >>'\(directory.path)/ballast' 2>/dev/null; true") }
 
+    func fill(leavingKilobytes count: Int) throws {
+        try fill()
+        try mounts.run("truncate --size -\(count)K \(directory.path)/ballast")
+    }
+
     func makeRoom() throws { try mounts.run("rm \(directory.path)/ballast") }
 
     /// From now on no process can write to files with these names, not even if it has them open.

@@ -65,7 +65,7 @@ extension Node {
             let snapshot: Snapshot = try await openedStore.snapshot(doubt: await doubt)
             return try await Blocking.run {
                 try snapshot.withBackup(isCancelled: isCancelled) {
-                    try body(try BackupFile($0), snapshot.label)
+                    try body(try BackupFile($0, isTemporary: true), snapshot.label)
                 }
             }
         }

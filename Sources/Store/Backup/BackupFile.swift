@@ -9,21 +9,24 @@ package final class BackupFile: Sendable {
     /// As it was opened.
     package let path: String
     private let descriptor: Int32
+    private let isTemporary: Bool
     private let partStart: LockedBox<ContinuousClock.Instant> = LockedBox(.now)
 
-    /// Opens or creates a file that no other program uses. Only the user may read a new one.
-    package init(_ path: String) throws(StoreError) {
+    /// Opens or creates a file that no other program uses. Only the user may read a new one. `isTemporary`: the file lies
+    /// beside the database, and may lose its name. Other file systems may count no links even for a file that has one.
+    package init(_ path: String, isTemporary: Bool = false) throws(StoreError) {
         let descriptor: Int32 = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else { throw Self.lastError(path) }
         self.path = path
         self.descriptor = descriptor
+        self.isTemporary = isTemporary
     }
 
     /// Closing a removed file would free all its blocks at once, and perhaps on an event loop.
     deinit {
         var status = stat()
         var thread: SystemThread?
-        if fstat(descriptor, &status) == 0, status.st_nlink == 0, status.st_size > Self.partBytes {
+        if isTemporary, fstat(descriptor, &status) == 0, status.st_nlink == 0, status.st_size > Self.partBytes {
             thread = try? SystemThread.start("backup-free") { [descriptor, size = status.st_size] in
                 for rest in stride(from: size, to: 0, by: -Self.partBytes) {
                     Pace.block(after: ContinuousClock().measure { _ = ftruncate(descriptor, rest) })
