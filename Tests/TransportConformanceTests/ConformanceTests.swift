@@ -1,36 +1,50 @@
 import Testing
 import TransportConformance
 
+/// Parts of the claims whose checks have a short bound on time.
+private let timedClaims = ["within 2 s", "waits until its deadline", "is hung up on", "arrives nearly whole"]
+
+private func untimed(_ group: Conformance.Group) -> [ConformanceCase] {
+    Conformance.cases(group, over: plugins).filter { each in !timedClaims.contains { each.claim.contains($0) } }
+}
+
 /// Runs the conformance suite for every plugin of this repository.
 @Suite("Every plugin keeps its promises")
 struct ConformanceTests {
+    @Test("Promises about time hold", .serialized, arguments: timedClaims)
+    func measuredPromises(_ claim: String) async throws {
+        let promises = Conformance.cases(over: plugins).filter { $0.claim.contains(claim) }
+        try #require(!promises.isEmpty)
+        for promise in promises { try await promise.run() }
+    }
+
     @Suite("Messages", .serialized)
     struct Messages {
-        @Test("Promises about messages hold", arguments: Conformance.cases(.messages, over: plugins))
+        @Test("Promises about messages hold", arguments: untimed(.messages))
         func promise(_ promise: ConformanceCase) async throws { try await promise.run() }
     }
 
     @Suite("Exchanges", .serialized)
     struct Exchanges {
-        @Test("Promises about exchanges hold", arguments: Conformance.cases(.exchanges, over: plugins))
+        @Test("Promises about exchanges hold", arguments: untimed(.exchanges))
         func promise(_ promise: ConformanceCase) async throws { try await promise.run() }
     }
 
     @Suite("Keys, start and stop", .serialized)
     struct Lifecycle {
-        @Test("Promises about keys, start and stop hold", arguments: Conformance.cases(.lifecycle, over: plugins))
+        @Test("Promises about keys, start and stop hold", arguments: untimed(.lifecycle))
         func promise(_ promise: ConformanceCase) async throws { try await promise.run() }
     }
 
     @Suite("Figures", .serialized)
     struct Figures {
-        @Test("Promises about figures hold", arguments: Conformance.cases(.figures, over: plugins))
+        @Test("Promises about figures hold", arguments: untimed(.figures))
         func promise(_ promise: ConformanceCase) async throws { try await promise.run() }
     }
 
     @Suite("Strangers", .serialized)
     struct Strangers {
-        @Test("Promises about strangers hold", arguments: Conformance.cases(.strangers, over: plugins))
+        @Test("Promises about strangers hold", arguments: untimed(.strangers))
         func promise(_ promise: ConformanceCase) async throws { try await promise.run() }
 
         @Test("Different plugins recognise each other", arguments: Conformance.meetings(of: plugins, with: allPlugins))
