@@ -67,7 +67,8 @@ extension ReplicationEngine {
         effects += syncWalkFinished(with: node, outcome, since: walk.began, summary, at: now)
         if outcome.isHandedOver { unshared.noteCompared(asOf: walk.began, at: now) }
         if walk.reason == .handOver, outcome.isHandedOver, let handOver, walk.carriesEdits(upTo: handOver.began) {
-            effects += endHandOver(.safe)
+            // Other programs may write on, and the walk may lack what the store has taken over since its beginning.
+            if unshared.isComplete, unshared.count == 0 { effects += endHandOver(.safe) }
         }
         noteGap(node, at: now)
         if outcome.isComplete, let start, start.origin == node {

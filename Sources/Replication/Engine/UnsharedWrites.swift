@@ -1,7 +1,7 @@
 internal import DequeModule
 package import Transport
 
-/// Counts the rows that clients of this start have written, and that no peer is known to have. It only observes.
+/// Counts the rows that clients and other programs have written since the start, and that no peer is known to have.
 package struct UnsharedWrites: Sendable {
     /// Commits that are told apart. Older ones count as shared only together with a later one.
     static let limit: Int = 1_024
