@@ -153,7 +153,7 @@ class Case:
             assert client.get(f"/api/notes?tag={note['tag']}").ids == [key]
             assert by_id([client.get(f"/api/notes/{key}").json]) == {key: note}
         history = client.get("/api/notes/n0200/history").json
-        assert [version["record"]["tag"] for version in history][-3:] == ["tag0200", "earlier", "tag0200"]
+        assert [version["record"]["tag"] for version in history[-3:]] == ["tag0200", "earlier", "tag0200"]
         assert node.has("t0200")
 
 
