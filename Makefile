@@ -2,7 +2,7 @@
 # make bench    tells which transport is faster on this machine
 # make test     runs lint, the Swift tests, the acceptance suite and the simulator's regression seeds
 # make test-extended  adds packages, browser, examples, budgets and a quarter of each campaign; .ci/run runs both
-# make test-exhaustive  adds all seeds, the random model test, DocC and the comparison of traces
+# make test-exhaustive  adds all seeds, the random model, bounds on time and memory, DocC and the comparison of traces
 # make quick    runs the fast Swift tests in a debug build, which compiles an edit sooner
 # make test-upgrade   upgrades real nodes from the last release, or from FROM=0.2.0, which it builds once
 # make test-install   builds a package that depends on a clone, and runs it as a cluster
@@ -31,10 +31,10 @@ test: build-tests
 	scripts/run-tests lint acceptance swift regressions
 
 test-extended: install-for-extended build-tests
-	scripts/run-tests extended quarter measured
+	scripts/run-tests extended quarter
 
 test-exhaustive: build-tests
-	scripts/run-tests exhaustive campaigns
+	scripts/run-tests exhaustive campaigns measured
 
 quick: install-for-tests
 	scripts/swift-build --debug --build-tests

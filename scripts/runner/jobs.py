@@ -13,12 +13,15 @@ from pathlib import Path
 
 PYTEST: str = ".build/checkers/bin/pytest"
 ACCEPTANCE: str = "Tests/Acceptance"
-# These Swift suites are campaigns of many seeds, inputs or faults. They belong to the group `extended`.
-CAMPAIGN_SUITES: set[str] = {
+# These Swift suites try many inputs or faults. They belong to the group `extended`.
+FAULT_SUITES: set[str] = {
     "FuzzTests.FuzzTests",
-    *(f"ProcessTests.{name}Tests" for name in ["Attack", "DiskFault", "NetworkFault", "OpenAPI", "SerfMember"]),
-    *(f"SimulationTests.{name}Tests" for name in ["Crowd", "Detection", "Meeting", "VirtualDisk"]),
+    *(f"ProcessTests.{name}Tests" for name in ["Attack", "OpenAPI", "SerfMember"]),
+    *(f"ProcessTests.{name}FaultTests" for name in ["Disk", "Network", "Process"]),
 }
+# These run many seeds of the simulator. They belong to the group `campaigns`.
+SEED_SUITES: set[str] = {f"SimulationTests.{name}Tests" for name in ["Crowd", "Detection", "Meeting", "VirtualDisk"]}
+LONG_SUITES: set[str] = FAULT_SUITES | SEED_SUITES
 # The start of the test program takes longer than most suites, so several suites of a module share one.
 SUITES_PER_PROCESS: int = 8
 
@@ -70,12 +73,12 @@ def swift_suites(build: Path, kind: Kind = Kind.SUITE) -> Iterator[Job]:
     for suite in sorted(suites, key=lambda name: (not name.startswith("ProcessTests."), name)):
         options = ["--filter", f"^{re.escape(suite)}{function}", "--xunit-output"]
         module = suite.partition(".")[0]
-        shares = kind == Kind.SUITE and module != "ProcessTests" and suite[:-1] not in CAMPAIGN_SUITES
+        shares = kind == Kind.SUITE and module != "ProcessTests" and suite[:-1] not in LONG_SUITES
         yield Job(suite[:-1], kind, program + options, suites[suite], module=module if shares else None)
 
 
 def swift(build: Path) -> Iterator[Job]:
-    return (job for job in swift_suites(build) if job.name not in CAMPAIGN_SUITES)
+    return (job for job in swift_suites(build) if job.name not in LONG_SUITES)
 
 
 def batched(jobs: list[Job]) -> Iterator[Job]:
@@ -132,7 +135,8 @@ def regressions(build: Path) -> Iterator[Job]:
 
 
 def campaigns(build: Path) -> Iterator[Job]:
-    return (simulation(build, line) for line in simulator_lines(build, "campaigns.txt"))
+    yield from (job for job in swift_suites(build) if job.name in SEED_SUITES)
+    yield from (simulation(build, line) for line in simulator_lines(build, "campaigns.txt"))
 
 
 def quarter(build: Path) -> Iterator[Job]:
@@ -151,7 +155,7 @@ def extended(build: Path) -> Iterator[Job]:
     steps = ["scripts/check-symbols", "scripts/build-examples"]
     yield Job(", ".join(steps), Kind.PREPARATION, ["sh", "-exc", "\n".join(steps)])
     yield Job("Examples/tcp-transport", Kind.SUITE, [*swift_testing(build, "tcp-transport"), "--xunit-output"])
-    yield from (job for job in swift_suites(build) if job.name in CAMPAIGN_SUITES)
+    yield from (job for job in swift_suites(build) if job.name in FAULT_SUITES)
     yield from pytest_files("extended and not measured")
 
 
