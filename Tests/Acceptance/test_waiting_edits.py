@@ -51,6 +51,7 @@ def test_a_stop_hands_over_or_warns(pair: list[Node]) -> None:
     require(arrived == 20_000 or "keep the database" in node.log.read_text(), f"{arrived} rows, and no warning")
 
 
+@pytest.mark.measured
 def test_a_stop_hands_a_small_write_over(pair: list[Node]) -> None:
     heir, node = pair
     insert(node, 10)
