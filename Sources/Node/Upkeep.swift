@@ -20,6 +20,7 @@ struct Upkeep: Sendable {
         async let _ = watchExpiries()
         async let _ = watchRescued()
         async let _ = verifyDerivedData()
+        async let _ = mergeSearchIndexes()
         if await SecondTick.next() { await runJobs() }
     }
 
@@ -71,7 +72,9 @@ struct Upkeep: Sendable {
         while await SecondTick.next() {
             let start: ContinuousClock.Instant = .now
             var work: Duration = .zero
-            do throws(StoreError) { work = try await store.verifyDerivedData() } catch {
+            // A new file has no rows to compare with, and a further connection would parse all declarations in vain.
+            let isDue: Bool = store.recordVersion > 0 || store.summary.count > 0 || store.suspectsDamage
+            do throws(StoreError) { if isDue { work = try await store.verifyDerivedData() } } catch {
                 let isLasting: Bool = if case .diskFull = error { true } else { error.isDamage }
                 if isLasting { work = .now - start }
                 if isLasting, let repeats = failures.note("\(error)", at: SecondTick.now) {
@@ -86,6 +89,11 @@ struct Upkeep: Sendable {
                 guard (try? await Task.sleep(for: max(.seconds(10), work * 5))) != nil else { return }
             } while .now < end && !store.suspectsDamage
         }
+    }
+
+    /// Writes report the cause of a failure.
+    private func mergeSearchIndexes() async {
+        while await SecondTick.next() { try? await store.mergeSearchIndexes() }
     }
 
     /// Reports expiries once a second. A node that stands alone also sweeps, unless its database is that of a cluster.

@@ -26,6 +26,21 @@ struct SearchIndexTests {
         #expect(try await shop.ids(query).count == 71)
     }
 
+    @Test("the upkeep leaves the commits of clients nothing to merge")
+    func merging() async throws {
+        var layout = try Shop.layout()
+        layout.hasSearchIndex = true
+        let shop = try Shop(layout)
+        let segments = "SELECT count(DISTINCT id >> 37) FROM \"acs_search:products:index_data\" WHERE id > 10"
+        for id in 0..<12 { try await shop.write(.create, "\(id)", ["name": .string("Tea \(id)")]) }
+        #expect(try shop.rows(segments) == ["12"])
+        try await shop.store.mergeSearchIndexes()
+        #expect(try shop.rows(segments) == ["1"])
+        var query = RecordQuery(layout)
+        query.words = SearchWord.words(in: "tea")
+        #expect(try await shop.ids(query).count == 12)
+    }
+
     @Test("finds what a scan finds, through writes, edits, rollbacks, damage and restarts", arguments: UInt64(1)...4)
     func sameResults(seed: UInt64) async throws {
         var random = SeededGenerator(seed: seed)
@@ -67,6 +82,7 @@ struct SearchIndexTests {
             let expected = try await shop.ids(slow)
             #expect(try await shop.ids(fast) == expected, "step \(step)")
             foundCount += expected.count
+            if step % 9 == 0 { try await shop.store.mergeSearchIndexes() }
             if step % 5 == 0 { try await shop.store.verifyDerivedData() }
         }
         #expect(shop.store.outsideChanges.damagedIndexes == 0)

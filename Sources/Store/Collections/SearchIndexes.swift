@@ -14,11 +14,15 @@ struct SearchIndexes {
     /// The reason of the `corrupt` that a write to an index throws.
     static let damage: String = "a search index is malformed"
     private static let maxPendingBytes: Int = 4 << 20
+    /// A step of a merge takes about 2 ms. A part has at most 1 MiB.
+    private static let merge: (pagesPerStep: Int, stepsPerPart: Int) = (8, 32)
     private static let install: String = """
         CREATE TABLE IF NOT EXISTS acs_searches (name TEXT PRIMARY KEY, last_id INTEGER NOT NULL) WITHOUT ROWID;
         CREATE TABLE IF NOT EXISTS acs_no_texts (text)
         """
 
+    /// Whether an index may have segments to merge.
+    var isMergeDue: Bool = false
     private var indexes: [String: Index] = [:]
     /// FTS5 writes a segment whenever an id descends, or another statement needs a savepoint. So changes wait here.
     private var pending: [Change] = []
@@ -193,16 +197,39 @@ struct SearchIndexes {
     /// Call this before each commit. The sort is stable, so the changes of one id keep their order.
     mutating func flush(_ connection: borrowing Connection) throws(StoreError) {
         guard !pending.isEmpty else { return }
-        defer { (pending, pendingBytes) = ([], 0) }
-        do throws(StoreError) {
+        defer { (pending, pendingBytes, isMergeDue) = ([], 0, true) }
+        try Self.write { () throws(StoreError) in
             for change in pending.sorted(by: { $0.id < $1.id }) {
                 let command: String? = change.isRemoval ? "delete" : nil
                 try change.write.statement.run(command, change.id, change.text)
             }
             // Otherwise FTS5 writes and merges its segments within the commit, after the check of the room.
             try connection.execute("SAVEPOINT search; RELEASE search")
-        } catch .corrupt(let path, _), .failed(let path, _, _) {
-            throw .corrupt(path: path, reason: Self.damage)
+        }
+    }
+
+    /// Merges until `isOver`, and sets `isMergeDue` (https://sqlite.org/fts5.html#the_merge_command).
+    mutating func mergePart(until isOver: () -> Bool, _ connection: borrowing Connection) throws(StoreError) {
+        var tables: [String] = indexes.keys.sorted().map(Self.table)
+        var stepsLeft: Int = Self.merge.stepsPerPart
+        while stepsLeft > 0, let table = tables.last {
+            let before: Int32 = connection.changeCount
+            try Self.write { () throws(StoreError) in
+                try connection.execute(
+                    "INSERT INTO \(table) (\(table), rank) VALUES ('merge', \(Self.merge.pagesPerStep))")
+            }
+            if connection.changeCount &- before < 2 {
+                tables.removeLast()
+            } else {
+                stepsLeft = isOver() ? 0 : stepsLeft - 1
+            }
+        }
+        isMergeDue = !tables.isEmpty
+    }
+
+    private static func write(_ body: () throws(StoreError) -> Void) throws(StoreError) {
+        do throws(StoreError) { try body() } catch .corrupt(let path, _), .failed(let path, _, _) {
+            throw .corrupt(path: path, reason: damage)
         }
     }
 }

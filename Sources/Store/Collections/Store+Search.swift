@@ -1,0 +1,23 @@
+/// Merges the segments of search indexes as upkeep. FTS5 would do that within every 64th commit of clients, for 100 ms and
+/// more in a large index. It still does where the upkeep falls behind.
+extension Store {
+    /// Does the merges that the writes since the last call have made due. Works in parts: see `Pace`.
+    package func mergeSearchIndexes() async throws(StoreError) {
+        try await inParts { (core) throws(StoreError) in try core.mergeSearchIndexes() }
+    }
+}
+
+extension WriterCore {
+    /// Returns whether more follows. After a failure only the next write brings another try, since a try may wait for the
+    /// lock of another program.
+    fileprivate func mergeSearchIndexes() throws(StoreError) -> Bool {
+        guard exchange(&state.search.isMergeDue, with: false), room?.admitsBuild(share: 0) != false else {
+            return false
+        }
+        database.checkpointEarly()
+        try transact(Transaction.Options(isPatient: true)) { (transaction) throws(StoreError) in
+            try transaction.state.search.mergePart(until: context.queue.beginPart(), database.connection)
+        }
+        return state.search.isMergeDue
+    }
+}
