@@ -3,8 +3,10 @@
 /// FTS5's own check needs the write lock, and does not know the records. So this asks the index for each trigram of the
 /// records, as a search would. An entry too many is harmless, since each candidate is tested.
 enum DerivedSearch: DerivedData {
-    /// The records of one snapshot.
-    private static let stepBytes: Int = 512 << 10
+    /// The records that are read at a time.
+    private static let stepBytes: Int = 256 << 10
+    /// A snapshot ends at either number, with about 15 MiB. Each trigram costs a query in each snapshot that has it.
+    private static let maxCounts: (trigrams: Int, entries: Int) = (50_000, 1_000_000)
 
     static func condition(tables: String) -> String { "tbl_name GLOB 'acs_search:*'" }
 
@@ -49,8 +51,17 @@ enum DerivedSearch: DerivedData {
             try connection.layout(of: name)?.createTable == connection.definition(of: name)
         else { return true }
         var ids: [UInt64: [Int64]] = [:]
-        last = try SearchIndexes.readTexts(of: name, after: start, maxBytes: stepBytes, connection) { id, text in
-            forEachTrigram(of: text) { if ids[$0]?.last != id { ids[$0, default: []].append(id) } }
+        var entryCount: Int = 0
+        last = start
+        // The bound is for records without texts.
+        for _ in 0..<64 where last < .max && ids.count < maxCounts.trigrams && entryCount < maxCounts.entries {
+            last = try SearchIndexes.readTexts(of: name, after: last, maxBytes: stepBytes, connection) { id, text in
+                forEachTrigram(of: text) { trigram in
+                    guard ids[trigram]?.last != id else { return }
+                    ids[trigram, default: []].append(id)
+                    entryCount += 1
+                }
+            }
         }
         let select = try Statement(
             "SELECT rowid FROM \(SearchIndexes.table(of: name))(?1) WHERE rowid >= ?2", on: connection)
