@@ -65,7 +65,8 @@ extension WriterCore {
             options.sortsInFiles = true
         case .saveRoom:
             options.savesRoom = true
-            return room != nil
+            // A large index may fill a disk that had ample room.
+            return room != nil || options.sortsInFiles
         case .rebuildDerivedData: return (try? rebuildDerivedData(after: error)) == true
         case .readAllRows:
             guard !isUnreadable else { return false }
