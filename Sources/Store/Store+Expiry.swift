@@ -13,13 +13,14 @@ extension Store {
     package func reportExpiries() async throws(StoreError) {
         guard nextExpiry != nil else { return }
         // Lists show a waiting renewal. Events and peers must have it before the old end, however many edits come first.
+        let soon: Int64 = wallMilliseconds + 2_000
         var place: ExpiryPlace? = waitingEditCount > 0 ? try await chore { $0.context.reportedExpiry } : nil
         while let start = place {
-            place = try? await write { [soon = wallMilliseconds + 2_000] (transaction) throws(StoreError) in
+            place = try? await write { (transaction) throws(StoreError) in
                 try transaction.takeRenewals(after: start, upTo: soon)
             }
         }
-        while try await chore({ (core) throws(StoreError) in try core.reportExpiries() }) {
+        while try await chore({ (core) throws(StoreError) in try core.reportExpiries(upTo: soon) }) {
             // Readers and clients need the processor too.
             guard (try? await Task.sleep(for: .milliseconds(2))) != nil else { return }
         }

@@ -2,8 +2,9 @@ internal import ACSReplication
 internal import Transport
 
 extension WriterCore {
-    /// Moves `reportedExpiry` towards the present, and reports what readers see by that. Returns whether more may follow.
-    func reportExpiries() throws(StoreError) -> Bool {
+    /// Moves `reportedExpiry` towards the present, but not beyond `end`, and reports what readers see by that. Returns whether
+    /// more may follow.
+    func reportExpiries(upTo end: Int64) throws(StoreError) -> Bool {
         var changes = ItemChanges()
         defer { if !changes.isEmpty { news.onChanges(changes) } }
         let (last, now) = (context.reportedExpiry, context.wallReading.milliseconds)
@@ -15,8 +16,9 @@ extension WriterCore {
             if !back.isEmpty { changes.reset(.record) }
             return false
         }
-        let found = try database.rows.records.expiring(after: last, upTo: now)
-        context.reportedExpiry = found.last?.place ?? ExpiryPlace(milliseconds: now)
+        let time: Int64 = max(min(now, end), last.milliseconds)
+        let found = try database.rows.records.expiring(after: last, upTo: time)
+        context.reportedExpiry = found.last?.place ?? ExpiryPlace(milliseconds: time)
         for (_, row) in found { changes.note(from: row?.item, to: nil) }
         return !found.isEmpty
     }
