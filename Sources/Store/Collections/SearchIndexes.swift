@@ -14,7 +14,7 @@ struct SearchIndexes {
     /// The reason of the `corrupt` that a write to an index throws.
     static let damage: String = "a search index is malformed"
     private static let maxPendingBytes: Int = 4 << 20
-    /// A step of a merge takes about 2 ms. A part has at most 1 MiB.
+    /// A step of a merge takes about 2 ms, but FTS5 ends it only after all entries of a trigram.
     private static let merge: (pagesPerStep: Int, stepsPerPart: Int) = (8, 32)
     private static let install: String = """
         CREATE TABLE IF NOT EXISTS acs_searches (name TEXT PRIMARY KEY, last_id INTEGER NOT NULL) WITHOUT ROWID;

@@ -1,5 +1,7 @@
+internal import ACSRuntime
+
 /// Merges the segments of search indexes as upkeep. FTS5 would do that within every 64th commit of clients, for 100 ms and
-/// more in a large index. It still does where the upkeep falls behind.
+/// more in a large index. It still does where the upkeep falls behind, or the disk is short of room.
 extension Store {
     /// Does the merges that the writes since the last call have made due. Works in parts: see `Pace`.
     package func mergeSearchIndexes() async throws(StoreError) {
@@ -11,7 +13,8 @@ extension WriterCore {
     /// Returns whether more follows. After a failure only the next write brings another try, since a try may wait for the
     /// lock of another program.
     fileprivate func mergeSearchIndexes() throws(StoreError) -> Bool {
-        guard exchange(&state.search.isMergeDue, with: false), room?.admitsBuild(share: 0) != false else {
+        // A large merge behind a reader could fill the disk with log.
+        guard exchange(&state.search.isMergeDue, with: false), room == nil, !database.vitals.isLogOversized.isSet else {
             return false
         }
         database.checkpointEarly()
