@@ -44,6 +44,7 @@ def whole_page(_, leaf):
     return {leaf: bytes(PAGE_BYTES)}
 
 
+SEARCH_INDEX = '"acs_search:notes:index"'
 # The wrong key keeps its place in the order.
 KEY = replacing(b"0200", b"020/")
 # The b-trees of each kind, and how each gets a wrong value. The first meets all events, and the others a restart.
@@ -79,6 +80,8 @@ def sound_file(todo_count):
             todos = [{"extern_id": f"t{number:04}", "todo": "milk"} for number in range(start, start + 400)]
             node.ask("POST", "/admin/import", {"todos": todos})
         node.stop()
+        # An early merge would write the damaged pages anew before the node has noticed them.
+        execute(node.database, f"INSERT INTO {SEARCH_INDEX} ({SEARCH_INDEX}, rank) VALUES ('usermerge', 16)")
         return node.database.read_bytes()
 
 
