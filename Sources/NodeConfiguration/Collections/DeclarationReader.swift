@@ -205,8 +205,8 @@ struct DeclarationReader {
         case ("format", .string): field.format = parsed(entry, "email or uri", StringFormat.init)
         case ("auto", .timestamp):
             field.isAutomatic = parsed(entry, "updated") { $0 == "updated" ? true : nil } ?? false
-        case ("references", .string): field.references = text(entry)
-        case ("references", _): fault(entry, "needs the type string, since ids are texts")
+        case ("references", .string), ("references", .integer): field.references = text(entry)
+        case ("references", _): fault(entry, "needs the type string or integer")
         case ("type", _), ("write", _), ("default", _), ("stored_as", _): break
         default: fault(entry, "does not apply to the type \(field.typeName)")
         }
