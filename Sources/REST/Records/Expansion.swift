@@ -6,19 +6,22 @@ internal import ACSStore
 internal import AutoClusterSyncNode
 internal import NIOCore
 
-/// The references that a caller wants to see as records. Each costs one query for a whole page, with the caller's rights.
+/// The references that a caller wants to see as records. Each is read for a whole page at once, with the caller's rights.
 struct Expansion: Sendable {
     /// A reference, and what the caller may read of its collection.
     struct Target {
         let column: CollectionLayout.Column
         let resource: RecordResource
         let rights: Rights
+        /// Whether an owner field refers to a collection with one record for each owner.
+        let joinsOwners: Bool
     }
 
     /// The records that some rows refer to.
     struct Records {
         /// For each target: the start of its member, its records, and the place of each row's record among them.
-        fileprivate var members: [(start: String, form: RecordForm, page: RecordQuery.Page?, places: [Int?])] = []
+        fileprivate var members:
+            [(start: String, form: RecordForm, pages: [RecordQuery.Page], places: [ReferencedRecords.Place?])] = []
         /// Their approximate memory.
         fileprivate(set) var bytes: Int = 0
 
@@ -28,8 +31,8 @@ struct Expansion: Sendable {
             text.moveWriterIndex(to: text.writerIndex - 1)
             for member in members {
                 text.writeString(member.start)
-                if let place = member.places[row], let page = member.page {
-                    member.form.write(row: place, of: page, to: &text)
+                if let place = member.places[row] {
+                    member.form.write(row: place.row, of: member.pages[place.page], to: &text)
                 } else {
                     text.writeStaticString("null")
                 }
@@ -56,7 +59,11 @@ struct Expansion: Sendable {
             guard targets.count < Self.maximumFieldCount else {
                 throw Self.invalid("expected at most \(Self.maximumFieldCount) fields")
             }
-            targets.append(Target(column: field.column, resource: target, rights: Rights(caller, target.declaration)))
+            let isProfile: Bool = target.declaration.owner.map { target.declaration.key == [$0] } ?? false
+            targets.append(
+                Target(
+                    column: field.column, resource: target, rights: Rights(caller, target.declaration),
+                    joinsOwners: isProfile && field.column == resource.declaration.owner))
         }
     }
 
@@ -66,42 +73,26 @@ struct Expansion: Sendable {
     {
         var records: Records = .init()
         for target in targets {
-            let ids: [ByteString?] = references(target.column).map(Self.id)
-            let page: RecordQuery.Page? = try await page(
-                of: Set(ids.compactMap(\.self)), in: target, upTo: Self.maximumBytes - records.bytes, node)
-            let layout: CollectionLayout = target.resource.declaration.layout
-            let found: [ByteString?] = page?.column(layout.columns.firstIndex(of: layout.key) ?? 0).map(Self.id) ?? []
-            let places: [ByteString?: Int] = Dictionary(zip(found, 0...)) { first, _ in first }
+            var found = ReferencedRecords(references(target.column), in: target)
+            var keys: RecordQuery.Page?
+            if let query = found.queryOfKeys { keys = try await node.page(query) }
+            var next: RecordQuery? = found.query(with: keys)
+            while var query = next {
+                query.maxBytes = min(RecordSelection.maximumPageBytes, Self.maximumBytes - records.bytes)
+                let page: RecordQuery.Page = try await node.page(query)
+                found.add(page)
+                records.bytes += page.memoryBytes
+                guard page.next == nil || records.bytes < Self.maximumBytes else {
+                    throw Self.invalid(
+                        "the referenced records have over \(Self.maximumBytes >> 20) MiB; ask for smaller pages")
+                }
+                query.cursor = page.next
+                next = page.next == nil ? nil : query
+            }
             let start: String = (records.members.isEmpty ? ",\"_expand\":{" : ",") + "\"\(target.column.name)\":"
-            records.members.append((start, target.resource.form, page, ids.map { $0 == nil ? nil : places[$0] }))
-            records.bytes += page?.memoryBytes ?? 0
+            records.members.append((start, target.resource.form, found.pages, found.places))
         }
         return records
-    }
-
-    private func page(of ids: Set<ByteString>, in target: Target, upTo maxBytes: Int, _ node: Node) async throws
-        -> RecordQuery.Page?
-    {
-        guard let first = ids.first, target.rights.read != .nothing else { return nil }
-        var selection: RecordSelection = .init(target.resource.declaration, target.rights)
-        // Each length of the list is another statement to prepare.
-        selection.keep(ids: ids.map(\.string) + repeatElement(first.string, count: -ids.count & 15))
-        var query: RecordQuery = selection.query
-        query.maxBytes = maxBytes
-        let page: RecordQuery.Page = try await node.page(query)
-        guard page.next == nil else {
-            throw Self.invalid("the referenced records have over \(Self.maximumBytes >> 20) MiB; ask for smaller pages")
-        }
-        return page
-    }
-
-    /// The id of a view may be an integer.
-    private static func id(_ value: FieldValue.Content) -> ByteString? {
-        switch value {
-        case .string(let text): ByteString(text)
-        case .integer(let number): ByteString(String(number))
-        default: nil
-        }
     }
 
     private static func invalid(_ message: String, _ value: JSONValue? = nil) -> Problem {
