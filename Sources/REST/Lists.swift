@@ -33,51 +33,69 @@ struct Lists: Sendable {
 
     init(unsent: SharedRoom) { self.unsent = unsent }
 
-    /// Reads the first part, so a failure can still be the answer. A client that has used up its share gets no list. A list
-    /// that has begun breaks off only when the whole room is full.
-    func body(
-        for client: Client, as caller: Caller = Caller(), in frame: Frame = .array,
-        read: @escaping () async throws -> Part
-    ) async throws
+    /// The account of one answer.
+    func memory(for client: Client, as caller: Caller) -> ListMemory { ListMemory(in: unsent, for: client, as: caller) }
+
+    /// A JSON array whose parts take one query each.
+    func body(for client: Client, as caller: Caller, read: @escaping () async throws -> Part) async throws
         -> ResponseBody
     {
-        let list: List = List(self, client, caller, frame, read)
+        try await body(in: .array, memory(for: client, as: caller), read: read)
+    }
+
+    /// Reads the first part, so a failure can still be the answer. After a later failure, the last line gives the reason, and
+    /// the answer has no proper end.
+    func body(in frame: Frame, _ memory: ListMemory, read: @escaping () async throws -> Part) async throws
+        -> ResponseBody
+    {
+        let list = List(memory, frame, read)
         let first: ByteBuffer = try await list.nextPiece()
         // The server counts a whole answer itself.
         guard !list.isAtEnd else { return ResponseBody(byteBuffer: first) }
+        list.firstPiece = first
         return ResponseBody { writer in
-            try await writer.write(first)
-            while !list.isAtEnd { try await writer.write(await list.nextPiece()) }
+            while !list.isAtEnd {
+                let piece: ByteBuffer
+                do { piece = try await list.nextPiece() } catch {
+                    try await writer.write(Self.lastLine(after: error))
+                    throw error
+                }
+                try await writer.write(piece)
+            }
             try await writer.finish(nil)
         }
     }
 
+    /// Plain text, so that no parser of JSON takes it for an item.
+    private static func lastLine(after error: any Error) -> ByteBuffer {
+        let problem: Problem = error as? Problem ?? Problem(failure: error) ?? .unexpected
+        return ByteBuffer(
+            string: "\nerror: the list is incomplete: \(problem.faults.first?.message ?? problem.detail)\n")
+    }
+
     /// `@unchecked Sendable`: only the task that answers the request uses the list.
     private final class List: @unchecked Sendable {
-        private let lists: Lists
+        /// Waits here for the head of the answer. In the body's closure it would last to the end, and one item may have megabytes.
+        var firstPiece: ByteBuffer?
+        private let memory: ListMemory
         private let frame: Frame
-        private let share: SharedRoom.Share
-        private let caller: ListCaller
         private let read: () async throws -> Part
-        private var part: Part = Part() { didSet { share.add(part.bytes - oldValue.bytes) } }
+        private var part = Part()
         /// The next item of `part`.
         private var index: Int = 0
-        private var isAtStart: Bool = true
         private(set) var isAtEnd: Bool = false
 
-        init(
-            _ lists: Lists, _ client: Client, _ caller: Caller, _ frame: Frame,
-            _ read: @escaping () async throws -> Part
-        ) {
-            (self.lists, self.caller, self.frame, self.read) = (lists, ListCaller(client, caller), frame, read)
-            share = lists.unsent.share(of: client.address().flatMap { ClientNetwork($0) }).of(user: caller.subject)
+        init(_ memory: ListMemory, _ frame: Frame, _ read: @escaping () async throws -> Part) {
+            self.memory = memory
+            self.frame = frame
+            self.read = read
         }
 
-        deinit { share.give(part.bytes) }
-
         func nextPiece() async throws -> ByteBuffer {
+            if let piece = firstPiece.take() { return piece }
             if index == part.count { try await readPart() }
-            guard caller.isThere() else { throw CancellationError() }
+            guard memory.caller.isThere() else { throw CancellationError() }
+            let isAtStart: Bool = !memory.hasBegun
             var (piece, next): (ByteBuffer, Int) = (ByteBuffer(), index)
             let part: Part = part
             piece.reserveCapacity(min(part.bytes, Lists.pieceBytes))
@@ -88,27 +106,19 @@ struct Lists: Sendable {
                 part.write(next, &piece)
                 next += 1
             }
-            (index, isAtStart, isAtEnd) = (next, false, next == part.count && part.isLast)
+            index = next
+            isAtEnd = next == part.count && part.isLast
+            memory.hasBegun = true
             if isAtEnd { piece.writeStaticString(frame.end) }
             return piece
         }
 
         private func readPart() async throws {
             (part, index) = (Part(), 0)
-            let hasRoom: @Sendable () -> Bool = { [isAtStart, share, unsent = lists.unsent] in
-                isAtStart ? !share.isUsedUp : !unsent.isFull
-            }
-            guard caller.isThere() else { throw CancellationError() }
-            guard hasRoom() else { throw Problem.unavailable }
-            // Other lists may take the room while this one waits for a reader, or is read.
-            var waiter: ListCaller = caller
-            waiter.isThere = { [isThere = caller.isThere] in isThere() && hasRoom() }
-            waiter.isPatient = !isAtStart
-            var next: Part = try await waiter.run(read)
-            guard hasRoom() else { throw Problem.unavailable }
-            // A piece of the part counts too.
-            next.bytes += min(next.bytes, Lists.pieceBytes)
-            part = next
+            memory.bytes = 0
+            // This also gives back what a failed read has counted. A piece of the part counts too.
+            defer { memory.bytes = part.bytes + min(part.bytes, Lists.pieceBytes) }
+            part = try await memory.read(read)
         }
     }
 }

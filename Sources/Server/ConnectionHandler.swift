@@ -247,6 +247,10 @@ final class ConnectionHandler: ChannelDuplexHandler {
     /// The present request gets no answer, or only a part of it. A body that cannot be read is answered by its refusal.
     func abandon() {
         guard let context else { return }
+        // The last bytes of a broken answer may give the reason.
+        if output.isWithinAnswer, !isHTTP2, context.channel.hasUnsentBytes {
+            return closeWhenSent(context, promise: nil)
+        }
         guard case .refused = input, held.count == 1, !output.isWithinAnswer else { return context.close(promise: nil) }
         endTurn()
         goOn(context)
@@ -275,6 +279,10 @@ final class ConnectionHandler: ChannelDuplexHandler {
         guard case .all = mode, !isHTTP2, !isAnswering, context.channel.hasUnsentBytes else {
             return context.close(mode: mode, promise: promise)
         }
+        closeWhenSent(context, promise: promise)
+    }
+
+    private func closeWhenSent(_ context: ChannelHandlerContext, promise: EventLoopPromise<Void>?) {
         closeLater(context)
         output.whenSent(context) { _ in context.close(promise: promise) }
     }

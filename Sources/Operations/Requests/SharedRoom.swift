@@ -41,8 +41,11 @@ package final class SharedRoom: @unchecked Sendable {
 
         /// Whether the client gets no further long answer. A quarter of the room is kept for answers that have begun
         /// and still grow.
-        package var isUsedUp: Bool {
-            room.lock.withLock { room.weight(of: self) >= room.maximum / 4 * 3 - room.count }
+        package var isUsedUp: Bool { isUsedUpByOthers(than: 0) }
+
+        /// The same without so many bytes that this share holds.
+        package func isUsedUpByOthers(than bytes: Int) -> Bool {
+            room.lock.withLock { room.weight(of: self, besides: bytes) >= room.maximum / 4 * 3 - (room.count - bytes) }
         }
 
         /// Takes `bytes` and returns `true`, or returns `false` if there is no room.
@@ -67,9 +70,9 @@ package final class SharedRoom: @unchecked Sendable {
     }
 
     /// The bytes that a share must leave free. Under the lock.
-    private func weight(of share: Share) -> Int {
-        let ofUser: Int = share.user.flatMap { countByUser[$0] } ?? 0
-        return countByNetwork[share.network, default: 0] + 4 * ofUser
+    private func weight(of share: Share, besides bytes: Int = 0) -> Int {
+        let ofUser: Int = share.user.map { countByUser[$0, default: 0] - bytes } ?? 0
+        return countByNetwork[share.network, default: 0] - bytes + 4 * ofUser
     }
 
     /// Under the lock.

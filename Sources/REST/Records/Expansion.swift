@@ -22,8 +22,6 @@ struct Expansion: Sendable {
         /// For each target: the start of its member, its records, and the place of each row's record among them.
         fileprivate var members:
             [(start: String, form: RecordForm, pages: [RecordQuery.Page], places: [ReferencedRecords.Place?])] = []
-        /// Their approximate memory.
-        fileprivate(set) var bytes: Int = 0
 
         /// Adds `_expand` to the object of this row, with which `text` ends.
         func write(row: Int, to text: inout ByteBuffer) {
@@ -67,22 +65,26 @@ struct Expansion: Sendable {
         }
     }
 
-    /// Reads the records. `references` gives a column's value in each of up to 1,000 rows.
-    func records(from node: Node, _ references: (CollectionLayout.Column) -> [FieldValue.Content]) async throws
+    /// Reads the records, and counts each page when it arrives. `references` gives a column's value in each of up to 1,000 rows.
+    func records(
+        from node: Node, into memory: ListMemory, _ references: (CollectionLayout.Column) -> [FieldValue.Content]
+    ) async throws
         -> Records
     {
-        var records: Records = .init()
+        var records = Records()
+        var bytes: Int = 0
         for target in targets {
             var found = ReferencedRecords(references(target.column), in: target)
             var keys: RecordQuery.Page?
-            if let query = found.queryOfKeys { keys = try await node.page(query) }
+            if let query = found.queryOfKeys { keys = try await memory.read { [query] in try await node.page(query) } }
             var next: RecordQuery? = found.query(with: keys)
             while var query = next {
-                query.maxBytes = min(RecordSelection.maximumPageBytes, Self.maximumBytes - records.bytes)
-                let page: RecordQuery.Page = try await node.page(query)
+                query.maxBytes = min(RecordSelection.maximumPageBytes, Self.maximumBytes - bytes)
+                let page: RecordQuery.Page = try await memory.read { [query] in try await node.page(query) }
+                memory.bytes += page.memoryBytes
                 found.add(page)
-                records.bytes += page.memoryBytes
-                guard page.next == nil || records.bytes < Self.maximumBytes else {
+                bytes += page.memoryBytes
+                guard page.next == nil || bytes < Self.maximumBytes else {
                     throw Self.invalid(
                         "the referenced records have over \(Self.maximumBytes >> 20) MiB; ask for smaller pages")
                 }

@@ -42,17 +42,18 @@ struct RecordReads: Sendable {
             headers[.contentDisposition] = "attachment; filename=\"\(resource.declaration.name).csv\""
         }
         let frame: Lists.Frame = table.map { Lists.Frame(start: $0.header) } ?? .array
-        let body: ResponseBody = try await lists.body(for: arguments.client, as: arguments.caller, in: frame) {
+        let memory: ListMemory = lists.memory(for: arguments.client, as: arguments.caller)
+        let body: ResponseBody = try await lists.body(in: frame, memory) {
             [isPaged = list.isPaged, query] in
             guard let page = isPaged ? try await node.page(query) : try await parts?.next(from: node) else {
                 throw Problem.unexpected
             }
             if isPaged { onlyPage = page }
-            let referenced: Expansion.Records = try await expansion.records(from: node) {
+            memory.bytes += page.memoryBytes
+            let referenced: Expansion.Records = try await expansion.records(from: node, into: memory) {
                 page.column(query.columns.firstIndex(of: $0) ?? 0)
             }
-            let bytes: Int = page.memoryBytes + referenced.bytes
-            return Lists.Part(count: page.rowCount, bytes: bytes, isLast: parts?.isAtEnd ?? true) {
+            return Lists.Part(count: page.rowCount, bytes: memory.bytes, isLast: parts?.isAtEnd ?? true) {
                 if let table {
                     table.write(page.row($0).map(\.json), to: &$1)
                 } else {
@@ -105,9 +106,12 @@ struct RecordReads: Sendable {
         if let answer = try Preconditions(arguments).answer(for: tag, .json(tag)) { return answer }
         var text: ByteBuffer = resource.text(row)
         if ofAll != nil {
-            try await ListCaller(arguments).run {
-                try await expansion.records(from: node) { [row.record?.content(of: $0) ?? .null] }
-            }.write(row: 0, to: &text)
+            let memory: ListMemory = lists.memory(for: arguments.client, as: arguments.caller)
+            memory.bytes = row.bytes.count + text.readableBytes
+            let referenced: Expansion.Records = try await expansion.records(from: node, into: memory) {
+                [row.record?.content(of: $0) ?? .null]
+            }
+            withExtendedLifetime(memory) { referenced.write(row: 0, to: &text) }
         }
         return .json(.ok, text, .json(tag))
     }
