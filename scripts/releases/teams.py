@@ -111,7 +111,7 @@ def write_alone(first: Node) -> None:
     first.ask("PUT", "/api/articles/late", {"title": "Late coffee"})
     with contextlib.closing(sqlite3.connect(first.database)) as connection:
         complete = connection.execute("SELECT name FROM acs_searches WHERE last_id = ? ORDER BY 1", [2**63 - 1])
-        same(complete.fetchall(), [("articles",), ("cards",)], "the complete indexes")
+        same([name.split()[0] for (name,) in complete], ["articles", "cards"], "the complete indexes")
 
 
 def exchanges(node: Node) -> list[dict[str, Any]]:

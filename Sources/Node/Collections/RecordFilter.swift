@@ -27,7 +27,7 @@ package struct RecordFilter: Sendable {
         tests = query.conditions.compactMap { column, test in columns.firstIndex(of: column).map { ($0, test) } }
         alternatives = query.alternatives.compactMap { column, test in columns.firstIndex(of: column).map { ($0, test) }
         }
-        (snapshot, searched) = (query, query.searchedColumns.compactMap(columns.firstIndex))
+        (snapshot, searched) = (query, query.layout.searchedColumns.compactMap(columns.firstIndex))
     }
 
     /// Takes the values of all columns; `nil`: there was no record, or is none. Returns `nil` if neither matches.
@@ -45,7 +45,13 @@ package struct RecordFilter: Sendable {
         return tests.indices.allSatisfy { tests[$0].test.isMet(by: values[tests[$0].place]) }
             && (alternatives.isEmpty || alternatives.contains { $0.test.isMet(by: values[$0.place]) })
             && snapshot.words.allSatisfy { word in
-                searched.contains { if case .string(let text) = values[$0] { word.occurs(in: text) } else { false } }
+                searched.contains { place in
+                    switch values[place] {
+                    case .string(let text): word.occurs(in: text)
+                    case .json(let text): word.occurs(in: text, isSet: true)
+                    default: false
+                    }
+                }
             }
     }
 }

@@ -69,7 +69,7 @@ package struct RecordSelection: Sendable {
         query.offset = count
     }
 
-    /// Keeps the records that have each word of the text in some string field.
+    /// Keeps the records that have each word of the text in some searched field.
     package mutating func search(for text: String) {
         query.words += SearchWord.words(in: text)
         guard

@@ -77,6 +77,11 @@ extension Node {
         /// The same collection with an index for ``Condition/search(_:)``. The results are the same as without it.
         public func indexedForSearch() -> Declaration { setting("search", to: .boolean(true)) }
 
+        /// The same collection, in which ``Condition/search(_:)`` reads only these strings and sets, and has an index.
+        public func indexedForSearch(_ fields: [String]) -> Declaration {
+            setting("search", to: .array(fields.map(JSONValue.string)))
+        }
+
         private func setting(_ key: String, to value: JSONValue) -> Declaration {
             guard case .object(let object) = json else { return self }
             var declaration: Declaration = self
@@ -174,7 +179,7 @@ extension Node {
         /// A field that only these roles may change over the routes. It does not bind Swift code.
         public func writable(by roles: [String]) -> Field { setting("write", to: .array(roles.map(JSONValue.string))) }
 
-        /// A string with the id of a record in this collection. It gets an index, and the routes can expand it.
+        /// A string or an integer that names a record in this collection. It gets an index, and the routes can expand it.
         public func referencing(_ collection: String) -> Field { setting("references", to: .string(collection)) }
 
         private func setting(_ key: String, to value: JSONValue) -> Field {

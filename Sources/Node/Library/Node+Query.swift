@@ -66,6 +66,7 @@ extension Node {
         public static func has(_ field: String, _ element: String) -> Condition { Condition(field, "has", [element]) }
 
         /// Each word of the text occurs in some string field, without regard to case and accents.
+        /// ``Node/Declaration/indexedForSearch(_:)`` chooses other fields.
         public static func search(_ text: String) -> Condition { Condition(text, "search", []) }
 
         /// The field is `nil`.

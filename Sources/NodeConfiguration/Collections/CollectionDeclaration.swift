@@ -38,6 +38,8 @@ package struct CollectionDeclaration: Sendable, Equatable {
 
     /// The declaration with the keys of the configuration.
     package var json: [(String, JSONValue)] {
+        let search: JSONValue =
+            layout.searchList.isEmpty ? .boolean(true) : .array(layout.searchList.map { .string($0.name) })
         let rights: [(String, JSONValue)] =
             [("read", readers.json), ("write", writers.json)]
             + Verb.writes.compactMap { verb in verbWriters[verb].map { (verb.rawValue, $0.json) } }
@@ -49,7 +51,7 @@ package struct CollectionDeclaration: Sendable, Equatable {
             ("history_size", layout.history.map { .integer($0.bytes) }),
             ("access", readers.followsServer ? nil : .object(JSONObject(rights))),
             ("owner", owner.map { .string($0.name) }), ("view", layout.view == nil ? nil : true),
-            ("search", layout.hasSearchIndex ? JSONValue.boolean(true) : nil),
+            ("search", layout.hasSearchIndex ? search : nil),
             ("team", team.map { ["field": .string($0.column.name), "claim": .string($0.claim)] }),
             ("key", key.isEmpty ? nil : JSONValue.array(key.map { .string($0.name) })), ("limits", limits?.json),
         ]
@@ -94,7 +96,7 @@ package struct FieldDeclaration: Sendable, Equatable {
     package var isAutomatic: Bool = false
     /// Who may change it over the REST API; `nil`: each caller that may write the record.
     package var writers: Access?
-    /// For a string: the collection or view whose ids it holds.
+    /// For a string or an integer: the collection or view whose ids it holds.
     package var references: String?
 
     /// The name that clients use.

@@ -84,16 +84,13 @@ struct DeclarationReader {
             parsed($0, WriteConcern.expectation, WriteConcern.init)
         }
         let history: HistoryLimits? = history(parts)
-        let search: JSONValue? = parts.first { $0.name == "search" && !$0.node.isAbsent }.flatMap {
-            value($0, .boolean, .boolean)
-        }
         guard
             var layout = CollectionLayout(
                 entry.name, fields: columns, indexes: faults.count == faultCount ? indexes : [])
         else { return nil }
         layout.history = history
         layout.references = Set(fields.filter { $0.references != nil }.map(\.column.storedName))
-        layout.hasSearchIndex = search == JSONValue.boolean(true)
+        for entry in parts where entry.name == "search" && !entry.node.isAbsent { readSearch(entry, into: &layout) }
         layout.automatic = Set(fields.filter(\.isAutomatic).map(\.column.storedName))
         var declaration = CollectionDeclaration(
             layout: layout, fields: fields, timeToLive: timeToLive, writeConcern: concern)

@@ -28,8 +28,10 @@ extension RecordList {
             let isTaken: Bool = layout.fields.contains { $0.name.lowercased() == option.rawValue }
             return Operation.Parameter((isTaken ? "_" : "") + option.rawValue, in: .query, schema, note)
         }
+        let listed: String = layout.searchList.map { "`\($0.name)`" }.joined(separator: " or ")
+        let searched: String = listed.isEmpty ? "some string field" : listed
         let search: Operation.Parameter = option(
-            .q, .string(), "Each word occurs in some string field, without regard to case and accents.")
+            .q, .string(), "Each word occurs in \(searched), without regard to case and accents.")
         var others: [Operation.Parameter] = [
             option(.offset, .integer(0...Int64(RecordSelection.maximumOffset)), "Skips so many records."),
             option(

@@ -48,7 +48,7 @@ extension Operation {
                         .required("fields", .any), .required("indexes", .array(of: .array(of: .string()))),
                         .optional("ttl", .any), .optional("write_concern", .string()), .optional("history", .number),
                         .optional("history_size", .integer(0...Int64.max)), .optional("access", .any),
-                        .optional("owner", .string()), .optional("view", .boolean), .optional("search", .boolean),
+                        .optional("owner", .string()), .optional("view", .boolean), .optional("search", .any),
                         .optional("team", .any), .optional("key", .array(of: .string())), .optional("limits", .any),
                     ])))
     ).onRecords()

@@ -8,7 +8,8 @@ package struct StringSet: Equatable, Sendable {
     private static let escapes: [(byte: UInt8, letter: UInt8)] = Array(
         zip("\"\\\n\r\t\u{8}\u{c}/".utf8, "\"\\nrtbf/".utf8))
 
-    private(set) var elements: Set<ArraySlice<UInt8>> = []
+    /// In UTF-8.
+    package private(set) var elements: Set<ArraySlice<UInt8>> = []
 
     /// A set of these strings.
     package init(_ strings: [String] = []) { elements = Set(strings.map { ArraySlice($0.utf8) }) }

@@ -28,16 +28,16 @@ extension CollectionLayout {
         return Dictionary(statements) { first, _ in first }
     }
 
-    /// Whether a row of `acs_times` is an insert into this table, or an update of a string. The search index lacks those
-    /// texts. The plus sign leaves SQLite only the index of `createEditIndexes`.
+    /// Whether a row of `acs_times` is an insert into this table, or an update of a string or a set. The search index
+    /// lacks those texts. The plus sign leaves SQLite only the index of `createEditIndexes`.
     var isEditOfText: String {
-        let unchanged: String = fields.map { $0.type == .string ? "0" : "?" }.joined()
+        let unchanged: String = fields.map { $0.isSearchable ? "0" : "?" }.joined()
         return "+collection = '\(name)' AND what NOT GLOB '\(unchanged)' AND what <> 'delete'"
     }
 
     /// As `createIndexes`, for `acs_times`.
     var createEditIndexes: [String: String] {
-        let index: String = ownPrefix + "edits of \(fields.count) fields"
+        let index: String = ownPrefix + "edits of texts in \(fields.count) fields"
         return hasSearchIndex
             ? [index: "CREATE INDEX \"\(index)\" ON acs_times (record_id) WHERE \(isEditOfText)"] : [:]
     }

@@ -49,6 +49,9 @@ package struct CollectionLayout: Hashable, Sendable {
             isTyped = type != nil
         }
 
+        /// Whether a search can read the column.
+        package var isSearchable: Bool { type == .string || kind == .set }
+
         var quoted: String { "\"\(name)\"" }
 
         /// Name, stored name and tag, and any kind but `plain`.
@@ -103,6 +106,8 @@ package struct CollectionLayout: Hashable, Sendable {
     package var references: Set<ArraySlice<UInt8>> = []
     /// Whether each node keeps an index for searches.
     package var hasSearchIndex: Bool = false
+    /// The fields that `search` lists; empty: it has no list.
+    package var searchList: [Column] = []
     /// See `next`.
     private(set) var isNext: Bool = false
     /// For a view, which has no table. Its `fields` are all of its columns.
@@ -148,6 +153,16 @@ package struct CollectionLayout: Hashable, Sendable {
     /// Whether the table shows when its records expire.
     package var hasExpiry: Bool { fields.last == .expiresAt }
 
+    /// The columns that a search reads.
+    package var searchedColumns: [Column] {
+        searchList.isEmpty ? fields.filter { $0.type == .string && $0.name != Column.id.name } : searchList
+    }
+
+    /// Whether the field is the owner, the team or a reference.
+    package func holdsIDs(_ field: Column) -> Bool {
+        field.storedName == owner || field.storedName == team || references.contains(field.storedName)
+    }
+
     /// The fields that are counters.
     package var counters: [Column] { fields.filter { $0.kind == .counter } }
 
@@ -157,9 +172,7 @@ package struct CollectionLayout: Hashable, Sendable {
     /// The declared indexes, and one each for owner, team, references and expiry unless a declared one begins with it.
     var allIndexes: [[Column]] {
         guard view == nil, owner != nil || team != nil || !references.isEmpty || hasExpiry else { return indexes }
-        let implied: [Column] = fields.filter {
-            $0.storedName == owner || $0.storedName == team || references.contains($0.storedName) || $0 == .expiresAt
-        }
+        let implied: [Column] = fields.filter { holdsIDs($0) || $0 == .expiresAt }
         return indexes + implied.filter { column in !indexes.contains { $0.first == column } }.map { [$0] }
     }
 

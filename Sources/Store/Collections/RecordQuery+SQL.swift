@@ -168,10 +168,12 @@ extension RecordQuery {
 
     private var search: [SQLText] {
         guard !words.isEmpty else { return [] }
-        let columns: [String] = searchedColumns.map(qualified)
-        guard !columns.isEmpty else { return [SQLText("0")] }
+        let calls: [String] = layout.searchedColumns.map {
+            "acs_occurs(?, \(qualified($0)), \($0.kind == .set ? 1 : 0))"
+        }
+        guard !calls.isEmpty else { return [SQLText("0")] }
         return words.map { word in
-            SQLText("(", columns.map { SQLText("acs_occurs(?, \($0))", [.string(word.text)]) }, " OR ", ")")
+            SQLText("(", calls.map { SQLText($0, [.string(word.text)]) }, " OR ", ")")
         }
     }
 

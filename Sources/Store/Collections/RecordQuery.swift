@@ -19,7 +19,7 @@ package struct RecordQuery: Sendable {
     /// The caller may see only rows that meet one of these; empty: any row. `conditions` or `alternatives` select those
     /// rows, mostly by an index. An index may be damaged, so the rows themselves are tested too.
     package var confinement: [Condition] = []
-    /// Each must occur in some column of the type `string`.
+    /// Each must occur in one of the layout's `searchedColumns`.
     package var words: [SearchWord] = []
     /// `nil`: a row for each record. Otherwise `order`, `columns` and `cursor` are about the columns of the totals.
     package var totals: Totals? { didSet { columns = totals?.columns ?? layout.columns } }
@@ -47,9 +47,6 @@ package struct RecordQuery: Sendable {
 
     /// Whether SQLite computes the rows. Then each further statement would compute them again.
     package var isComputed: Bool { totals != nil || layout.view != nil }
-
-    /// The columns that `words` are looked for in.
-    package var searchedColumns: [Column] { layout.fields.filter { $0.type == .string && $0.name != Column.id.name } }
 
     /// `order`, and then `id`, or the columns of a group. Keys after an `id` in `order` decide nothing.
     package var sortKeys: [SortKey] {

@@ -4,6 +4,7 @@ internal import ACSReplication
 /// thread, within its transaction.
 struct SearchIndexes {
     private struct Index {
+        let scope: SearchScope
         let write: PreparedQuery
         /// The index has the records whose id in `acs_records` is at most this; `.max`: all.
         var lastID: Int64
@@ -49,15 +50,24 @@ struct SearchIndexes {
             """)
     }
 
-    /// See `Index.lastID`; -1: the index is not to be used.
-    static func lastID(of collection: String, _ connection: borrowing Connection) throws(StoreError) -> Int64 {
-        try connection.integer(
-            "SELECT coalesce(max(last_id), -1) FROM acs_searches WHERE name = \(collection.literalForSQL)")
+    /// The scope and the `Index.lastID` of the collection's index; `nil`: it has another form, or is not to be used.
+    static func progress(of collection: String, _ connection: borrowing Connection) throws(StoreError)
+        -> (scope: SearchScope, lastID: Int64)?
+    {
+        guard try connection.definition(of: name(of: collection)) == create(collection) else { return nil }
+        let row = try Statement("SELECT name, last_id \(rows(of: collection))", on: connection)
+        guard try row.step(), let scope = SearchScope(key: row.text(0)), row.integer(1) >= 0 else { return nil }
+        return (scope, row.integer(1))
     }
 
     /// The next `open` drops the index.
     static func markForRemoval(_ collection: String, _ connection: borrowing Connection) throws(StoreError) {
-        try connection.execute("\(install); DELETE FROM acs_searches WHERE name = \(collection.literalForSQL)")
+        try connection.execute("\(install); DELETE \(rows(of: collection))")
+    }
+
+    /// Those of any scope and form: see `SearchScope.key`.
+    private static func rows(of collection: String) -> String {
+        "FROM acs_searches WHERE name || ' ' GLOB \((collection + " *").literalForSQL)"
     }
 
     var areComplete: Bool { indexes.values.allSatisfy { $0.lastID == .max } }
@@ -67,18 +77,15 @@ struct SearchIndexes {
 
     func covers(_ key: RowKey) -> Bool { !indexes.isEmpty && indexes[key.collection] != nil }
 
-    /// Finds the indexes of these collections. Drops all others, those of an older form, and those that FTS5 cannot open.
-    mutating func open(keeping names: [String], _ connection: borrowing Connection) throws(StoreError) {
+    /// Finds the indexes with these scopes. Drops all others, those of an older form, and those that FTS5 cannot open.
+    mutating func open(keeping scopes: [SearchScope], _ connection: borrowing Connection) throws(StoreError) {
         indexes = [:]
         for name in try Self.collections(connection) {
             try connection.execute(Self.install)
-            let lastID: Int64 = try Self.lastID(of: name, connection)
-            if lastID >= 0, names.contains(name),
-                try connection.definition(of: Self.name(of: name)) == Self.create(name)
-            {
+            if let (scope, lastID) = try Self.progress(of: name, connection), scopes.contains(scope) {
                 do throws(StoreError) {
                     let isEmptied: Bool = try Self.isEmptied(name, connection)
-                    try add(name, lastID: lastID, connection)
+                    try add(scope, lastID: lastID, connection)
                     if isEmptied, lastID == .max { try advance(name, to: 0, connection) }
                 } catch .corrupt, .failed {}
             }
@@ -105,12 +112,14 @@ struct SearchIndexes {
         try Self.markForRemoval(name, connection)
     }
 
-    /// Makes those of these collections that are missing. `fillPart` adds their records.
-    mutating func create(_ names: [String], _ connection: borrowing Connection) throws(StoreError) {
-        for name in names where indexes[name] == nil {
-            try connection.execute("\(Self.install); \(Self.create(name))")
-            try add(name, lastID: 0, connection)
-            try empty(name, connection)
+    /// Makes those that are missing. `fillPart` adds their records.
+    mutating func create(_ scopes: [SearchScope], _ connection: borrowing Connection) throws(StoreError) {
+        for scope in scopes where indexes[scope.collection] == nil {
+            // Another release may have dropped an index, and left its row.
+            try Self.markForRemoval(scope.collection, connection)
+            try connection.execute(Self.create(scope.collection))
+            try add(scope, lastID: 0, connection)
+            try empty(scope.collection, connection)
         }
     }
 
@@ -123,15 +132,18 @@ struct SearchIndexes {
         try advance(name, to: hasRecords ? 0 : .max, connection)
     }
 
-    private mutating func add(_ name: String, lastID: Int64, _ connection: borrowing Connection) throws(StoreError) {
-        let table: String = Self.table(of: name)
-        indexes[name] = Index(
+    private mutating func add(_ scope: SearchScope, lastID: Int64, _ connection: borrowing Connection)
+        throws(StoreError)
+    {
+        let table: String = Self.table(of: scope.collection)
+        indexes[scope.collection] = Index(
+            scope: scope,
             write: try PreparedQuery("INSERT INTO \(table) (\(table), rowid, text) VALUES (?, ?, ?)", on: connection),
             lastID: lastID)
     }
 
     private mutating func advance(_ name: String, to id: Int64, _ connection: borrowing Connection) throws(StoreError) {
-        try Statement("REPLACE INTO acs_searches VALUES (?1, ?2)", on: connection).run(name, id)
+        try Statement("REPLACE INTO acs_searches VALUES (?1, ?2)", on: connection).run(indexes[name]?.scope.key, id)
         indexes[name]?.lastID = id
     }
 
@@ -140,7 +152,7 @@ struct SearchIndexes {
         guard let (name, index) = indexes.filter({ $0.value.lastID < .max }).min(by: { $0.key < $1.key }) else {
             return
         }
-        let last: Int64 = try Self.readTexts(of: name, after: index.lastID, maxBytes: maxBytes, connection) {
+        let last: Int64 = try Self.readTexts(of: index.scope, after: index.lastID, maxBytes: maxBytes, connection) {
             pending.append((index.write, $0, $1, false))
         }
         try flush(connection)
@@ -149,17 +161,17 @@ struct SearchIndexes {
 
     /// Hands over id and indexed text of the collection's next records. Returns the last id that was read; `.max` at the end.
     static func readTexts(
-        of name: String, after start: Int64, maxBytes: Int, _ connection: borrowing Connection,
+        of scope: SearchScope, after start: Int64, maxBytes: Int, _ connection: borrowing Connection,
         _ take: (Int64, String) -> Void
     ) throws(StoreError) -> Int64 {
         let rows = try Statement(RecordTable.afterID, on: connection)
         try rows.bind(start, at: 1)
-        let prefix: String = name + "/"
+        let prefix: String = scope.collection + "/"
         var bytes: Int = 0
         while try rows.step() {
             bytes += 32
             if rows.withRawBytes(1, { $0.starts(with: prefix.utf8) }), let row = rows.verifiedRecord(in: .records) {
-                let strings: [ArraySlice<UInt8>] = strings(of: row.record)
+                let strings: [ArraySlice<UInt8>] = scope.strings(of: row.record)
                 if !strings.isEmpty { take(rows.integer(0), SearchWord.indexedText(of: strings)) }
                 bytes += row.bytes.count + 256
             }
@@ -174,17 +186,12 @@ struct SearchIndexes {
     {
         guard !indexes.isEmpty, let key = (new ?? old)?.key, let index = indexes[key.collection], id <= index.lastID
         else { return }
-        let (before, after): ([ArraySlice<UInt8>], [ArraySlice<UInt8>]) = (Self.strings(of: old), Self.strings(of: new))
+        let before: [ArraySlice<UInt8>] = index.scope.strings(of: old)
+        let after: [ArraySlice<UInt8>] = index.scope.strings(of: new)
         guard before != after else { return }
         append(before, id: id, isRemoval: true, to: index)
         append(after, id: id, isRemoval: false, to: index)
         if pendingBytes > Self.maxPendingBytes { try flush(connection) }
-    }
-
-    /// Declared or not, so that no change of the fields needs a new index.
-    private static func strings(of record: UserRecord?) -> [ArraySlice<UInt8>] {
-        guard let record, !record.isDeleted else { return [] }
-        return record.values.compactMap { $0.value.type == .string ? $0.value.bytes : nil }
     }
 
     private mutating func append(_ strings: [ArraySlice<UInt8>], id: Int64, isRemoval: Bool, to index: Index) {

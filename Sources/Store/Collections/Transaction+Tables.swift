@@ -11,8 +11,8 @@ extension Transaction {
     private var replaced: [CollectionLayout] { collections.filter { state.tables.isReplaced($0.name) } }
 
     /// An older release has no rowids in its tables, and does not maintain the search index.
-    private var searched: [String] {
-        collections.filter { $0.hasSearchIndex && state.tables.isCurrent($0.name) }.map(\.name)
+    private var searched: [SearchScope] {
+        collections.filter { $0.hasSearchIndex && state.tables.isCurrent($0.name) }.map { SearchScope($0) }
     }
 
     var hasBuilds: Bool {

@@ -47,7 +47,7 @@ enum DerivedSearch: DerivedData {
     {
         let start: Int64 = exchange(&last, with: .max)
         // An older release does not maintain the index, and no search uses one that is not complete.
-        guard try SearchIndexes.lastID(of: name, connection) == .max,
+        guard let (scope, lastID) = try SearchIndexes.progress(of: name, connection), lastID == .max,
             try connection.layout(of: name)?.createTable == connection.definition(of: name)
         else { return true }
         var ids: [UInt64: [Int64]] = [:]
@@ -55,7 +55,7 @@ enum DerivedSearch: DerivedData {
         last = start
         // The bound is for records without texts.
         for _ in 0..<64 where last < .max && ids.count < maxCounts.trigrams && entryCount < maxCounts.entries {
-            last = try SearchIndexes.readTexts(of: name, after: last, maxBytes: stepBytes, connection) { id, text in
+            last = try SearchIndexes.readTexts(of: scope, after: last, maxBytes: stepBytes, connection) { id, text in
                 forEachTrigram(of: text) { trigram in
                     guard ids[trigram]?.last != id else { return }
                     ids[trigram, default: []].append(id)

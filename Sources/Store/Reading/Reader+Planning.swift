@@ -81,7 +81,9 @@ extension Reader {
         let name: String = query.layout.name
         guard query.layout.hasSearchIndex, let match = SearchWord.indexQuery(for: query.words),
             let source = query.sources[name], source.hasSearchIndex,
-            try integer(SQLText("SELECT last_id FROM acs_searches WHERE name = ?", [.string(name)])) == .max
+            try integer(
+                SQLText("SELECT last_id FROM acs_searches WHERE name = ?", [.string(SearchScope(query.layout).key)]))
+                == .max
         else { return nil }
         var found: SQLText = .init("SELECT rowid AS _id FROM \(SearchIndexes.table(of: name))(?)", [.string(match)])
         do throws(StoreError) {

@@ -130,18 +130,21 @@ extension Reader {
         _ query: RecordQuery, until isOver: @escaping @Sendable () -> Bool, mayRepeat: Bool = true,
         _ body: (RecordQuery) throws(StoreError) -> Value
     ) throws(StoreError) -> Value {
-        // One step of a search or of a view may work on a long text.
+        // One step of a view may work on a long text.
         let interval: Int = query.layout.view == nil ? 2_000 : 250
-        let cancellation: Cancellation = Cancellation(everySteps: Int32(interval)) { [stepBudget, isInterrupted] in
+        let isCancelled: @Sendable () -> Bool = { [stepBudget, isInterrupted] in
             stepBudget.value -= interval
             return stepBudget.value % 2_000 < interval && isInterrupted() || stepBudget.value < 0 || isOver()
         }
+        let cancellation = Cancellation(everySteps: Int32(interval), isCancelled)
         let maxBytes: Int32 = query.layout.view == nil ? -1 : ViewQuery.maxValueBytes
         return try snapshot { () throws(StoreError) in
             cancellation.watch(connection)
+            search.isCancelled = isCancelled
             let usualBytes: Int32 = sqlite3_limit(connection.handle, SQLITE_LIMIT_LENGTH, maxBytes)
             defer {
                 cancellation.letGo(connection)
+                search.isCancelled = nil
                 sqlite3_limit(connection.handle, SQLITE_LIMIT_LENGTH, usualBytes)
             }
             return try narrowing(try resolved(query), mayRepeat: mayRepeat, body)

@@ -27,6 +27,7 @@ final class Reader {
     var isInterrupted: @Sendable () -> Bool = { false }
     /// A query also ends when it has used up these steps.
     let stepBudget: LockedBox<Int> = LockedBox(.max)
+    let search = SearchFunction()
     private let begin: Statement
     private let commit: Statement
 
@@ -42,7 +43,7 @@ final class Reader {
         JSONText.register(on: connection)
         ComputedTime.register(on: connection)
         TableSource.register(on: connection)
-        SearchWord.register(on: connection)
+        search.register(on: connection)
         // A sort that outgrows the cache goes on in a file.
         let sorts: String = vfsName == nil && connection.temporaryDirectory != nil ? "FILE" : "MEMORY"
         try connection.execute("PRAGMA cache_size = -\(Self.cacheBytes >> 10); PRAGMA temp_store = \(sorts)")

@@ -39,7 +39,8 @@ export function showSchema(collection) {
         ]),
         schemaSection("Storage", [
             ["key", key?.join(", ")], ["indexes", indexes?.map((index) => index.join(", ")).join(" · ")],
-            ["search", search && "by an index"], ["time to live", time(ttl)], ["history", time(history)],
+            ["search", Array.isArray(search) ? `${search.join(", ")}, by an index` : search && "by an index"],
+            ["time to live", time(ttl)], ["history", time(history)],
             ["write concern", collection.write_concern],
         ]));
     byID("schema").showModal();
