@@ -61,6 +61,25 @@ struct RecordCollectionTests {
         }
     }
 
+    @Test("An update whose closure throws writes nothing, and only such a closure widens the type of errors")
+    func throwingUpdate() async throws {
+        struct SoldOut: Error {}
+        try await nodes.withItems { items, _ in
+            @Sendable func sell() async throws -> Item {
+                try await items.update("a") { item in
+                    item.price? -= 1
+                    if item.price == -1 { throw SoldOut() }
+                }
+            }
+            func refill() async throws(NodeError) -> Item { try await items.update("a") { $0.price? += 2 } }
+            await #expect(throws: NodeError.self) { try await sell() }
+            try await items.put(Item(id: "a", price: 1))
+            #expect(try await sell().price == 0)
+            await #expect(throws: SoldOut.self) { try await sell() }
+            #expect(try await refill().price == 2)
+        }
+    }
+
     private struct Rich: Codable, Equatable {
         enum Size: String, Codable { case small, large }
 

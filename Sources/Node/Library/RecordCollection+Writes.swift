@@ -58,13 +58,37 @@ extension RecordCollection {
     public func update(
         _ id: String, expires: Node.Expiry? = nil, concern: Node.WriteConcern? = nil, _ change: (inout Record) -> Void
     ) async throws(NodeError) -> Record {
+        let result: Result<Record, Never> = try await modify(id, expires: expires, concern: concern) {
+            .success(change(&$0))
+        }
+        return result.get()
+    }
+
+    /// The same with a `change` that may throw. Then nothing is written, and the call throws that error. Any other error
+    /// is a ``NodeError``.
+    @discardableResult
+    public func update(
+        _ id: String, expires: Node.Expiry? = nil, concern: Node.WriteConcern? = nil,
+        _ change: (inout Record) throws -> Void
+    ) async throws -> Record {
+        let result: Result<Record, any Error> = try await modify(id, expires: expires, concern: concern) { record in
+            Result { try change(&record) }
+        }
+        return try result.get()
+    }
+
+    /// Returns the failure of `change`, so that it is never taken for an error of the write.
+    private func modify<Failure: Error>(
+        _ id: String, expires: Node.Expiry?, concern: Node.WriteConcern?,
+        _ change: (inout Record) -> Result<Void, Failure>
+    ) async throws(NodeError) -> Result<Record, Failure> {
         for _ in 0..<Self.maximumAttempts {
             guard !Task.isCancelled else { throw .cancelled }
             guard let entry = try await entry(id) else { throw .noSuchRecord }
             var record: Record = entry.record
             // Before the change, since the record may be a class.
             let old: JSONObject = try shape.body(of: record)
-            change(&record)
+            if case .failure(let error) = change(&record) { return .failure(error) }
             let new: JSONObject = try shape.body(of: record)
             let cleared: [(String, JSONValue)] = old.pairs.filter { new[$0.name] == nil }.map { ($0.name, .null) }
             let changed: JSONObject = JSONObject(
@@ -77,9 +101,10 @@ extension RecordCollection {
                         return (name, ["$add": .integer(amount)])
                     })
             do throws(NodeError) {
-                return try await write(
+                let written: Record = try await write(
                     shape.write(.patch, id: id, changed, expires: expires, ifVersion: entry.version), concern,
                     isRetried: true)
+                return .success(written)
             } catch {
                 guard error.code == .versionMismatch else { throw error }
             }
