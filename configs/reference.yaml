@@ -104,7 +104,7 @@ node:
       secret_file: null
       # The claim iss that a token must have. null: any.
       issuer: null
-      # What the claim aud of a token must name. null: a token with that claim is refused.
+      # A text, or a list of up to 100. The claim aud of a token must name one. null: a token with aud is refused.
       audience: null
       # The claim with the roles of a token: a list, or names between blanks. Dots lead into objects:
       # realm_access.roles.

@@ -16,12 +16,15 @@ package struct Setting: Sendable {
         let maximum: Int
         /// The end of the message "a list of up to 256 …".
         let noun: String
+        /// Whether one text may hold several values.
+        let splitsTexts: Bool
         /// Sets an empty list.
         let clear: Assignment
 
         /// The values in one text, as a flag or a variable has them: between commas or blanks. A text without any is
         /// its own only item, which the rule refuses.
-        static func items(in text: String) -> [String] {
+        func items(in text: String) -> [String] {
+            guard splitsTexts else { return [text] }
             let items = text.split { $0 == "," || $0.isWhitespace }.map(String.init)
             return items.isEmpty ? [text] : items
         }
@@ -64,11 +67,11 @@ extension Setting {
     /// A list of up to `maximum` values.
     static func list<Value: Sendable>(
         _ key: String, flag: String? = nil, upTo maximum: Int, _ noun: String, _ rule: ValueRule<Value>,
-        _ help: String, _ path: any WritableKeyPath<SettingsDraft, [Value]?> & Sendable
+        splitsTexts: Bool = true, _ help: String, _ path: any WritableKeyPath<SettingsDraft, [Value]?> & Sendable
     ) -> Self {
         Setting(
             key: key, flag: flag, standard: rule.isGuard ? "null" : "", help: help,
-            list: List(maximum: maximum, noun: noun) { $0[keyPath: path] = [] },
+            list: List(maximum: maximum, noun: noun, splitsTexts: splitsTexts) { $0[keyPath: path] = [] },
             rule: rule.map { value in { $0[keyPath: path] = ($0[keyPath: path] ?? []) + [value] } })
     }
 }

@@ -18,8 +18,8 @@ extension Settings {
         package var caFile: String?
         /// The only accepted `iss`; `nil`: any.
         package var issuer: String?
-        /// `aud` must name this; `nil`: a token must have no `aud`.
-        package var audience: String?
+        /// `aud` must name one of these. Without any, a token must have no `aud`.
+        package var audiences: [String]?
         /// The claim with the roles of a token; `nil`: tokens have none.
         package var rolesClaim: String?
     }
@@ -47,10 +47,10 @@ extension SettingsTable {
         Setting("node.http.jwt.issuer", .claim, default: "null", "The claim iss that a token must have. null: any.") {
             $0.jwt.issuer = $1
         },
-        Setting(
-            "node.http.jwt.audience", .claim, default: "null",
-            "What the claim aud of a token must name. null: a token with that claim is refused."
-        ) { $0.jwt.audience = $1 },
+        Setting.list(
+            "node.http.jwt.audience", upTo: 100, "audiences", .claim, splitsTexts: false,
+            "A text, or a list of up to 100. The claim aud of a token must name one. null: a token with aud is refused.",
+            \.jwt.audiences),
         Setting(
             "node.http.jwt.roles_claim", .claim, default: "null",
             "The claim with the roles of a token: a list, or names between blanks. Dots lead into objects: realm_access.roles."

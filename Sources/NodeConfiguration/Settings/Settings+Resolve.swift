@@ -123,7 +123,7 @@ extension SettingsDraft {
             }
             var items = [text]
             if let list = setting.list {
-                items = Setting.List.items(in: text)
+                items = list.items(in: text)
                 guard items.count <= list.maximum else {
                     faults.append(
                         ConfigurationFault(location: "-\(flag)", message: list.refusal(found: "\(items.count)")))

@@ -164,7 +164,7 @@ struct SettingsReader {
             if isGiven, element.isAbsent {
                 fault(element, path, "expected \(setting.rule.expectation), found nothing")
             } else if let value = value(of: element, setting, at: path) {
-                let items = Setting.List.items(in: value.text)
+                let items = list.items(in: value.text)
                 values.append((value, items, element, path))
                 count += items.count - 1
             }

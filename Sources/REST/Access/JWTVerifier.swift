@@ -71,7 +71,9 @@ final class JWTVerifier: Sendable {
         if let issuer = settings.issuer, claims["iss"] != .string(issuer) { return refused("it is of another issuer") }
         let audiences: [JSONValue] =
             if case .array(let all)? = claims["aud"] { all } else { claims["aud"].map { [$0] } ?? [] }
-        guard settings.audience.map({ audiences.contains(.string($0)) }) ?? audiences.isEmpty else {
+        let accepted: [String] = settings.audiences ?? []
+        guard accepted.isEmpty ? audiences.isEmpty : accepted.contains(where: { audiences.contains(.string($0)) })
+        else {
             return refused("its audience is not node.http.jwt.audience")
         }
         guard ["exp", "nbf"].allSatisfy({ claims[$0] == nil || claims.number($0) != nil }) else {
