@@ -14,7 +14,10 @@ struct RootCommand: AsyncParsableCommand {
         groupedSubcommands: [
             CommandGroup(
                 name: "Everyday",
-                subcommands: [StatusCommand.self, RecordsCommand.self, TodosCommand.self, CheckConfigCommand.self]),
+                subcommands: [
+                    StatusCommand.self, RecordsCommand.self, TodosCommand.self, CheckConfigCommand.self,
+                    TokenCommand.self,
+                ]),
             CommandGroup(name: "Measuring", subcommands: [BenchCommand.self, SimulateCommand.self]),
             CommandGroup(
                 name: "Data",

@@ -32,6 +32,9 @@ extension Settings {
         let viewsPath: String? = draft.views.isEmpty ? nil : path
         let collectionsPath: String? = try draft.readCollectionsFile(beside: path, mayBeEmpty: !isReload)
         draft.settings.collections = try given.declarations(besides: draft.settings.collections)
+        if case .secretFile(let file)? = draft.jwt.keys, SmallFile.isMissing(file) {
+            draft.jwt.keys = .secretFile(existingPath(of: file, beside: path) ?? file)
+        }
         var settings = draft.finished(hostName: hostName)
         settings.declarationFiles = [path, collectionsPath].compactMap(\.self)
         settings.views = try given.views(besides: draft.views)
@@ -91,12 +94,8 @@ extension SettingsDraft {
     fileprivate mutating func readCollectionsFile(beside configuration: String?, mayBeEmpty: Bool)
         throws(ConfigurationError) -> String?
     {
-        guard var path = collectionsFile else { return nil }
-        if let folder = configuration.flatMap({ $0.lastIndex(of: "/").map($0.prefix(through:)) }), path.first != "/",
-            access(folder + path, F_OK) == 0
-        {
-            path = folder + path
-        }
+        guard let collectionsFile else { return nil }
+        let path: String = existingPath(of: collectionsFile, beside: configuration) ?? collectionsFile
         let text = try ConfigurationFile.read(path).text
         var reader = DeclarationReader()
         do throws(ConfigurationFault) {
@@ -137,6 +136,13 @@ extension SettingsDraft {
         }
         return faults
     }
+}
+
+/// A relative path as seen from the folder of the configuration; `nil` if there is no such file.
+private func existingPath(of file: String, beside configuration: String?) -> String? {
+    guard let configuration, let slash = configuration.lastIndex(of: "/"), file.first != "/" else { return nil }
+    let path: String = String(configuration[...slash]) + file
+    return access(path, F_OK) == 0 ? path : nil
 }
 
 extension ConfigurationFault {

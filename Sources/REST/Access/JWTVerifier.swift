@@ -16,7 +16,7 @@ final class JWTVerifier: Sendable {
 
     private static let maximumRememberedBytes: Int = 8 << 20
     /// As in OpenID Connect.
-    private static let maximumSubjectBytes: Int = 255
+    static let maximumSubjectBytes: Int = 255
     /// The clock of the login service may be so many seconds ahead.
     private static let leeway: Double = 5
 

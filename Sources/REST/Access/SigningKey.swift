@@ -12,6 +12,15 @@ struct SigningKey: Sendable, Equatable {
         func verify(using algorithm: some JWTAlgorithm) {}
     }
 
+    /// The claims of a new token. `JWTHeaderField` is jwt-kit's type for any JSON.
+    private struct NewPayload: JWTPayload {
+        let claims: JWTHeaderField
+
+        init(from decoder: any Decoder) throws { claims = try JWTHeaderField(from: decoder) }
+        func encode(to encoder: any Encoder) throws { try claims.encode(to: encoder) }
+        func verify(using algorithm: some JWTAlgorithm) {}
+    }
+
     static let maximumSetBytes: Int = 1 << 20
     private static let maximumCount: Int = 100
     /// For each type or curve, its algorithms. The first is that of a key which names none.
@@ -109,6 +118,15 @@ struct SigningKey: Sendable, Equatable {
             guard bytes.last?.isMultiple(of: 2) == false else { return "has a damaged \(name)" }
         }
         return nil
+    }
+
+    /// A token with these claims. Only a secret can sign.
+    func sign(_ claims: JSONObject) async throws -> String {
+        precondition(algorithm == "HS256", "a public key of \(algorithm) cannot sign")
+        let json = Data(JSONValue.object(claims).text.readableBytesView)
+        let keys = JWTKeyCollection()
+        await keys.add(hmac: HMACKey(from: material), digestAlgorithm: .sha256)
+        return try await keys.sign(JSONDecoder().decode(NewPayload.self, from: json))
     }
 
     /// Whether this key has signed the token.
