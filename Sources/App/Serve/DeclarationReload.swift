@@ -27,6 +27,7 @@ final class DeclarationReload: Sendable {
         do {
             guard let (settings, useRoles) = try await Blocking.run({ [self] in try changes() }) else { return }
             node.logger.info("Applying changed declarations")
+            node.logger.noteWarnings(of: settings)
             try await node.declare(Declarations(settings)) {
                 useRoles()
                 roles.value = settings.http.roles

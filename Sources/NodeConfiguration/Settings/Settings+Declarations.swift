@@ -21,6 +21,13 @@ extension Settings {
             } else if each.owner != nil, each.team == nil, !named.contains(Access.owner) {
                 warn(".owner", "confines nobody unless access names owner, as in {read: [owner]}")
             }
+            if http.jwt != nil, let owner = each.owner, each.letsStrangersNameOwner {
+                let verbs: String = each.access(to: .update).admitsAnyUser ? "create and update" : "create"
+                warn(
+                    ".access",
+                    "strangers may create records in another user's name, by sending any \(owner.name); unless this is an "
+                        + "inbox, allow \(verbs) to owner in place of public or authenticated")
+            }
             if each.team != nil, !named.contains(CollectionDeclaration.Team.role) {
                 warn(".team", "shares no record unless access names team, as in {read: [team]}")
             }
@@ -89,7 +96,20 @@ extension Settings {
     }
 }
 
+extension Access {
+    /// Whether each valid JWT reaches all records.
+    fileprivate var admitsAnyUser: Bool { isPublic || roles.contains(Self.authenticated) }
+}
+
 extension CollectionDeclaration {
+    /// A create is bound to the caller's `sub` by a quota, by a key unless the caller may update all records, and by a
+    /// `write` of the owner field. `Creation` enforces that.
+    fileprivate var letsStrangersNameOwner: Bool {
+        let fieldWriters: Access? = fields.first { $0.column == owner }?.writers
+        return access(to: .create).admitsAnyUser && limits?.recordCount == nil
+            && (key.isEmpty || access(to: .update).admitsAnyUser) && fieldWriters?.admitsAnyUser != false
+    }
+
     fileprivate func fault(_ key: String, _ message: String) -> ConfigurationFault {
         ConfigurationFault(location: "\(layout.view == nil ? "collections" : "views").\(name)\(key)", message: message)
     }
