@@ -76,6 +76,9 @@ package struct NodeAPI: Sendable {
                 CollectionEndpoints(node: node, basePath: basePath).all + [DropEndpoint(node: node).endpoint]
             api.endpoints = api.endpoints.map(AdminGuard(declarations.collections).around)
             (api.tags, api.roles) = (records.tags + api.tags + [AdminEndpoints.tag], tokens.roles)
+            api.notFound = { [all = declarations.collections + declarations.views] path, caller in
+                Problem.unknownCollection(at: path, for: caller, among: all)
+            }
             if parts.isEmbedded {
                 api.endpoints.removeAll(where: \.operation.isAdmin)
             } else {

@@ -53,6 +53,7 @@ package enum LogKey: String {
     case reloaded
     case method = "http.method"
     case operation = "http.operation"
+    case origin = "http.origin"
     case status = "http.status"
     case traceParent = "traceparent"
     case fingerprint = "store.fingerprint"

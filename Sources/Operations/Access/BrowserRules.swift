@@ -86,6 +86,14 @@ package struct BrowserRules: Sendable {
         throw foreignOrigin
     }
 
+    /// The origin of a page whose browser will withhold the answer; `nil` for any other request.
+    func unlistedOrigin(of request: HTTPRequest) -> String? {
+        guard let origin = request.headerFields.value(of: .origin), (try? checkPage(of: request)) == nil else {
+            return nil
+        }
+        return origin
+    }
+
     /// The answer to a CORS preflight request (Fetch §3.3); `nil` if the request is no preflight, or its origin is not
     /// allowed.
     func preflight(_ request: HTTPRequest) -> Response? {

@@ -41,6 +41,8 @@ package struct API: Sendable {
     /// The problem that reports an endpoint's error to the client; `nil`: `Problem.unexpected`. Not called for an error
     /// that is a `Problem` already.
     package var problem: @Sendable (any Error) -> Problem? = { _ in nil }
+    /// Explains a path without an operation, given its segments below `basePath`; `nil`: the plain 404.
+    package var notFound: @Sendable ([String], Caller) -> Problem? = { _, _ in nil }
     /// The problems that `refusal` and `problem` can give. The document lists them for each operation that is not
     /// always served.
     package var commonProblems: [Problem] = []

@@ -142,6 +142,7 @@ package final class Responder: Sendable {
         if call.isGuest, !call.match.reportsHealth { throw Problem.crowded }
         // Browsers send preflight requests without a token.
         if let answer = browsers.preflight(call.request) { return answer }
+        if let origin = browsers.unlistedOrigin(of: call.request) { observer?.originRefused(origin) }
         if let identify = api.identify, !call.match.isAdmin, !call.match.isOpen,
             let token = AccessTokens.jwt(in: call.request)
         {
@@ -230,7 +231,7 @@ package final class Responder: Sendable {
         try checkToken(call)
         if match.isAdmin, api.adminTokens == nil, !request.isLocal(from: call.client.address()) { throw .notLocal }
         switch match {
-        case .nothing: throw .notFound
+        case .nothing: throw api.notFound(routes.segments(of: request.pathBytes), call.caller) ?? Problem.notFound
         case .methodNotAllowed(let allow): throw .methodNotAllowed(allow: allow)
         case .endpoint(let endpoint, let segments):
             if !endpoint.operation.isAlwaysServed, let refusal = api.refusal() { throw refusal }

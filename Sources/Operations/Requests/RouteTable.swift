@@ -112,6 +112,12 @@ package struct RouteTable: Sendable {
         return match(method, parts)
     }
 
+    /// The decoded segments of a path, without the base path.
+    func segments(of path: Substring.UTF8View) -> [String] {
+        let all: [String] = path.split(separator: UInt8(ascii: "/")).map { PercentEncoding.decode($0) ?? "" }
+        return all.starts(with: base) ? Array(all.dropFirst(base.count)) : all
+    }
+
     private func match(_ method: HTTPRequest.Method, _ parts: [Substring.UTF8View]) -> Match {
         let wanted = method == .head ? .get : method
         var allowed: String?

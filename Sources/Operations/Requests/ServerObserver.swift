@@ -12,6 +12,8 @@ package protocol ServerObserver: Sendable {
     func operationFailed(_ error: any Error, operationID: String)
     /// A client has sent an unknown token. `client` is `nil` once its connection has ended.
     func tokenRefused(client: SocketAddress?)
+    /// A page has sent a request, and its origin is not allowed. `origin` is any text of the client.
+    func originRefused(_ origin: String)
     /// A request was refused, since its client or the subject of its JWT has used up a share of the server.
     func shareUsedUp(client: SocketAddress?, user: String?, operationID: String)
     /// A connection was accepted.

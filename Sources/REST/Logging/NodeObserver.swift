@@ -12,6 +12,7 @@ struct NodeObserver: ServerObserver {
     private let failures: FailureLog
     private let refusals: RefusalLog
     private let shares: RefusalLog
+    private let origins: RefusalLog
 
     init(metrics: HTTPMetrics, logger: Logger) {
         self.metrics = metrics
@@ -19,6 +20,7 @@ struct NodeObserver: ServerObserver {
         failures = FailureLog(logger: logger)
         refusals = RefusalLog(logger: logger)
         shares = RefusalLog(logger: logger)
+        origins = RefusalLog(logger: logger)
     }
 
     func requestBegan() { metrics.inFlight.add() }
@@ -37,6 +39,8 @@ struct NodeObserver: ServerObserver {
     func operationFailed(_ error: any Error, operationID: String) { failures.note(error, operation: operationID) }
 
     func tokenRefused(client: SocketAddress?) { refusals.note(client) }
+
+    func originRefused(_ origin: String) { origins.note(origin: origin) }
 
     func shareUsedUp(client: SocketAddress?, user: String?, operationID: String) {
         shares.noteShare(client, user: user, operationID: operationID)

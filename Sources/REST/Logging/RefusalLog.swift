@@ -9,6 +9,7 @@ internal import Transport
 /// most `maximumLines` a minute, however many addresses they have.
 struct RefusalLog: Sendable {
     private static let maximumLines = 20
+    private static let maximumOriginBytes: Int = 200
 
     let logger: Logger
     private let clock = EngineClock()
@@ -36,12 +37,26 @@ struct RefusalLog: Sendable {
             ])
     }
 
+    /// A browser hides this cause from its page. Each origin counts as a client.
+    func note(origin: String) {
+        let start = String(decoding: origin.utf8.prefix(Self.maximumOriginBytes), as: UTF8.self)
+        guard let repeats = repeats(of: start) else { return }
+        // The log handler of an embedding program may escape nothing.
+        logger.log(
+            .warning,
+            "A page cannot use the API: if it is yours, add its origin to node.http.cors.origins, and restart",
+            [.origin: PercentEncoding.encode(start, keeping: "-._:/[]"), .repeats: repeats])
+    }
+
     /// `nil`: no line is due.
     private func repeats(of client: SocketAddress, user: String?) -> Int? {
-        guard let network = ClientNetwork(client) else { return nil }
-        return state.update { state in
+        ClientNetwork(client).flatMap { repeats(of: "\($0) \(user ?? "")") }
+    }
+
+    private func repeats(of key: String) -> Int? {
+        state.update { state in
             let now = clock.now
-            guard let repeats = state.repeated.note("\(network) \(user ?? "")", at: now) else { return nil }
+            guard let repeats = state.repeated.note(key, at: now) else { return nil }
             return state.lines.take(of: Self.maximumLines, at: now) ? repeats : nil
         }
     }

@@ -1,0 +1,28 @@
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSStore
+internal import HTTPTypes
+
+extension Problem {
+    private static let maximumListedNames: Int = 20
+
+    /// See `API.notFound`. The answer depends only on the collections and views that `GET /api` shows this caller.
+    static func unknownCollection(at path: [String], for caller: Caller, among all: [CollectionDeclaration]) -> Problem?
+    {
+        guard path.count >= 2, ["api", "events"].contains(path[0]) else { return nil }
+        let readable: [CollectionDeclaration] = all.filter { Rights(caller, $0).read != .nothing }
+        if let found = readable.first(where: { $0.name == path[1] }) {
+            guard path[0] == "events", found.layout.view != nil else { return nil }
+            return Problem(
+                status: .notFound,
+                detail:
+                    "\(found.name) is a view, and has no live query; follow its collections, and list it at each event")
+        }
+        let names: String = readable.prefix(maximumListedNames).map(\.name).joined(separator: ", ")
+        let others: String = names.isEmpty ? "" : ", only \(names)\(readable.count > maximumListedNames ? ", …" : "")"
+        return Problem(
+            status: .notFound,
+            detail: "this node declares no such collection that you may read\(others); "
+                + "after you declare one, send the node SIGHUP, or restart it")
+    }
+}
