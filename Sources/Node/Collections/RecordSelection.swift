@@ -171,9 +171,10 @@ package struct RecordSelection: Sendable {
     }
 
     /// `name` is `field` or `field:operator`. `texts` has the values as a URL has them: any number for `in` and `eq`, else one.
-    package mutating func add(condition name: String, _ texts: [String]) {
+    /// `advice` ends the message for an unknown field.
+    package mutating func add(condition name: String, _ texts: [String], advice: String = "") {
         let parts: [String] = Self.parts(of: name)
-        guard let column = column(parts[0], at: name) else { return }
+        guard let column = column(parts[0], at: name, advice: advice) else { return }
         let (text, operation): (String, String) = (texts.first ?? "", parts.count > 1 ? parts[1] : "eq")
         let test: RecordQuery.Test?
         switch operation == "eq" && texts.count > 1 ? "in" : operation {
@@ -359,9 +360,11 @@ package struct RecordSelection: Sendable {
         return nil
     }
 
-    private mutating func column(_ name: String, at parameter: String, among others: [Column]? = nil) -> Column? {
+    private mutating func column(
+        _ name: String, at parameter: String, among others: [Column]? = nil, advice: String = ""
+    ) -> Column? {
         if let column = (others ?? columns).first(where: { $0.name == name }) { return column }
-        faults.add("unknown field or parameter", at: Self.location(parameter), .string(name))
+        faults.add("unknown field or parameter" + advice, at: Self.location(parameter), .string(name))
         return nil
     }
 

@@ -60,7 +60,11 @@ struct RecordList: Sendable {
             }
         }
         isPaged = options[.limit] != nil
-        for (name, texts) in conditions { selection.add(condition: name, texts) }
+        let advice: String =
+            isLive
+            ? "; a condition looks like price:lt=500"
+            : "; a condition looks like price:lt=500, an order like sort=-price, and a page like limit=20&offset=40"
+        for (name, texts) in conditions { selection.add(condition: name, texts, advice: advice) }
         if let text = options[.q] { selection.search(for: text) }
         if !isLive { read(options) }
         try selection.finish(cursor: isLive ? nil : options[.cursor], isLive: isLive)
