@@ -6,7 +6,7 @@ extension Settings {
     /// For each key that has no effect, and for data that is probably open by accident.
     var accessWarnings: [ConfigurationFault] {
         var warnings: [ConfigurationFault] = []
-        let isOpen: Bool = http.jwt != nil && http.tokens == nil
+        let isOpen: Bool = http.jwt != nil && http.tokens == nil && !isOpenOnPurpose
         if isOpen {
             let message: String = "does not guard the todos, so anybody may read and write them; set node.http.token"
             warnings.append(ConfigurationFault(location: "node.http.jwt", message: message))
