@@ -23,11 +23,13 @@ final class Consistency: Sendable {
     /// Takes its turn after the wait for a token, and before the wait for replicas.
     let throttle: UserThrottle = .init()
     private let parts: NodeParts
+    private let seats: SharedRoom
     private let logger: Logger
     /// Set when there is no reason to warn of a balancer, or no longer.
     private let isBalancerKnown: AtomicFlag = AtomicFlag()
 
-    init(parts: NodeParts, logger: Logger) {
+    init(parts: NodeParts, seats: SharedRoom, logger: Logger) {
+        self.seats = seats
         (self.parts, self.logger) = (parts, logger)
         isBalancerKnown.set(parts.isBalanced)
     }
@@ -40,8 +42,11 @@ final class Consistency: Sendable {
             let token: SyncToken =
                 if let text = tokenText(in: arguments) { try await parts.node.awaited(text) } else { SyncToken() }
             if let user = throttle.user(of: arguments) {
-                if isStream { return try await throttle.stream(for: user, arguments) { try await run(arguments) } }
-                guard isWrite else { return try await throttle.run(for: user, arguments) { try await run(arguments) } }
+                var seated: Arguments = arguments
+                if isStream {
+                    seated.seat = try EventSeat(in: seats, for: arguments, userLimit: UserThrottle.maximumStreamCount)
+                }
+                guard isWrite else { return try await throttle.run(for: user, arguments) { try await run(seated) } }
                 try await throttle.run(for: user, arguments) {}
             }
             guard isWrite else { return try await run(arguments) }
@@ -67,9 +72,8 @@ final class Consistency: Sendable {
                         try await throttle.run(for: user, arguments) { try plan(arguments) }
                     } else { try plan(arguments) }
                 if concerns.isEmpty { concerns = work.concerns }
-                let user: Int? = arguments.caller.subject == nil ? nil : ListCaller(arguments).id
                 let (outcomes, confirmation) = try await node.write(
-                    work.writes, work.mode, confirming: concerns, for: user)
+                    work.writes, work.mode, confirming: concerns, for: arguments.caller.user)
                 if let confirmation { return try confirmed(work.answer(outcomes), token, confirmation) }
                 await node.cover(work.writes, outcomes)
                 answer = .success(try work.answer(outcomes))

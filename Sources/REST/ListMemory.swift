@@ -19,7 +19,7 @@ final class ListMemory: @unchecked Sendable {
     init(in room: SharedRoom, for client: Client, as caller: Caller) {
         self.caller = ListCaller(client, caller)
         self.room = room
-        share = room.share(of: client.address().flatMap { ClientNetwork($0) }).of(user: caller.subject)
+        share = room.share(of: client.address().flatMap { ClientNetwork($0) }).of(user: caller.user)
     }
 
     deinit { share.give(bytes) }

@@ -50,7 +50,7 @@ package struct NodeAPI: Sendable {
             isReady: { parts.isServing })
         common.endpoints =
             parts.isEmbedded ? health.all : common.endpoints + KeyEndpoints(node: node).all + pages(health)
-        let consistency: Consistency = Consistency(parts: parts, logger: logger)
+        let consistency: Consistency = Consistency(parts: parts, seats: feed.seats, logger: logger)
         common.endpoints = common.endpoints.map { $0.operation.tag == Operation.todosTag ? consistency.around($0) : $0 }
         (common.adminTokens, common.identify) = (tokens.admin, tokens.identify)
         let figures: NodeFigures = NodeFigures(

@@ -1,8 +1,11 @@
 package import ACSReplication
-internal import ACSRuntime
+package import ACSRuntime
 
 /// The records of collections.
 extension Store {
+    /// Writes run in the order of their arrival, so users cannot take turns. Each gets a quarter of the writer's queue.
+    static let maxWaitingWritesOfUser: Int = 4_096
+
     /// The greatest `wireVersion` of a record that the file has ever held; 0: none. Read from memory.
     package var recordVersion: UInt8 { rows.shared.recordVersion }
 
@@ -81,13 +84,15 @@ extension Store {
     /// The same without a task. `reply` runs once, mostly on the writer's thread, and must return at once. It gets
     /// `overloaded` if `user` has too many writes waiting.
     package func submit(
-        _ writes: [RecordWrite], mode: RecordWrite.Mode, for user: Int?,
+        _ writes: [RecordWrite], mode: RecordWrite.Mode, for user: UserID?,
         reply: @escaping @Sendable (Result<[RecordOutcome], StoreError>) -> Void
     ) {
-        if let user, !writeShares.begin(writes.count, of: user) { return reply(.failure(.overloaded)) }
+        if let user, !waitingWrites.update({ $0.take(writes.count, for: user, limit: Self.maxWaitingWritesOfUser) }) {
+            return reply(.failure(.overloaded))
+        }
         let request: WriteRequest<[RecordOutcome]> = .records(writes, mode: mode)
-        let first: FirstAnswer<[RecordOutcome]> = .init { [writeShares, count = writes.count] in
-            if let user { writeShares.end(count, of: user) }
+        let first: FirstAnswer<[RecordOutcome]> = .init { [waitingWrites, count = writes.count] in
+            if let user { waitingWrites.update { $0[user] -= count } }
             reply($0)
         }
         writer.queue.submit(

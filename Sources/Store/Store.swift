@@ -22,7 +22,7 @@ package final class Store: Sendable {
     let wallClock: @Sendable () -> WallReading
     let rows: IndexedRows
     let writer: Writer
-    let writeShares: WriteShares = WriteShares()
+    let waitingWrites = LockedBox(UserCounts())
     let readers: ReaderPool
     let spool: ListSpool = ListSpool()
     let queryNotes: QueryNotes

@@ -42,11 +42,11 @@ struct LoginTests {
     @Test("A user takes a third of its address's part, and gets it again after giving it back")
     func room() {
         let proxy = EventLimits(HTTPLimits()).makeSeats().share(of: .v4(1))
-        func fill(_ user: String?) -> Int { (0..<2_000).count { _ in proxy.of(user: user).take(1) } }
-        #expect(fill("ann") == 335)
-        #expect(proxy.of(user: "ann").isUsedUp && !proxy.of(user: "ben").isUsedUp)
-        proxy.of(user: "ann").give(335)
-        let taken = [fill("ann"), fill("ben"), fill(nil), fill("eve")]
+        func fill(_ user: UserID?) -> Int { (0..<2_000).count { _ in proxy.of(user: user).take(1) } }
+        #expect(fill(1) == 335)
+        #expect(proxy.of(user: 1).isUsedUp && !proxy.of(user: 2).isUsedUp)
+        proxy.of(user: 1).give(335)
+        let taken = [fill(1), fill(2), fill(nil), fill(3)]
         #expect(taken == [335, 223, 445, 0])
     }
 
@@ -54,8 +54,8 @@ struct LoginTests {
     func places() {
         let users = UserPlaces(HTTPLimits())
         for (bytes, count) in [(0, 512), (3 << 20, 3), (Int.max, 1), (0, 512)] {
-            let held = (0..<600).compactMap { _ in users.take(for: "ann", bodyBytes: bytes) }
-            #expect(users.take(for: "ben", bodyBytes: bytes) != nil)
+            let held = (0..<600).compactMap { _ in users.take(for: 1, bodyBytes: bytes) }
+            #expect(users.take(for: 2, bodyBytes: bytes) != nil)
             #expect(held.count == count)
         }
     }

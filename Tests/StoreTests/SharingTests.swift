@@ -1,4 +1,5 @@
 import ACSReplication
+import ACSRuntime
 import Testing
 
 @testable import ACSStore
@@ -39,10 +40,10 @@ struct SharingTests {
                 }
             }
         }
-        #expect(store.writeShares.begin(WriteShares.maxWriteCount, of: 1))
+        store.waitingWrites.update { $0[1] = Store.maxWaitingWritesOfUser }
         #expect(await write(as: 1) == .overloaded)
         #expect(await write(as: 2) == nil)
-        store.writeShares.end(1, of: 1)
+        store.waitingWrites.update { $0[1] -= 1 }
         for _ in 0..<2 { #expect(await write(as: 1) == nil) }
         await store.close()
     }

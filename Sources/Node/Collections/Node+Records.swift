@@ -1,6 +1,7 @@
 internal import ACSAPIValues
 internal import ACSNodeConfiguration
 package import ACSReplication
+package import ACSRuntime
 package import ACSStore
 
 /// Reads and writes of records. The REST API and the library both use these calls, and no others.
@@ -84,10 +85,10 @@ extension Node {
     /// The same. If each write has changed its record, and these are small, this also waits for the replicas of the
     /// concerns. The task suspends only once for both. Without a confirmation, call `cover` and `confirmWrites`.
     ///
-    /// - Parameter user: the `ListCaller.id` of one who has only a share of the writer's queue.
+    /// - Parameter user: one who has only a share of the writer's queue.
     package func write(
         _ writes: [RecordWrite], _ mode: RecordWrite.Mode, confirming concerns: [ACSReplication.WriteConcern]?,
-        for user: Int? = nil
+        for user: UserID? = nil
     ) async throws(NodeError) -> (outcomes: [RecordOutcome], confirmation: Confirmation?) {
         guard !writes.isEmpty else { return ([], nil) }
         let store: Store = try servingStore

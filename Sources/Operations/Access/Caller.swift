@@ -1,5 +1,5 @@
 package import ACSAPIValues
-internal import ACSRuntime
+package import ACSRuntime
 internal import HTTPTypes
 
 /// What the token of a request proves.
@@ -14,6 +14,8 @@ package struct Caller: Sendable {
     private var identityFault: Identity.Fault?
     /// That of a valid JWT.
     package private(set) var subject: String?
+    /// Stands for `subject` in the accounts of shares.
+    package private(set) var user: UserID?
     /// See `Identity.claim`; `nil` without a valid JWT.
     package private(set) var claim: (@Sendable (String) -> [String])?
     private var realm: String = ""
@@ -54,6 +56,7 @@ package struct Caller: Sendable {
         case .success(let found)? where !found.isKeyValid(): identityFault = .invalid("its key was withdrawn")
         case .success(let found)? where found.expiry ?? .infinity > Double(WallClock.milliseconds()) / 1_000:
             (fault, subject, roles, claim) = (nil, found.subject, found.roles, found.claim)
+            user = found.subject?.hashValue
             roles.insert(Access.authenticated)
             if subject == nil { roles.remove(Access.owner) } else { roles.insert(Access.owner) }
         case .success?: identityFault = .invalid("it has expired")

@@ -8,18 +8,6 @@ internal import ServiceLifecycle
 /// A reader has only a position in the shared `EventRing`. The stream cuts a reader off when the ring drops its next
 /// event. A stream that has had no reader for some time has no ring and no timer, and discards events at once.
 package actor EventStream<Event: ServerEvent>: Service {
-    /// A place among the readers. The answer owns the seat, so an answer that is never sent frees it too.
-    private final class Seat: Sendable {
-        private let share: SharedRoom.Share
-
-        init?(_ share: SharedRoom.Share) {
-            guard share.take(1) else { return nil }
-            self.share = share
-        }
-
-        deinit { share.give(1) }
-    }
-
     /// What a reader with a view sends next.
     private enum Step {
         case text(ByteBuffer)
@@ -83,8 +71,7 @@ package actor EventStream<Event: ServerEvent>: Service {
         -> Response
     {
         precondition(hasViews == (view != nil), "either all readers of a stream have a view, or none")
-        let network = arguments.client.address().flatMap { ClientNetwork($0) }
-        guard let seat = Seat(seats.share(of: network).of(user: arguments.caller.subject)) else { throw .crowded }
+        let seat: EventSeat = if let taken = arguments.seat { taken } else { try EventSeat(in: seats, for: arguments) }
         var headers: HTTPFields = [.contentType: Operation.Answer.eventsMediaType, .cacheControl: "no-store"]
         // Without this header, nginx collects events until its buffer is full.
         if let name = HTTPField.Name("X-Accel-Buffering") { headers[name] = "no" }

@@ -27,6 +27,8 @@ package struct Arguments: Sendable {
     package internal(set) var headers = HTTPFields()
     /// For a stream of events: whether the server would still accept the request. Its token may have been withdrawn.
     var isStillAllowed: @Sendable () -> Bool = { true }
+    /// For a stream of events that has taken its place before it waits.
+    package var seat: EventSeat?
 
     /// `nil` for a missing parameter.
     package subscript(name: String) -> Value? {

@@ -1,3 +1,4 @@
+package import ACSRuntime
 package import HTTPTypes
 package import NIOCore
 
@@ -13,7 +14,7 @@ package final class Client: Sendable {
     /// Its part of the room for answers that clients have not taken.
     private let unsent: SharedRoom.Share?
     /// Counts the present request for the subject of its JWT, until the answer ends. `false`: that user has too many.
-    let admitUser: @Sendable (_ subject: String, HTTPRequest) -> Bool
+    let admitUser: @Sendable (UserID, HTTPRequest) -> Bool
     /// Tells a client that has sent `Expect: 100-continue` to send the body of the present request.
     let askForBody: @Sendable () -> Void
     /// Ends the connection, or the stream of HTTP/2, in the middle of an answer.
@@ -23,7 +24,7 @@ package final class Client: Sendable {
     package init(
         isThere: @escaping @Sendable () -> Bool = { true }, address: @escaping @Sendable () -> SocketAddress? = { nil },
         isGuest: @escaping @Sendable () -> Bool = { false }, unsent: SharedRoom.Share? = nil,
-        admitUser: @escaping @Sendable (String, HTTPRequest) -> Bool = { _, _ in true },
+        admitUser: @escaping @Sendable (UserID, HTTPRequest) -> Bool = { _, _ in true },
         askForBody: @escaping @Sendable () -> Void = {}, cut: @escaping @Sendable () -> Void = {}
     ) {
         (self.isThere, self.address, self.isGuest) = (isThere, address, isGuest)
@@ -31,10 +32,10 @@ package final class Client: Sendable {
     }
 
     /// Whether the client and its user have taken enough of their earlier answers to get another long one.
-    func hasRoom(for user: String? = nil) -> Bool { unsent?.of(user: user).isUsedUp != true }
+    func hasRoom(for user: UserID? = nil) -> Bool { unsent?.of(user: user).isUsedUp != true }
 
     /// Whether the problem says that the client or its user has used up a share. A list without room is `unavailable`.
-    func isCrowdedOut(by problem: Problem, user: String?) -> Bool {
+    func isCrowdedOut(by problem: Problem, user: UserID?) -> Bool {
         problem.status == .serviceUnavailable && (problem.detail == Problem.crowded.detail || !hasRoom(for: user))
     }
 }

@@ -110,13 +110,13 @@ package final class Responder: Sendable {
         do {
             response = try await answer(call)
         } catch let problem as Problem {
-            if call.client.isCrowdedOut(by: problem, user: call.caller.subject) { noteCrowded(call) }
+            if call.client.isCrowdedOut(by: problem, user: call.caller.user) { noteCrowded(call) }
             response = (call.match.isStream ? problem.emptyStream(for: call.request) : nil) ?? problem.response()
             if call.match.operationID == Operation.docs.id { DocsEndpoint.askForToken(in: &response, to: call.request) }
         }
         // The answer to a successful write is always sent, so the client learns of the change.
         if response.body.contentLength ?? 0 >= SharedRoom.minimumBytes, !call.match.reportsHealth,
-            call.request.method.isRead || response.status.code >= 400, !call.client.hasRoom(for: call.caller.subject)
+            call.request.method.isRead || response.status.code >= 400, !call.client.hasRoom(for: call.caller.user)
         {
             noteCrowded(call)
             response = Problem.crowded.response()
@@ -149,7 +149,7 @@ package final class Responder: Sendable {
             call.identity = await identify(token)
         }
         let (endpoint, segments) = try admit(call)
-        if let user = call.caller.subject, !call.client.admitUser(user, call.request) { throw Problem.crowded }
+        if let user = call.caller.user, !call.client.admitUser(user, call.request) { throw Problem.crowded }
         var faults = RequestFaults(showsValues: !endpoint.operation.isAdmin)
         var arguments = Arguments(client: call.client, caller: call.caller, headers: call.request.headerFields)
         if !endpoint.operation.answer.events.isEmpty {

@@ -1,3 +1,5 @@
+package import ACSRuntime
+
 internal import class Foundation.NSLock
 
 /// Counts the bytes that the server holds for all clients together, and always leaves room for a further client.
@@ -17,7 +19,7 @@ package final class SharedRoom: @unchecked Sendable {
     private let lock = NSLock()
     private var count = 0
     private var countByNetwork: [ClientNetwork?: Int] = [:]
-    private var countByUser: [String: Int] = [:]
+    private var countByUser = UserCounts()
 
     /// - Parameter maximum: in bytes.
     package init(maximum: Int) { self.maximum = maximum }
@@ -34,10 +36,10 @@ package final class SharedRoom: @unchecked Sendable {
     package struct Share: Sendable {
         fileprivate let room: SharedRoom
         fileprivate let network: ClientNetwork?
-        fileprivate var user: String?
+        fileprivate var user: UserID?
 
         /// The part of one user of this client; for `nil`, that of the client. A user's bytes count for the client too.
-        package func of(user: String?) -> Share { Share(room: room, network: network, user: user) }
+        package func of(user: UserID?) -> Share { Share(room: room, network: network, user: user) }
 
         /// Whether the client gets no further long answer. A quarter of the room is kept for answers that have begun
         /// and still grow.
@@ -48,10 +50,14 @@ package final class SharedRoom: @unchecked Sendable {
             room.lock.withLock { room.weight(of: self, besides: bytes) >= room.maximum / 4 * 3 - (room.count - bytes) }
         }
 
-        /// Takes `bytes` and returns `true`, or returns `false` if there is no room.
-        package func take(_ bytes: Int) -> Bool {
+        /// What the user holds, through all clients.
+        var heldByUser: Int { room.lock.withLock { user.map { room.countByUser[$0] } ?? 0 } }
+
+        /// Takes `bytes` and returns `true`, or returns `false` if there is no room or the user has reached the limit.
+        package func take(_ bytes: Int, userLimit: Int = .max) -> Bool {
             guard bytes > 0 else { return true }
             return room.lock.withLock {
+                if let user, room.countByUser[user] >= userLimit { return false }
                 let own = room.weight(of: self) + bytes
                 guard own <= room.maximum - room.count - bytes else { return false }
                 room.add(bytes, to: self)
@@ -71,7 +77,7 @@ package final class SharedRoom: @unchecked Sendable {
 
     /// The bytes that a share must leave free. Under the lock.
     private func weight(of share: Share, besides bytes: Int = 0) -> Int {
-        let ofUser: Int = share.user.map { countByUser[$0, default: 0] - bytes } ?? 0
+        let ofUser: Int = share.user.map { countByUser[$0] - bytes } ?? 0
         return countByNetwork[share.network, default: 0] - bytes + 4 * ofUser
     }
 
@@ -80,8 +86,6 @@ package final class SharedRoom: @unchecked Sendable {
         count += bytes
         let own = countByNetwork[share.network, default: 0] + bytes
         countByNetwork[share.network] = own == 0 ? nil : own
-        guard let user = share.user else { return }
-        let ofUser: Int = countByUser[user, default: 0] + bytes
-        countByUser[user] = ofUser == 0 ? nil : ofUser
+        if let user = share.user { countByUser[user] += bytes }
     }
 }

@@ -10,6 +10,7 @@ internal import Transport
 /// Turns the changes of the store and of membership into events, and counts those of the store. Todos and
 /// records have a ring each, so that records cannot displace the events of todos.
 final class EventFeed: Sendable {
+    let seats: SharedRoom
     let stream: EventStream<FeedEvent>
     let records: EventStream<ChangeEvent>
     let localChanges = AtomicCount()
@@ -21,7 +22,7 @@ final class EventFeed: Sendable {
 
     init(nodeName: String, limits: EventLimits) {
         self.nodeName = nodeName
-        let seats = limits.makeSeats()
+        seats = limits.makeSeats()
         stream = EventStream(limits, seats: seats)
         records = EventStream(limits, seats: seats, hasViews: true)
     }

@@ -1,10 +1,12 @@
+package import ACSRuntime
+
 /// The client for which a task reads lists.
 package struct ListCaller: Sendable {
     /// `nil`: the node or the embedding program reads for itself.
     @TaskLocal package static var current: ListCaller?
 
     /// Callers with different ids take turns.
-    package let id: Int
+    package let id: UserID
     /// A list fails with `cancelled` once this is false. Must return at once, on any thread.
     package var isThere: @Sendable () -> Bool
     /// Whether lists wait for a reader without a bound, as the parts of an answer that has begun must.
@@ -13,7 +15,7 @@ package struct ListCaller: Sendable {
     package var slowDeadline: ContinuousClock.Instant?
 
     /// See the properties.
-    package init(id: Int = 0, isPatient: Bool = false, isThere: @escaping @Sendable () -> Bool = { true }) {
+    package init(id: UserID = 0, isPatient: Bool = false, isThere: @escaping @Sendable () -> Bool = { true }) {
         (self.id, self.isPatient, self.isThere) = (id, isPatient, isThere)
     }
 

@@ -1,3 +1,5 @@
+internal import ACSRuntime
+
 /// The queues of reads of many rows.
 enum LongJobKind: Int {
     /// For other nodes.
@@ -21,14 +23,15 @@ struct LongJobs<Job> {
     var holdsLists: Bool = false
 
     /// For each kind, by its raw value. `running` has the caller of each job.
-    private var lanes: [(waiting: FairQueue<Job>, running: [Int], maxCount: Int)]
+    private var lanes: [(waiting: FairQueue<Job>, running: [UserID], maxCount: Int)]
     /// The running quick lists that are beyond their budget.
     private var extendedCount: Int = 0
     private var lastKind: LongJobKind = .slow
     /// The recent time of each caller's slow lists. A caller with little goes first.
-    private var usage: [Int: Duration] = [:]
-    /// The caller of the latest list, and the calls of `fadeUsage` until it counts as the only one.
-    private var company: (lastCaller: Int?, secondsLeft: Int) = (nil, 0)
+    private var usage: [UserID: Duration] = [:]
+    private var contention = Contention()
+    /// Advances with `fadeUsage`.
+    private var now: Duration = .zero
 
     init(threadCount: Int, maxQuickCount: Int, maxSlowCount: Int) {
         self.threadCount = threadCount
@@ -47,18 +50,18 @@ struct LongJobs<Job> {
     func runningCount(of kind: LongJobKind) -> Int { lanes[kind.rawValue].running.count }
 
     /// Number of this caller's jobs that wait.
-    func count(ofCaller caller: Int) -> Int { lanes.reduce(0) { $0 + $1.waiting.count(of: caller) } }
+    func count(ofCaller caller: UserID) -> Int { lanes.reduce(0) { $0 + $1.waiting.count(of: caller) } }
 
-    mutating func append(_ job: Job, _ kind: LongJobKind, of caller: Int = 0) {
+    mutating func append(_ job: Job, _ kind: LongJobKind, of caller: UserID = 0) {
         lanes[kind.rawValue].waiting.append(job, of: caller)
-        if caller != 0, caller != company.lastCaller { company = (caller, company.lastCaller == nil ? 0 : 5) }
+        if caller != 0 { contention.note(caller, at: now) }
     }
 
     /// The next job that may begin.
     mutating func begin() -> (job: Job, kind: LongJobKind)? {
         guard let kind = nextKind(threadCount: threadCount) else { return nil }
-        let held: [Int] = lanes[kind.rawValue].running.filter { !admits($0, to: kind) }
-        let times: [Int: Duration] = kind == .slow ? usage : [:]
+        let held: [UserID] = lanes[kind.rawValue].running.filter { !admits($0, to: kind) }
+        let times: [UserID: Duration] = kind == .slow ? usage : [:]
         guard let (job, caller) = lanes[kind.rawValue].waiting.popFirst(usage: times, where: { !held.contains($0) })
         else { return nil }
         lanes[kind.rawValue].running.append(caller)
@@ -67,7 +70,7 @@ struct LongJobs<Job> {
     }
 
     /// The next state of a list in a quick slot that has used up its present one. Extended lists leave one quick slot free.
-    mutating func advance(from state: QueryRun.State, of caller: Int = 0) -> QueryRun.State {
+    mutating func advance(from state: QueryRun.State, of caller: UserID = 0) -> QueryRun.State {
         if state == .extended { endExtension() }
         if !hasAdmittedJob(.slow), admits(caller, to: .slow), hasSlot(for: .slow, threadCount: threadCount) {
             end(.quick, of: caller)
@@ -82,16 +85,16 @@ struct LongJobs<Job> {
 
     mutating func endExtension() { extendedCount -= 1 }
 
-    mutating func end(_ kind: LongJobKind, of caller: Int = 0) {
+    mutating func end(_ kind: LongJobKind, of caller: UserID = 0) {
         guard let place = lanes[kind.rawValue].running.firstIndex(of: caller) else { return }
         lanes[kind.rawValue].running.remove(at: place)
     }
 
-    mutating func charge(_ time: Duration, to caller: Int) { usage[caller, default: .zero] += time }
+    mutating func charge(_ time: Duration, to caller: UserID) { usage[caller, default: .zero] += time }
 
     /// Call this once a second. The usage then halves in about five seconds.
     mutating func fadeUsage() {
-        company.secondsLeft = max(0, company.secondsLeft - 1)
+        now += .seconds(1)
         usage = usage.compactMapValues { $0 > .milliseconds(1) ? $0 * 7 / 8 : nil }
     }
 
@@ -115,15 +118,15 @@ struct LongJobs<Job> {
         lanes[kind.rawValue].waiting.hasCaller { admits($0, to: kind) }
     }
 
-    private func admits(_ caller: Int, to kind: LongJobKind) -> Bool {
+    private func admits(_ caller: UserID, to kind: LongJobKind) -> Bool {
         guard kind == .slow ? hasCompany(caller) : isCrowding(caller) else { return true }
         return lanes[kind.rawValue].running.count(where: { $0 == caller }) < max(1, lanes[kind.rawValue].maxCount - 1)
     }
 
-    private func hasCompany(_ caller: Int) -> Bool { caller != 0 && company.secondsLeft > 0 }
+    private func hasCompany(_ caller: UserID) -> Bool { caller != 0 && contention.exists(at: now) }
 
     /// Each slow list begins as a quick one. So a caller whose slow lists queue up leaves a quick slot free too.
-    private func isCrowding(_ caller: Int) -> Bool {
+    private func isCrowding(_ caller: UserID) -> Bool {
         hasCompany(caller) && lanes[LongJobKind.slow.rawValue].waiting.count(of: caller) > 0
     }
 
