@@ -11,7 +11,9 @@ extension Node {
 
     /// The same for the writes of one transaction that have changed nothing. After a failure these are all of them.
     package func cover(_ writes: [RecordWrite], _ outcomes: [RecordOutcome]) async {
+        // A record that was found by its key may have another id than the write.
+        if case .exists(let row)? = outcomes.last { return await cover(writes.map(\.key) + [row.key]) }
         guard outcomes.last?.isFailure != true else { return await cover(writes.map(\.key)) }
-        await cover(zip(writes, outcomes).compactMap { if case .unchanged = $1 { $0.key } else { nil } })
+        await cover(outcomes.compactMap { if case .unchanged(let row) = $0 { row.key } else { nil } })
     }
 }

@@ -74,16 +74,19 @@ def test_a_member_needs_the_right_to_delete_to_restore_the_card_of_another(node)
         assert ann.expect(200, f"POST {path}/undo", {"to": then}).json["author"] == "ann"
 
 
-def test_an_undo_to_an_earlier_life_needs_defaults_in_protected_fields(node):
+def test_an_undo_to_an_earlier_life_is_an_update(node):
     ann, office = user(node, "ann", "red"), staff(node)
-    for paid, status, title in [(False, 200, "first"), (True, 403, "second")]:
-        path, card = f"/api/cards/ann:red:{status}", {"author": "ann", "board": "red", "paid": paid}
-        office.expect(201, f"PUT {path}", card | {"title": "first"})
+    for was_paid, paid, status, title in [
+        (False, False, 200, "first"), (True, True, 200, "first"), (False, True, 403, "second"),
+        (True, False, 403, "second"),
+    ]:
+        path, card = f"/api/cards/ann:red:{was_paid}-{paid}", {"author": "ann", "board": "red", "paid": paid}
+        office.expect(201, f"PUT {path}", card | {"title": "first", "paid": was_paid})
         then = moment()
         office.expect(204, f"DELETE {path}")
-        office.expect(201, f"PUT {path}", card | {"title": "second"})
+        created = office.expect(201, f"PUT {path}", card | {"title": "second"}).json["created_at"]
         ann.expect(status, f"POST {path}/undo", {"to": then})
-        assert values(ann.get(path), "title", "author", "paid") == (title, "ann", paid)
+        assert values(ann.get(path), "title", "author", "paid", "created_at") == (title, "ann", paid, created)
 
 
 @pytest.mark.parametrize(("collection", "ttl"), [("lasting", "30m"), ("limited", "30d")])

@@ -31,8 +31,13 @@ struct RecordStoreTests {
     func batch() async throws {
         let shop = try Shop()
         let good = [product(.create, "a", ["name": .string("A")]), product(.patch, "a", ["order": .integer(1)])]
+        struct NeedsRecord: WriteResolver, Error {
+            func resolve(_ write: inout RecordWrite, over living: EncodedRow?) throws {
+                if living == nil { throw self }
+            }
+        }
         var unmet = product(.put, "b")
-        unmet.condition = { $0 != nil }
+        unmet.resolver = NeedsRecord()
         let outcomes = try await shop.store.write(good + [unmet, product(.create, "c")])
         #expect(outcomes.map(\.isFailure) == [false, false, true] && shop.store.summary.count == 0)
         _ = try await shop.store.write(good)

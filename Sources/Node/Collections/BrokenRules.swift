@@ -1,12 +1,11 @@
 package import ACSAPIValues
 internal import ACSNodeConfiguration
 package import ACSReplication
-internal import ACSRuntime
 internal import ACSStore
 
 /// The values of one put or patch that break a rule. Rules judge what a write changes: a record may be older than a rule,
 /// and a client must be able to send it back as it has read it. So such a value passes if the record shows it already.
-package final class BrokenRules: Sendable {
+package struct BrokenRules: Sendable {
     private struct Value {
         let column: CollectionLayout.Column
         let value: FieldValue
@@ -14,10 +13,6 @@ package final class BrokenRules: Sendable {
     }
 
     private let values: [Value]
-    /// All values of the write, if it is a patch.
-    private let written: [RecordWrite.Value]
-    /// The faults of the values that the record does not show; all of them until the writer has looked.
-    private let standing: LockedBox<[RequestFault]>
 
     /// `faults`: those of `RecordRules.check`. `nil` unless all are of values that a record can have. `absentIsNull`: the
     /// body leaves out its nulls, as that of a Swift value does.
@@ -45,25 +40,15 @@ package final class BrokenRules: Sendable {
         guard Self.faults(of: body, by: others).isEmpty, !values.isEmpty,
             values.allSatisfy({ $0.value.bytes.count <= FieldValue.maxBytes })
         else { return nil }
-        (self.values, written, standing) = (values, rules.values(in: body, isWhole: false), LockedBox(faults))
+        self.values = values
     }
 
-    /// Makes the write fail unless its record shows these values, and leaves them out. Call this last.
-    package func restrict(_ write: inout RecordWrite) {
-        write.condition = { [self, condition = write.condition] row in
-            let new: [Value] = values.filter { (row?.record?.content(of: $0.column)).map(FieldValue.init) != $0.value }
-            standing.value = new.flatMap(\.faults)
-            return new.isEmpty && condition?(row) != false
-        }
-        write.valuesForRecord = { [self, all = write.valuesForRecord] record in
-            (all?(record) ?? written).filter { name, _ in !values.contains { $0.column.storedName == name } }
-        }
-    }
+    func contains(_ storedName: ArraySlice<UInt8>) -> Bool { values.contains { $0.column.storedName == storedName } }
 
-    /// For a write that has failed; `nil`: it had another cause.
-    package var error: NodeError? {
-        let faults: [RequestFault] = standing.value
-        return faults.isEmpty ? nil : NodeError(faults: Array(faults.prefix(RequestFaults.maximumCount)))
+    /// The faults of the values that the record does not show; `nil`: it shows all.
+    func error(over record: UserRecord?) -> NodeError? {
+        let new: [Value] = values.filter { (record?.content(of: $0.column)).map(FieldValue.init) != $0.value }
+        return new.isEmpty ? nil : NodeError(faults: Array(new.flatMap(\.faults).prefix(RequestFaults.maximumCount)))
     }
 
     private static func faults(of body: JSONObject, by properties: [Schema.Property]) -> [RequestFault] {

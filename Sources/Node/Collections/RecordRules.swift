@@ -108,13 +108,14 @@ package final class RecordRules: Sendable {
         }
     }
 
-    /// The write for an id and a body that have passed `check`. `timeToLive` overrides that of the collection.
+    /// The write for an id and a body that have passed `check`. `timeToLive` overrides that of the collection, and
+    /// pins the expiry where users could change it.
     /// `kept`: the fields that the caller will take out of an update, so that only a new record needs them.
-    package func write(
+    package func plan(
         _ action: RecordWrite.Action, id: String?, _ body: JSONObject, timeToLive: TimeToLive?,
         keeping kept: [String] = []
     )
-        throws(NodeError) -> RecordWrite
+        throws(NodeError) -> WritePlan
     {
         guard timeToLive == nil || declaration.timeToLive != nil else {
             throw NodeError(faults: [RequestFault(message: Self.timeToLiveAdvice, location: "query.ttl")])
@@ -126,20 +127,42 @@ package final class RecordRules: Sendable {
             ])
         }
         if action == .create || action == .put { try checkSupplied(in: body, besides: kept) }
-        let key = try key(id ?? given ?? declaration.derivedID(of: body) ?? Self.newID())
+        let derived: String? = declaration.derivedID(of: body)
+        let key = try key(id ?? given ?? derived ?? Self.newID())
+        let isMerge: Bool = (action == .patch || action == .upsert) && mergesObjects(body)
         var write: RecordWrite =
             switch action {
             case .create, .put, .sync: RecordWrite(action, key, values(in: body, isWhole: false))
-            case .patch, .upsert: patch(action, key, body)
+            case .patch, .upsert: patch(action, key, body, isMerge: isMerge)
             case .delete, .restore, .compact: RecordWrite(action, key)
             }
         (write.changes.sets, write.defaults) = (sets, defaults(besides: body))
         write.createdAtMilliseconds = Self.createdAt(in: body)
         write.timeToLive = timeToLive ?? declaration.timeToLive
-        if action == .put { write.valuesForRecord = keepingHidden(values(in: body, isWhole: true), isImport: false) }
+        write.pinsExpiry = timeToLive != nil && hasUsers
         if action == .put { write.lacking = suppliable.first { body[$0.name] == nil }?.storedName }
-        if !declaration.key.isEmpty { write.check = { [self] in keyRejection(from: $0, to: $1) } }
-        return write
+        write.uniqueKey = uniqueKey(of: write, selectsRecord: id == nil && given == nil)
+        return WritePlan(
+            rules: self, draft: write,
+            update: action == .put ? .replace(values(in: body, isWhole: true)) : isMerge ? .merge(body) : .asNew,
+            keepsKey: !declaration.key.isEmpty,
+            hasForeignID: !declaration.key.isEmpty && action != .delete && derived != key.id)
+    }
+
+    /// Whether some caller may update only its own records, or only within limits.
+    private var hasUsers: Bool {
+        declaration.limits != nil || declaration.owner != nil || declaration.team != nil
+    }
+
+    /// That of the record which the write would create; `nil`: there is no key, or the record lacks a part of it.
+    func uniqueKey(of write: RecordWrite, selectsRecord: Bool = false) -> UniqueKey? {
+        guard !declaration.key.isEmpty, write.action != .patch, write.action != .delete else { return nil }
+        let all: [RecordWrite.Value] = write.changes.values + write.defaults
+        let values: [RecordWrite.Value] = declaration.key.map { column in
+            let value: FieldValue = all.first { $0.name == column.storedName }?.value ?? .null
+            return (column.storedName, FieldValue(column.content(of: value)))
+        }
+        return values.contains { $0.value == .null } ? nil : UniqueKey(values, selectsRecord: selectsRecord)
     }
 
     /// A record that has passed `replace`. `updates`: where it exists, the fields that it names are written if they differ.
@@ -158,16 +181,10 @@ package final class RecordRules: Sendable {
         (write.changes.sets, write.defaults) = (sets, defaults(besides: record))
         write.createdAtMilliseconds = Self.createdAt(in: record)
         if expiry.isEmpty { write.timeToLive = declaration.timeToLive }
+        write.uniqueKey = uniqueKey(of: write, selectsRecord: record["id"]?.recordID == nil)
         guard updates else { return write }
-        if !declaration.key.isEmpty {
-            write.check = { [self] old, new in old.flatMap { keyRejection(from: $0, to: new) } }
-        }
         let others: [RecordWrite.Value] = named.filter { value in !times.contains { $0.name == value.name } }
-        write.valuesForRecord = { [own = keepingHidden(others)] record in
-            let values: [RecordWrite.Value] = own(record)
-            return values.contains { record[$0.name] != $0.value } ? values + times : values
-        }
-        return write
+        return WritePlan(rules: self, draft: write, update: .imported(others, times: times), keepsKey: true).write
     }
 
     /// The default of the field with this stored name.
@@ -184,21 +201,16 @@ package final class RecordRules: Sendable {
         throw NodeError(faults: [RequestFault(message: message, location: "body.\(name)")])
     }
 
-    private func keyRejection(from old: UserRecord?, to new: UserRecord) -> FieldRejection? {
-        guard let old else { return declaration.derivedID(of: new) == new.key.id ? nil : FieldRejection([], .otherID) }
-        return declaration.key.first { FieldValue(old.content(of: $0)) != FieldValue(new.content(of: $0)) }
-            .map { FieldRejection($0.storedName, .fixed) }
-    }
-
     /// Makes the record what it was at its export. It is no new input, so no rule, default or time to live applies.
     /// `updates`: as above, but a null clears only what this node shows.
     package func restored(_ record: ExportedRecord, updates: Bool) -> RecordWrite {
         var write = RecordWrite(updates ? .sync : .create, record.key, Self.withoutNulls(record.values))
         (write.createdAtMilliseconds, write.changes.sets) = (record.createdAtMilliseconds, sets)
+        write.uniqueKey = uniqueKey(of: write)
         guard updates else { return write }
         let declared: [ArraySlice<UInt8>] = declaration.layout.fields.map(\.storedName)
-        write.valuesForRecord = keepingHidden(record.values.filter { $0.value != .null || declared.contains($0.name) })
-        return write
+        let values: [RecordWrite.Value] = record.values.filter { $0.value != .null || declared.contains($0.name) }
+        return WritePlan(rules: self, draft: write, update: .imported(values)).write
     }
 
     /// An empty cell of a file names no value for a new record. An empty end means never.
@@ -212,21 +224,6 @@ package final class RecordRules: Sendable {
             guard let given = body[field.name] else { return true }
             return field.column.kind == .set ? given != .null : field.operation(in: given) != nil
         }.map(\.value)
-    }
-
-    /// A read shows no value, and one of another type, as null, 0 or an empty set. That is no change when it comes back.
-    private func keepingHidden(_ values: [RecordWrite.Value], isImport: Bool = true)
-        -> @Sendable (UserRecord) -> [RecordWrite.Value]
-    {
-        { [fields = declaration.layout.fields] record in
-            values.filter { name, value in
-                guard value.bytes.count <= 2, case let stored = record[name],
-                    let column = fields.first(where: { $0.storedName == name }),
-                    stored == .null ? isImport && column.kind != .plain : column.hides(stored)
-                else { return true }
-                return value != .null && value != FieldValue(column.content(of: stored))
-            }
-        }
     }
 
     private static func createdAt(in body: JSONObject) -> Int64? {
@@ -254,9 +251,9 @@ package final class RecordRules: Sendable {
         return values
     }
 
-    /// An object in a patch changes only those members of a JSON value that it names.
-    private func patch(_ action: RecordWrite.Action, _ key: RowKey, _ body: JSONObject) -> RecordWrite {
-        var write = RecordWrite(action, key, values(in: body, isWhole: false))
+    private func patch(_ action: RecordWrite.Action, _ key: RowKey, _ body: JSONObject, isMerge: Bool) -> RecordWrite {
+        var write = RecordWrite(
+            action, key, isMerge ? values(merging: body, into: nil) : values(in: body, isWhole: false))
         if action == .upsert {
             write.lacking =
                 declaration.fields.first { $0.isRequired && $0.defaultValue == nil && body[$0.name] == nil }?.column
@@ -266,17 +263,17 @@ package final class RecordRules: Sendable {
         write.changes.operations = merging.compactMap { field in
             field.operation(in: body[field.name]).map { (field.column.storedName, $0) }
         }
-        guard mergesObjects(body) else { return write }
-        @Sendable func merged(over record: UserRecord?) -> [RecordWrite.Value] {
-            let patched: [(String, JSONValue)] = declaration.fields.compactMap { field in
-                guard let change = body[field.name] else { return nil }
-                guard field.column.kind == .plain else { return (field.name, change) }
-                return (field.name, (record?.content(of: field.column).json ?? .null).patched(by: change))
-            }
-            return self.values(in: JSONObject(patched), isWhole: false)
-        }
-        (write.changes.values, write.valuesForRecord) = (merged(over: nil), merged)
         return write
+    }
+
+    /// An object in a patch changes only those members of a JSON value that it names.
+    func values(merging body: JSONObject, into record: UserRecord?) -> [RecordWrite.Value] {
+        let patched: [(String, JSONValue)] = declaration.fields.compactMap { field in
+            guard let change = body[field.name] else { return nil }
+            guard field.column.kind == .plain else { return (field.name, change) }
+            return (field.name, (record?.content(of: field.column).json ?? .null).patched(by: change))
+        }
+        return values(in: JSONObject(patched), isWhole: false)
     }
 
     /// Whether the body of a patch has an object for a field of the type `json`.

@@ -18,7 +18,7 @@ extension Node {
     /// The record at the target and now, and the write that takes it back; `nil`: it is gone, and stays so. Throws
     /// `beyondHistory` if the node cannot tell.
     package func planUndo(of key: RowKey, to target: UndoTarget, by rules: RecordRules) async throws(NodeError)
-        -> (past: PastRecord, write: RecordWrite?)
+        -> (past: PastRecord, plan: WritePlan?)
     {
         let now: Int64 = try servingStore.wallMilliseconds
         switch target {
@@ -30,9 +30,9 @@ extension Node {
             guard let id = UInt64(name, radix: 16), let found = try await find(id, of: key, in: rules.declaration)
             else { throw NodeError(.beyondHistory, "this node lacks that version; try the node that has listed it") }
             let past: PastRecord = PastRecord(key: key, then: found.record, now: try await row(key)?.record)
-            let write: RecordWrite? = rules.undoing(past, to: nil, at: now)
-            guard write != nil || past.then == nil else { throw NodeError(.beyondHistory, "that version has expired") }
-            return (past, write)
+            let plan: WritePlan? = rules.undoing(past, to: nil, at: now)
+            guard plan != nil || past.then == nil else { throw NodeError(.beyondHistory, "that version has expired") }
+            return (past, plan)
         }
     }
 
@@ -43,12 +43,16 @@ extension Node {
         let page: [PastRecord] = try await past(.changed(after: last), rules.declaration, time)
         let now: Int64 = try servingStore.wallMilliseconds
         let due: [(write: RecordWrite, change: UndoChange)] = page.compactMap { past in
-            guard let write = rules.undoing(past, to: time, at: now) else { return nil }
+            guard var write = rules.undoing(past, to: time, at: now)?.write else { return nil }
+            // The present holder of the key may go only with a later page.
+            write.uniqueKey = nil
             guard let then = past.then else { return (write, .deleted) }
             guard let present = past.now else { return (write, .created) }
             return rules.showsSame(then, present) ? nil : (write, .updated)
         }
-        if !isDryRun, try await write(each: due.map(\.write), by: rules).contains(.refused) { throw .undoOvertaken }
+        if !isDryRun {
+            for case .refused in try await write(each: due.map(\.write), by: rules) { throw .undoOvertaken }
+        }
         return (due.map { ($0.write.key.id, $0.change) }, page.last?.key.id)
     }
 
@@ -106,19 +110,46 @@ extension RecordRules {
 
     /// Makes the record what it was. No rule applies. A record that would have expired by `now` does not come back. If it
     /// was renewed since, it gets the declared time to live, or else keeps its present end.
-    fileprivate func undoing(_ past: PastRecord, to time: Int64?, at now: Int64) -> RecordWrite? {
+    fileprivate func undoing(_ past: PastRecord, to time: Int64?, at now: Int64) -> WritePlan? {
         guard past.now != nil || past.then?.isAlive(at: now) == true else { return nil }
-        var write: RecordWrite = RecordWrite(past.then == nil ? .delete : .restore, past.key, past.then?.values ?? [])
-        if let time { write.condition = { $0?.record.map { past.lacksWrites(of: $0, upTo: time) } != true } }
-        guard let then = past.then else { return write }
-        (write.createdAtMilliseconds, write.changes.sets) = (then.createdAtMilliseconds, sets)
-        guard !then.isAlive(at: now) else { return write }
-        if case .milliseconds? = declaration.timeToLive {
+        var plan = WritePlan(
+            rules: self,
+            draft: past.then.map { restoring($0, over: past.now, at: now) } ?? RecordWrite(.delete, past.key))
+        guard let time else { return plan }
+        plan.precondition = { row in
+            if let record = row?.record, past.lacksWrites(of: record, upTo: time) { throw NodeError.undoOvertaken }
+        }
+        return plan
+    }
+
+    private func restoring(_ version: UserRecord, over present: UserRecord?, at now: Int64) -> RecordWrite {
+        var write = RecordWrite(.restore, version.key, version.values)
+        write.createdAtMilliseconds = version.createdAtMilliseconds
+        write.changes.sets = sets
+        write.uniqueKey = uniqueKey(of: write)
+        if version.isAlive(at: now) {
+            write.pinsExpiry = version.isExpiryPinned
+        } else if case .milliseconds? = declaration.timeToLive {
             write.timeToLive = declaration.timeToLive
         } else {
             let name: ArraySlice<UInt8> = UserRecord.expiryName
-            write.changes.values = then.values.filter { $0.name != name } + [(name, past.now?[name] ?? .null)]
+            write.changes.values = version.values.filter { $0.name != name } + [(name, present?[name] ?? .null)]
+            write.pinsExpiry = present?.isExpiryPinned == true
         }
         return write
+    }
+}
+
+extension WritePlan {
+    /// Turns the restore of a version into a put of its declared fields. That begins no new life over a living record,
+    /// and leaves alone the fields whose rights only other nodes know.
+    package mutating func narrowToDeclaredFields() {
+        guard draft.action == .restore else { return }
+        let all: [RecordWrite.Value] = draft.changes.values
+        let declared: [ArraySlice<UInt8>] = rules.declaration.layout.fields.map(\.storedName)
+        draft.action = .sync
+        draft.changes.values = all.filter { declared.contains($0.name) || $0.name == UserRecord.expiryName }
+        update = .replace(declared.map { name in (name, all.first { $0.name == name }?.value ?? .null) })
+        keepsKey = true
     }
 }

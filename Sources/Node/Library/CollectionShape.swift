@@ -53,7 +53,7 @@ final class CollectionShape: Sendable {
     /// Throws `invalid` with all faults. `id` is `nil` where the body has it. A put may break rules, if its record does.
     func write(
         _ action: RecordWrite.Action, id: String?, _ body: JSONObject, expires: Node.Expiry?, ifVersion version: String?
-    ) throws(NodeError) -> PlannedWrite {
+    ) throws(NodeError) -> WritePlan {
         var faults: RequestFaults = RequestFaults()
         // The type of a record may have `created_at`, also when it is new.
         rules.check(action == .create ? .put : action, id: id, .object(body), &faults)
@@ -68,28 +68,26 @@ final class CollectionShape: Sendable {
             action == .put && (body["id"] ?? .null) != .null
             ? BrokenRules(faults.list, action, body, by: rules, absentIsNull: true) : nil
         guard faults.list.isEmpty || broken != nil else { throw NodeError(faults: faults.list) }
-        var write: RecordWrite = try rules.write(action, id: id, body, timeToLive: expires?.timeToLive)
-        write.keepsExpiry = expires == .unchanged
-        // A Swift value replaces a JSON value, and is not merged into it.
-        if action == .patch || action == .upsert {
-            (write.changes.values, write.valuesForRecord) = (rules.values(in: body, isWhole: false), nil)
-        }
-        if action == .put { keepHiddenValues(from: &write, body) }
-        if let version { write.condition = { [rules] in $0.map(rules.version) == version } }
-        broken?.restrict(&write)
-        return PlannedWrite(write: write, broken: broken, rules: rules)
-    }
-
-    /// A value of another type is read as `nil`, which a body leaves out. The field's default must not replace that value.
-    private func keepHiddenValues(from write: inout RecordWrite, _ body: JSONObject) {
-        let absent: [CollectionLayout.Column] =
-            rules.declaration.fields.filter { $0.defaultValue != nil && body[$0.name] == nil }.map(\.column)
-        guard !absent.isEmpty, let all = write.valuesForRecord else { return }
-        write.valuesForRecord = { record in
-            all(record).filter { name, _ in
-                !absent.contains { $0.storedName == name && $0.hides(record[name]) }
+        var plan: WritePlan = try rules.plan(action, id: id, body, timeToLive: expires?.timeToLive)
+        plan.broken = broken
+        if expires == .unchanged { plan.keepExpiry() }
+        switch plan.update {
+        case .merge:
+            // A Swift value replaces a JSON value, and is not merged into it.
+            plan.draft.changes.values = rules.values(in: body, isWhole: false)
+            plan.update = .asNew
+        case .replace(let values, _):
+            // A value of another type is read as `nil`, which a body leaves out. The default must not replace that value.
+            let absent: [FieldDeclaration] = rules.declaration.fields.filter {
+                $0.defaultValue != nil && body[$0.name] == nil
             }
+            plan.update = .replace(values, absent: absent.map(\.column.storedName))
+        case .asNew, .imported: break
         }
+        if let version {
+            plan.precondition = { [rules] in if $0.map(rules.version) != version { throw NodeError.otherVersion } }
+        }
+        return plan
     }
 
     /// Throws `invalid` with all faults.
@@ -106,11 +104,4 @@ final class CollectionShape: Sendable {
         try selection.finish(cursor: cursor, isLive: isLive)
         return selection
     }
-}
-
-/// A write of the library, and the rules that it breaks.
-struct PlannedWrite: Sendable {
-    let write: RecordWrite
-    let broken: BrokenRules?
-    let rules: RecordRules
 }

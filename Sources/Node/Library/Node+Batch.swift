@@ -7,7 +7,7 @@ extension Node {
     /// Up to 1,000 writes to any collections, for ``Node/write(_:concern:)``. Each call checks its record at once, and
     /// has the parameters of its like in ``RecordCollection``.
     public struct Batch: Sendable {
-        fileprivate var writes: [PlannedWrite] = []
+        fileprivate var writes: [WritePlan] = []
         fileprivate var concerns: Set<ACSReplication.WriteConcern> = []
 
         /// A batch without writes.
@@ -19,9 +19,9 @@ extension Node {
             _ record: Record, in collection: RecordCollection<Record>, expires: Expiry? = nil
         ) throws(NodeError) -> String {
             let shape: CollectionShape = collection.shape
-            let planned: PlannedWrite = try collection.plan(.create, record, expires: expires, ifVersion: nil)
+            let planned: WritePlan = try collection.plan(.create, record, expires: expires, ifVersion: nil)
             try add(planned, shape)
-            return planned.write.key.id
+            return planned.draft.key.id
         }
 
         /// Adds a put. A value that breaks a rule fails the batch when it is written, unless the stored record has it already.
@@ -60,7 +60,7 @@ extension Node {
             try add(shape.write(.delete, id: id, JSONObject(), expires: nil, ifVersion: version), shape)
         }
 
-        private mutating func add(_ write: PlannedWrite, _ shape: CollectionShape) throws(NodeError) {
+        private mutating func add(_ write: WritePlan, _ shape: CollectionShape) throws(NodeError) {
             guard writes.count < RecordRules.maximumBatchCount else {
                 throw NodeError(.tooLarge, "a batch has at most \(RecordRules.maximumBatchCount) writes")
             }
@@ -81,21 +81,23 @@ extension Node {
     ///
     /// - Parameter isRetried: the caller tries again after a `versionMismatch`, so that one needs no replicas.
     func commit(
-        _ planned: [PlannedWrite], _ concerns: [ACSReplication.WriteConcern], isBatch: Bool, isRetried: Bool = false
+        _ planned: [WritePlan], _ concerns: [ACSReplication.WriteConcern], isBatch: Bool, isRetried: Bool = false
     )
         async throws(NodeError) -> [RecordOutcome]
     {
         let writes: [RecordWrite] = planned.map(\.write)
         let (outcomes, confirmation): ([RecordOutcome], Confirmation?) = try await write(
             writes, .atomic, confirming: concerns.isEmpty ? nil : concerns)
-        if outcomes.last?.isFailure == true, let error = planned[outcomes.count - 1].broken?.error {
+        // Only a final mismatch of versions may be the echo of an earlier write, whose replicas are then awaited.
+        if case .refused(let refusal)? = outcomes.last, let error = refusal.error as? NodeError,
+            isRetried || error.code != .versionMismatch
+        {
             throw isBatch ? error.inBatch(at: outcomes.count - 1) : error
         }
         if case .rejected(let rejection)? = outcomes.last {
             let error: NodeError = planned[outcomes.count - 1].rules.error(for: rejection)
             throw isBatch ? error.inBatch(at: outcomes.count - 1) : error
         }
-        if isRetried, outcomes.last == .refused { throw .otherVersion }
         await cover(writes, outcomes)
         var end: Wait.End = confirmation?.end ?? Wait.End(.met)
         if !concerns.isEmpty, confirmation == nil {

@@ -85,17 +85,16 @@ extension RecordCollection {
         -> Record?
     {
         _ = try await node.catchUp()
-        guard let undo = try await node.planUndo(of: shape.rules.key(id), to: target, by: shape.rules).write else {
+        guard let undo = try await node.planUndo(of: shape.rules.key(id), to: target, by: shape.rules).plan else {
             return nil
         }
-        let planned: PlannedWrite = PlannedWrite(write: undo, broken: nil, rules: shape.rules)
         do throws(NodeError) {
-            guard undo.action == .delete else { return try await write(planned, concern) }
-            _ = try await node.commit([planned], concerns(concern), isBatch: false)
+            guard undo.draft.action == .delete else { return try await write(undo, concern) }
+            _ = try await node.commit([undo], concerns(concern), isBatch: false)
             return nil
         } catch {
             if error.code == .notFound, error.tooFewReplicaCount == nil { return nil }
-            throw error.code == .versionMismatch ? .undoOvertaken : error
+            throw error
         }
     }
 

@@ -119,7 +119,7 @@ extension RecordCollection {
         async throws(NodeError) -> Bool
     {
         guard RowKey(collection: shape.name, id: id) != nil else { return false }
-        let write: PlannedWrite = try shape.write(.delete, id: id, JSONObject(), expires: nil, ifVersion: version)
+        let write: WritePlan = try shape.write(.delete, id: id, JSONObject(), expires: nil, ifVersion: version)
         do throws(NodeError) {
             _ = try await node.commit([write], concerns(concern), isBatch: false)
             return true
@@ -135,16 +135,16 @@ extension RecordCollection {
 
     /// The write of a whole record. Throws `invalid` also if the type could not read the record back.
     func plan(_ action: RecordWrite.Action, _ record: Record, expires: Node.Expiry?, ifVersion version: String?)
-        throws(NodeError) -> PlannedWrite
+        throws(NodeError) -> WritePlan
     {
         let body: JSONObject = try shape.body(of: record)
-        let planned: PlannedWrite = try shape.write(action, id: nil, body, expires: expires, ifVersion: version)
+        let planned: WritePlan = try shape.write(action, id: nil, body, expires: expires, ifVersion: version)
         do throws(NodeError) {
-            _ = try decode(shape.preview(of: body, id: planned.write.key.id))
+            _ = try decode(shape.preview(of: body, id: planned.draft.key.id))
             return planned
         } catch {
             // The id of the type may be a `UUID`, which Foundation writes in upper case.
-            let id: String = planned.write.key.id.uppercased()
+            let id: String = planned.draft.key.id.uppercased()
             guard (body["id"] ?? .null) == .null, (try? decode(shape.preview(of: body, id: id))) != nil else {
                 throw NodeError(.invalid, "nothing is written, since \(error)")
             }
@@ -156,7 +156,7 @@ extension RecordCollection {
         (given?.rule ?? shape.rules.declaration.writeConcern).map { [$0] } ?? []
     }
 
-    func write(_ write: PlannedWrite, _ concern: Node.WriteConcern?, isRetried: Bool = false)
+    func write(_ write: WritePlan, _ concern: Node.WriteConcern?, isRetried: Bool = false)
         async throws(NodeError) -> Record
     {
         switch try await node.commit([write], concerns(concern), isBatch: false, isRetried: isRetried).first {

@@ -132,7 +132,7 @@ final class ImportEndpoints: Sendable {
             }
             if write.action == .delete { deleted.append(write.key.id) }
             guard write.action == .sync else { continue }
-            let values: [RecordWrite.Value] = write.valuesForRecord?(record) ?? write.changes.values
+            let values: [RecordWrite.Value] = ((try? write.resolved(over: EncodedRow(record))) ?? write).changes.values
             if values.contains(where: { record[$0.name] != $0.value }) { updated.append(write.key.id) }
         }
         return .json(

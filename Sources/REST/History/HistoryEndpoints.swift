@@ -125,7 +125,7 @@ struct HistoryEndpoints: Sendable {
             try arguments.body.string("version").map(Node.UndoTarget.version) ?? .time(time(in: arguments.body))
         _ = try await node.catchUp()
         let rights: Rights = try await admit(arguments.caller, to: key, of: resource)
-        let (past, undo): (PastRecord, RecordWrite?) = try await node.planUndo(of: key, to: target, by: resource.rules)
+        let (past, undo): (PastRecord, WritePlan?) = try await node.planUndo(of: key, to: target, by: resource.rules)
         if past.then == nil, past.now == nil {
             _ = try await node.versions(of: key, in: resource.declaration, before: nil, limit: 1)
         }
@@ -134,12 +134,11 @@ struct HistoryEndpoints: Sendable {
             await node.cover([key])
             return .json(.ok, JSONValue.null)
         }
-        let plan: RecordResource.Plan = resource.plan(undoing: past, by: undo, rights)
+        let plan: RecordResource.Plan = resource.plan(undo, to: past, for: arguments.caller, rights)
         try resource.checkRightsHold(rights, of: arguments.caller, on: node)
         let outcomes: [RecordOutcome] = try await node.write([plan.write], .atomic)
         await node.cover([plan.write], outcomes)
-        if outcomes.first == .refused { throw plan.verdict?.value ?? Problem(NodeError.undoOvertaken) }
-        guard past.then != nil, let outcome = outcomes.first else { return .json(.ok, JSONValue.null) }
+        guard let outcome = outcomes.first, outcome != .missing else { return .json(.ok, JSONValue.null) }
         return .json(.ok, try resource.answer(to: outcome, of: plan).row.map(resource.json) ?? .null)
     }
 

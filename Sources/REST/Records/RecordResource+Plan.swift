@@ -2,7 +2,6 @@ internal import ACSAPIValues
 internal import ACSNodeConfiguration
 internal import ACSOperations
 internal import ACSReplication
-internal import ACSRuntime
 internal import ACSStore
 internal import AutoClusterSyncNode
 internal import HTTPTypes
@@ -22,19 +21,17 @@ extension RecordResource {
         let ttl: String?
     }
 
-    /// A write, and what is needed to explain its failure. A class, since it is large and its answer keeps it.
+    /// A write, and the rights that its answer obeys. A class, since it is large and its answer keeps it.
     final class Plan {
-        var write: RecordWrite
+        let write: RecordWrite
         let rights: Rights
-        let broken: BrokenRules?
-        var verdict: WriteGuard.Verdict?
         /// Whether it counts towards `limits.writes`.
-        var isLimited: Bool = false
+        let isLimited: Bool
 
-        init(write: RecordWrite, rights: Rights, broken: BrokenRules? = nil) {
-            self.write = write
+        init(_ plan: WritePlan, _ rights: Rights, isLimited: Bool = false) {
+            write = plan.write
             self.rights = rights
-            self.broken = broken
+            self.isLimited = isLimited
         }
     }
 
@@ -45,87 +42,74 @@ extension RecordResource {
             !request.faults.isEmpty && rights.readsUpdates
             ? BrokenRules(request.faults, request.action, request.body, by: rules) : nil
         guard request.faults.isEmpty || broken != nil else { throw .invalid(RequestFaults(list: request.faults)) }
-        if rights.isUnbound {
-            return Plan(write: try write(request, request.body, despite: broken), rights: rights, broken: broken)
-        }
+        if rights.isUnbound { return Plan(try write(request, request.body, despite: broken), rights) }
         var judge: WriteGuard = try writeGuard(for: request, caller, rights)
         let creation: Creation? =
             request.action.verbs.contains(.create)
             ? Creation(request, by: caller, rights, declaration) : nil
         if let refusal = creation?.refusal, request.action == .create || rights.update == .nothing { throw refusal }
-        if let creation { judge.withoutRecord = creation.refusal }
-        let plan: Plan = .init(
-            write: try write(request, creation?.body ?? request.body, despite: broken, keeping: judge.kept),
-            rights: rights, broken: broken)
-        // A create with a new id repeats none, so its owner can be a written value.
-        let isFirst: Bool = request.id == nil && request.body["id"]?.recordID == nil && declaration.key.isEmpty
-        // Any other create may merge into a record that this node lacks.
-        if !isFirst, let creation, shortensLife(request), !rights.delete.contains(creation.ownership) {
-            judge.withoutRecord = judge.withoutRecord ?? .earlierEnd
+        var write: WritePlan = try write(request, creation?.body ?? request.body, despite: broken, keeping: judge.kept)
+        if rights.isUser { write.draft.pinsExpiry = false }
+        if let creation {
+            // A create with a new id repeats none, so its owner can be a written value.
+            let isFirst: Bool = request.id == nil && request.body["id"]?.recordID == nil && declaration.key.isEmpty
+            // Any other create may merge into a record that this node lacks.
+            let mayEnd: Bool = !isFirst && shortensLife(request) && !rights.delete.contains(creation.ownership)
+            judge.withoutRecord = creation.refusal ?? (mayEnd ? .earlierEnd : nil)
+            judge.judgeCreate(by: write.draft, of: creation.ownership, supplied: isFirst ? [] : creation.supplied)
         }
-        plan.verdict = judge.restrict(
-            &plan.write, creating: creation?.ownership ?? Ownership(), defaults: isFirst ? [] : creation?.supplied ?? []
-        )
-        limit(plan, verbs: request.action.verbs, owner: rights.membership.subject)
+        let plan: Plan = bind(write, by: judge, verbs: request.action.verbs, owner: rights.membership.subject)
         if plan.isLimited, plan.write.timeToLive?.length ?? 0 > declaration.timeToLive?.length ?? 0 {
             throw .longerTimeToLive
         }
         return plan
     }
 
-    /// Binds the write of an undo by the rights to what it does.
-    func plan(undoing past: PastRecord, by write: RecordWrite, _ rights: Rights) -> Plan {
-        let plan: Plan = .init(write: write, rights: rights)
-        guard !rights.isUnbound else { return plan }
-        let ownership: Ownership = past.then.map(rights.ownership) ?? Ownership()
-        let isInTeam: Bool =
-            rights.create == .all || declaration.team == nil || rights.membership.teams.contains(ownership.team)
-        let mayCreate: Bool =
-            rights.create.contains(ownership) && isInTeam
-            && (rights.create == .all || declaration.owner == nil || ownership.owner == rights.membership.subject
-                || rights.delete.contains(ownership))
-        var judge: WriteGuard = .init(
-            rights: rights, rules: rules, outOfReach: .forbidden("the caller lacks the right to what this undo does"))
-        if !mayCreate || past.then == nil { judge.withoutRecord = judge.outOfReach }
-        // A version of an earlier life deletes the record, and creates it again.
-        let renews: Bool = past.then != nil && past.then?.createdAtMilliseconds != past.now?.createdAtMilliseconds
-        if renews { judge.needs = [(mayCreate ? rights.delete : .nothing, judge.outOfReach)] }
-        judge.beginsLife = renews
-        // An earlier end would be a delete, and a later one would evade the limits.
-        if declaration.layout.hasExpiry, !rights.delete.contains(ownership) || rights.isLimited(in: [.update]) {
-            judge.kept = [CollectionLayout.Column.expiresAt.name]
-        }
-        let own: [ArraySlice<UInt8>?] =
-            rights.create == .all ? [] : [rights.membership.ownerName, rights.membership.teamName]
-        plan.verdict = judge.restrict(&plan.write, creating: ownership, defaults: own.compactMap(\.self))
-        // A record that is too full for the undo gets a new life. That keeps the protected values, which are equal.
-        if !renews { (plan.write.changes, plan.write.defaults) = (write.changes, write.defaults) }
-        limit(
-            plan, verbs: past.then == nil ? [.delete] : renews ? [.create] : [.update],
+    /// An operator's undo restores the whole version. Any other is a put of its declared fields, or a delete.
+    func plan(_ undo: WritePlan, to past: PastRecord, for caller: Caller, _ rights: Rights) -> Plan {
+        let isOperator: Bool =
+            caller.claim == nil
+            || caller.hasRole(in: declaration.access(to: .update), besides: declaration.isRoleOfStrangers)
+        if isOperator, rights.isComplete { return Plan(undo, rights) }
+        let refusal: Problem = .forbidden("the caller lacks the right to what this undo does")
+        var judge = WriteGuard(rights: rights, rules: rules, withoutRecord: refusal, outOfReach: refusal)
+        guard let version = past.then else { return bind(undo, by: judge, verbs: [.delete], owner: nil) }
+        let ownership: Ownership = rights.ownership(of: version)
+        if rights.mayRestore(ownership) { judge.withoutRecord = nil }
+        var put: WritePlan = undo
+        put.narrowToDeclaredFields()
+        // As new values, owner and team would undo a concurrent handover. As defaults, they would lose to the create of a
+        // former owner.
+        let own: [ArraySlice<UInt8>] = [rights.membership.ownerName, rights.membership.teamName].compactMap(\.self)
+        put.draft.inherited = own.compactMap { name in version.fields.first { $0.name == name } }
+        judge.judgeCreate(by: put.draft, of: ownership, supplied: own)
+        return bind(
+            put, by: judge, verbs: [past.now == nil ? .create : .update],
             owner: ownership.owner == .null ? nil : ownership.owner)
-        return plan
     }
 
     private func write(
         _ request: Request, _ body: JSONObject, despite broken: BrokenRules?, keeping kept: [String] = []
     )
-        throws(Problem) -> RecordWrite
+        throws(Problem) -> WritePlan
     {
         let keepsExpiry: Bool = request.ttl == TimeToLive.unchangedText
         // `rules` refuses any time to live for a collection that declares none.
         let timeToLive: TimeToLive? =
             keepsExpiry ? declaration.timeToLive ?? .never : request.ttl.flatMap(TimeToLive.init)
-        var write: RecordWrite
+        var write: WritePlan
         do {
-            write = try rules.write(request.action, id: request.id, body, timeToLive: timeToLive, keeping: kept)
+            write = try rules.plan(request.action, id: request.id, body, timeToLive: timeToLive, keeping: kept)
         } catch {
             throw Problem(error)
         }
-        write.keepsExpiry = keepsExpiry
+        write.broken = broken
+        if keepsExpiry { write.keepExpiry() }
         if !request.conditions.isEmpty {
-            write.condition = { [self, conditions = request.conditions] in conditions.allowWrite(over: $0.map(tag)) }
+            write.precondition = { [self, conditions = request.conditions] row in
+                guard conditions.allowWrite(over: row.map(tag)) else { throw Problem.preconditionFailed }
+            }
         }
-        broken?.restrict(&write)
         return write
     }
 
@@ -175,20 +159,19 @@ extension RecordResource {
         return rules.mergesObjects(request.body) ? "merging an object into a field" : nil
     }
 
-    private func limit(_ plan: Plan, verbs: [Rights.Verb], owner: FieldValue?) {
-        guard let limits = declaration.limits else { return }
-        if plan.rights.limitedVerbs.contains(.create), let count = limits.recordCount,
+    /// Holds the write to the guard and to the limits. `owner`: whose quota a new record counts towards.
+    private func bind(_ write: consuming WritePlan, by judge: WriteGuard, verbs: [Rights.Verb], owner: FieldValue?)
+        -> Plan
+    {
+        write.rights = judge
+        if judge.rights.limitedVerbs.contains(.create), let count = declaration.limits?.recordCount,
             let name = declaration.owner?.storedName, let owner
         {
-            plan.write.quota = ((name, owner), count)
+            write.draft.quota = ((name, owner), count)
         }
-        plan.isLimited = plan.rights.isLimited(in: verbs)
-        guard plan.isLimited, let most = limits.recordBytes else { return }
-        plan.write.check = { [check = plan.write.check] old, new in
-            let size: Int = new.contentBytes
-            return size > most && size > old?.contentBytes ?? 0
-                ? FieldRejection([], .recordTooLarge(most)) : check?(old, new)
-        }
+        let isLimited: Bool = declaration.limits != nil && judge.rights.isLimited(in: verbs)
+        if isLimited { write.draft.maxContentBytes = declaration.limits?.recordBytes }
+        return Plan(write, judge.rights, isLimited: isLimited)
     }
 }
 

@@ -55,21 +55,21 @@ final class RecordResource: Sendable {
     func tag(of row: EncodedRow) -> EntityTag { EntityTag(version: rules.versionNumber(of: row)) }
 
     func answer(to outcome: RecordOutcome, of plan: Plan) throws(Problem) -> Answer {
-        if outcome.isFailure, let error = plan.broken?.error { throw Problem(error) }
-        if outcome.isFailure, let problem = plan.verdict?.value { throw problem }
         func isHidden(_ row: EncodedRow) -> Bool { !plan.rights.readsUpdates || !plan.rights.mayRead(row) }
         switch outcome {
         case .created(let row): return Answer(status: .created, row: row)
         case .updated(let row), .unchanged(let row): return Answer(status: .ok, row: row, isHidden: isHidden(row))
         case .deleted: return Answer(status: .noContent)
         case .missing: throw .noSuchRecord
-        case .refused: throw .preconditionFailed
+        case .refused(let refusal):
+            throw refusal.error as? Problem ?? (refusal.error as? NodeError).map { Problem($0) } ?? .unexpected
         case .rejected(let rejection):
             var problem: Problem = .init(rules.error(for: rejection))
             if case .overQuota = rejection.cause { problem.status = .forbidden }
             throw problem
         case .exists(let row):
             var problem = Problem.duplicateRecord
+            if row.key != plan.write.key { problem.detail = "a record with this key already exists" }
             problem.headers[.location] = location(of: row.key)
             if !isHidden(row) { problem.members = JSONObject([("record", json(row))]) }
             throw problem

@@ -76,11 +76,21 @@ struct Rights: Equatable, Sendable {
         }
     }
 
-    /// Whether no write of the caller needs a check, or gets a value from its token.
-    var isUnbound: Bool {
+    /// Whether no write of the caller needs a check.
+    var isComplete: Bool {
         read == .all && create == .all && update == .all && delete == .all && protectedFields.isEmpty
             && limitedVerbs.isEmpty
-            && (membership.subject == nil || membership.ownerName == nil && membership.teamName == nil)
+    }
+
+    /// Whether no write of the caller needs a check, or gets a value from its token.
+    var isUnbound: Bool {
+        isComplete && (membership.subject == nil || membership.ownerName == nil && membership.teamName == nil)
+    }
+
+    /// Whether the caller writes only some records, or within limits. Any other writer has a wider role.
+    var isUser: Bool {
+        let verb: Verb = update == .nothing ? .create : .update
+        return self[verb].isConfined || limitedVerbs.contains(verb)
     }
 
     /// Whether the limits bind a write that may do any of these. A named role for one of them frees the caller.
@@ -88,6 +98,13 @@ struct Rights: Equatable, Sendable {
 
     func ownership(of record: UserRecord) -> Ownership {
         Ownership(of: record, owner: membership.ownerName, team: membership.teamName)
+    }
+
+    /// Whether the caller may bring back such a deleted record. That of another member takes the right to delete it.
+    func mayRestore(_ record: Ownership) -> Bool {
+        guard create.isConfined else { return create == .all }
+        return create.contains(record) && (membership.teamName == nil || membership.teams.contains(record.team))
+            && (membership.ownerName == nil || record.owner == membership.subject || delete.contains(record))
     }
 
     func mayRead(_ row: EncodedRow) -> Bool { read == .all || row.record.map(ownership).map(read.contains) == true }

@@ -2,15 +2,11 @@ internal import ACSAPIValues
 internal import ACSNodeConfiguration
 internal import ACSOperations
 internal import ACSReplication
-internal import ACSRuntime
 internal import ACSStore
 internal import AutoClusterSyncNode
 
 /// Holds one write to a caller's rights. Most of them depend on the stored record, so the store's writer asks.
-struct WriteGuard: Sendable {
-    /// Has the cause once the guard has refused the write.
-    typealias Verdict = LockedBox<Problem?>
-
+struct WriteGuard: WriteRights {
     let rights: Rights
     let rules: RecordRules
     /// The answer if there is no record; `nil`: the write may make one.
@@ -21,46 +17,54 @@ struct WriteGuard: Sendable {
     var body: JSONObject?
     /// The names of further fields that an update leaves as they are.
     var kept: [String] = []
-    /// The write replaces a record that it finds, so its protected fields are judged as those of a new one too.
-    var beginsLife: Bool = false
     /// Further rights that the write needs to an existing record.
     var needs: [(reach: Reach, refusal: Problem)] = []
+    /// The values that a new record gets as defaults. A default loses to each written value, so a repeated create on a
+    /// node that lacks the record resets none of them.
+    private(set) var defaults: [RecordWrite.Value] = []
 
-    /// Makes the write fail unless the rights allow it, and leaves out the fields that are not the caller's. Written again,
-    /// such a field would undo a concurrent change. Call this last.
-    ///
-    /// - Parameters:
-    ///   - ownership: that of a new record.
-    ///   - defaults: further fields that a new record gets as defaults. A default loses to each written value, so a
-    ///     repeated create on a node that lacks the record resets none of them.
-    consuming func restrict(_ write: inout RecordWrite, creating ownership: Ownership, defaults: [ArraySlice<UInt8>])
-        -> Verdict
-    {
-        let (verdict, asked): (Verdict, RecordWrite) = (Verdict(nil), write)
-        var weak: [RecordWrite.Value] = write.changes.values.filter { defaults.contains($0.name) }
-        var ofNew: Problem?
+    /// Judges the record that the write would create. `supplied`: the fields whose values are not the caller's choice.
+    mutating func judgeCreate(by write: RecordWrite, of ownership: Ownership, supplied: [ArraySlice<UInt8>]) {
+        defaults = write.changes.values.filter { supplied.contains($0.name) }
         for field in rights.protectedFields where !field.reach.contains(ownership) && !isOwnership(field.column) {
             let name: ArraySlice<UInt8> = field.column.storedName
             let initial: FieldValue = rules.defaultValue(of: name) ?? .null
             let given: FieldValue = write.changes.values.first { $0.name == name }?.value ?? .null
-            if given != .null && !field.column.showsSame(given, initial) || asked.operates(on: name) {
-                ofNew = .protected(field: field.column.name)
+            if given != .null && !field.column.showsSame(given, initial) || write.operates(on: name) {
+                withoutRecord = withoutRecord ?? .protected(field: field.column.name)
             }
-            weak.append((name, initial))
+            defaults.append((name, initial))
         }
-        write.changes.values.removeAll { value in weak.contains { $0.name == value.name } }
-        write.defaults.removeAll { value in weak.contains { $0.name == value.name } }
-        write.defaults += weak.filter { $0.value != .null }
-        if write.action.verbs.contains(.create) { withoutRecord = withoutRecord ?? ofNew }
-        if beginsLife, let ofNew { needs.append((.nothing, ofNew)) }
-        let judge: WriteGuard = self
-        write.condition = { row in
-            verdict.value =
-                if let record = row?.record { judge.refusal(of: asked, over: record) } else { judge.withoutRecord }
-            return verdict.value == nil && asked.condition?(row) != false
+    }
+
+    func restrict(_ write: inout RecordWrite, over record: UserRecord?) throws {
+        guard let record else {
+            if let withoutRecord { throw withoutRecord }
+            write.changes.values.removeAll { value in defaults.contains { $0.name == value.name } }
+            write.defaults.removeAll { value in defaults.contains { $0.name == value.name } }
+            write.defaults += defaults.filter { $0.value != .null }
+            return
         }
-        write.valuesForRecord = { judge.values(of: asked, over: $0) }
-        return verdict
+        let ownership: Ownership = rights.ownership(of: record)
+        let verb: Rights.Verb = write.action == .create ? .create : write.action == .delete ? .delete : .update
+        guard rights[verb].contains(ownership) else { throw withoutRecord ?? outOfReach }
+        if let need = needs.first(where: { !$0.reach.contains(ownership) }) { throw need.refusal }
+        guard verb == .update else { return }
+        let fixed: [Rights.Column] = fixedColumns(in: ownership)
+        for column in fixed { try check(write, keeps: column, of: record, ownership) }
+        // Written again, a field that is not the caller's would undo a concurrent change.
+        let left: [Rights.Column] = fixed + rules.declaration.layout.fields.filter { kept.contains($0.name) }
+        write.changes.values.removeAll { value in left.contains { $0.storedName == value.name } }
+        restrictExpiry(&write, of: record, mayDelete: rights.delete.contains(ownership))
+    }
+
+    /// An earlier end is a delete, and a later one than the declared would evade the limits.
+    private func restrictExpiry(_ write: inout RecordWrite, of record: UserRecord, mayDelete: Bool) {
+        if rights.isUser, record.isExpiryPinned { write.renewal = .never }
+        if !mayDelete, write.renewal == .always { write.renewal = .unlessEarlier }
+        guard write.renewal != .always || rights.limitedVerbs.contains(.update) else { return }
+        // Only an undo has the expiry among its values.
+        write.changes.values.removeAll { $0.name == UserRecord.expiryName }
     }
 
     private func isOwnership(_ column: Rights.Column) -> Bool {
@@ -77,35 +81,17 @@ struct WriteGuard: Sendable {
         return own.compactMap(\.self) + rights.protectedFields.filter { !$0.reach.contains(record) }.map(\.column)
     }
 
-    private func refusal(of write: RecordWrite, over record: UserRecord) -> Problem? {
-        let ownership: Ownership = rights.ownership(of: record)
-        let verb: Rights.Verb = write.action == .create ? .create : write.action == .delete ? .delete : .update
-        guard rights[verb].contains(ownership) else { return withoutRecord ?? outOfReach }
-        if let need = needs.first(where: { !$0.reach.contains(ownership) }) { return need.refusal }
-        guard verb == .update else { return nil }
-        lazy var values: [RecordWrite.Value] = write.valuesForRecord?(record) ?? write.changes.values
-        for column in fixedColumns(in: ownership)
-        where !kept.contains(column.name) && (body == nil || body?[column.name] != nil) {
-            let stored: FieldValue = record[column.storedName]
-            let new: FieldValue = values.first { $0.name == column.storedName }?.value ?? (body == nil ? .null : stored)
-            // A caller that may not read the value could find it by trying.
-            let isKnown: Bool = rights.read.contains(ownership) || isOwnership(column) && rights.update.isConfined
-            guard !isKnown || !column.showsSame(new, stored) || write.operates(on: column.storedName) else { continue }
-            guard isOwnership(column) else { return .protected(field: column.name) }
-            return column == rules.declaration.owner ? .otherOwner : .otherTeam
-        }
-        return nil
-    }
-
-    private func values(of write: RecordWrite, over record: UserRecord) -> [RecordWrite.Value] {
-        let left: [Rights.Column] =
-            fixedColumns(in: rights.ownership(of: record))
-            + rules.declaration.layout.fields.filter { kept.contains($0.name) }
-        let values: [RecordWrite.Value] = (write.valuesForRecord?(record) ?? write.changes.values).filter { value in
-            !left.contains { $0.storedName == value.name }
-        }
-        // A restore clears each field that it lacks, and writes none that is equal.
-        return write.action == .restore ? values + Set(left).map { ($0.storedName, record[$0.storedName]) } : values
+    private func check(_ write: RecordWrite, keeps column: Rights.Column, of record: UserRecord, _ ownership: Ownership)
+        throws(Problem)
+    {
+        guard !kept.contains(column.name), body == nil || body?[column.name] != nil else { return }
+        let stored: FieldValue = record[column.storedName]
+        let new: FieldValue = write.changes.values.first { $0.name == column.storedName }?.value ?? stored
+        // A caller that may not read the value could find it by trying.
+        let isKnown: Bool = rights.read.contains(ownership) || isOwnership(column) && rights.update.isConfined
+        guard !isKnown || !column.showsSame(new, stored) || write.operates(on: column.storedName) else { return }
+        guard isOwnership(column) else { throw .protected(field: column.name) }
+        throw column == rules.declaration.owner ? .otherOwner : .otherTeam
     }
 }
 

@@ -31,6 +31,14 @@ package struct RecordWrite: Sendable {
         case separate
     }
 
+    /// When an update applies `timeToLive`. A create always does.
+    package enum Renewal: Sendable {
+        case always
+        /// Unless the record would then end earlier.
+        case unlessEarlier
+        case never
+    }
+
     /// A value under the stored name of its field.
     package typealias Value = (name: ArraySlice<UInt8>, value: FieldValue)
 
@@ -39,37 +47,50 @@ package struct RecordWrite: Sendable {
     package static let maxTouchedBytes = 16 << 20
 
     /// The record.
-    package let key: RowKey
+    package internal(set) var key: RowKey
     /// What the write does.
-    package let action: Action
+    package var action: Action
     /// What the write names.
     package var changes: FieldChanges
     /// For a new record, the values that `changes` apply to. They lose to any value of a concurrent create.
     package var defaults: [Value] = []
+    /// Registers of an earlier life, which a new record gets with their stamps. Each wins and loses as it did then.
+    package var inherited: [UserRecord.Field] = []
     /// The stored name of a field without which the write may not create the record.
     package var lacking: ArraySlice<UInt8>?
     /// The `created_at` of a new record; `nil`: now.
     package var createdAtMilliseconds: Int64?
     /// `nil`: the write leaves the expiry as it is, or has it among its values.
     package var timeToLive: TimeToLive?
-    /// `timeToLive` is only for a new record.
-    package var keepsExpiry: Bool = false
-    /// Replaces the values where the record exists. Runs on the writer's thread.
-    package var valuesForRecord: (@Sendable (UserRecord) -> [Value])?
-    /// Gets the living record, or `nil`. The write fails unless this holds.
-    package var condition: (@Sendable (EncodedRow?) -> Bool)?
-    /// Gets the living record, or `nil`, and the result of a create or an update. The write fails with its rejection.
-    package var check: (@Sendable (UserRecord?, UserRecord) -> FieldRejection?)?
+    /// See `Renewal`.
+    package var renewal: Renewal = .always
+    /// See `UserRecord.isExpiryPinned`.
+    package var pinsExpiry: Bool = false
+    /// `nil`: the write is the same over any record.
+    package var resolver: (any WriteResolver)?
+    /// The write fails if it lets `UserRecord.contentBytes` grow beyond this.
+    package var maxContentBytes: Int?
+    /// `nil`: only the id has to be new.
+    package var uniqueKey: UniqueKey?
     /// In an atomic transaction, a create fails if so many living records of the collection have this value.
     package var quota: (owner: Value, count: Int)?
 
-    /// Creates a write without a condition.
+    /// Creates a write without a resolver.
     package init(_ action: Action, _ key: RowKey, _ values: [Value] = []) {
         (self.action, self.key, changes) = (action, key, FieldChanges(values))
     }
 
-    /// Whether the write makes a record where there is none, without a further look.
-    package var alwaysCreates: Bool { [.create, .put, .sync].contains(action) && condition == nil }
+    /// Whether the write makes a record where there is none, without a look at other records.
+    package var alwaysCreates: Bool {
+        [.create, .put, .sync].contains(action) && uniqueKey?.candidates.isEmpty != false
+    }
+
+    /// The write as it is carried out over this living record, or over none. Throws its refusal.
+    package func resolved(over living: EncodedRow?) throws -> RecordWrite {
+        var write: RecordWrite = self
+        try resolver?.resolve(&write, over: living)
+        return write
+    }
 
     /// The size of the key, the values and the elements.
     package var bytes: Int {
@@ -97,11 +118,11 @@ package enum RecordOutcome: Hashable, Sendable {
     /// There was no field to write.
     case unchanged(EncodedRow)
     case deleted
-    /// A create has met this record.
+    /// A create has met this record, which has its id or its `uniqueKey`.
     case exists(EncodedRow)
     case missing
-    /// The condition does not hold.
-    case refused
+    /// The resolver has thrown something else than a `FieldRejection`.
+    case refused(WriteRefusal)
     /// The record cannot take the write.
     case rejected(FieldRejection)
 

@@ -41,15 +41,22 @@ extension RecordWriter {
         var result: RecordPlan<Stored> = RecordPlan()
         // For each of the rows: its place, and the record before the writes.
         var places: [RowKey: (index: Int, before: EncodedRow?)] = [:]
-        for write in writes {
+        for var write in writes {
             if result.touchedBytes > RecordWrite.maxTouchedBytes {
                 if mode == .separate { break }
                 throw tooLarge(bytes: result.touchedBytes, limit: RecordWrite.maxTouchedBytes)
             }
+            let holder: EncodedRow? = try holder(ofKeyIn: write) { places[$0].map { result.rows[$0.index].new } }
+            if let holder, write.uniqueKey?.selectsRecord == true { write.key = holder.key }
             let place: Int? = places[write.key]?.index
             let found: (stored: Stored, row: EncodedRow)? = place == nil ? try record(write.key) : nil
             let old: EncodedRow? = place.map { result.rows[$0].new } ?? found?.row
-            let (outcome, new): (RecordOutcome, EncodedRow?) = try plan(write, over: old)
+            var (outcome, new): (RecordOutcome, EncodedRow?) = try plan(write, over: old)
+            if let holder, case .created = outcome {
+                outcome = .exists(holder)
+                new = nil
+                result.touchedBytes += holder.bytes.count
+            }
             result.touchedBytes += max(old?.bytes.count ?? 0, new?.bytes.count ?? 0)
             result.outcomes.append(place == nil ? outcome : outcome.packed)
             if mode != .separate, outcome.isFailure {
@@ -70,13 +77,35 @@ extension RecordWriter {
         return result
     }
 
+    /// The living record that has the write's unique key. `planned` gives the row of an earlier write of the same plan.
+    private func holder(ofKeyIn write: RecordWrite, planned: (RowKey) -> EncodedRow?) throws(Failure) -> EncodedRow? {
+        guard let unique = write.uniqueKey, !unique.candidates.isEmpty else { return nil }
+        for key in [write.key] + unique.candidates {
+            var row: EncodedRow? = planned(key)
+            if row == nil { row = try record(key)?.row }
+            if let found = row?.record, found.isAlive(at: wallReading.milliseconds), unique.matches(found) {
+                return row
+            }
+        }
+        return nil
+    }
+
     /// The outcome of a write, and the row that it makes.
-    private func plan(_ write: RecordWrite, over old: EncodedRow?) throws(Failure)
+    package func plan(_ write: RecordWrite, over old: EncodedRow?) throws(Failure) -> (RecordOutcome, EncodedRow?) {
+        let living: EncodedRow? = old?.record?.isAlive(at: wallReading.milliseconds) == true ? old : nil
+        let resolved: RecordWrite
+        do { resolved = try write.resolved(over: living) } catch {
+            if living == nil, write.action == .delete { return (.missing, nil) }
+            return ((error as? FieldRejection).map(RecordOutcome.rejected) ?? .refused(WriteRefusal(error)), nil)
+        }
+        guard let living, let record = living.record else { return try plan(resolved, hiding: old?.record) }
+        return try plan(resolved, changing: record, in: living)
+    }
+
+    /// A write that finds a living record.
+    private func plan(_ write: RecordWrite, changing record: UserRecord, in living: EncodedRow) throws(Failure)
         -> (RecordOutcome, EncodedRow?)
     {
-        let isAlive: Bool = old?.record?.isAlive(at: wallReading.milliseconds) == true
-        guard isAlive, let living = old, let record = living.record else { return try plan(write, hiding: old?.record) }
-        guard write.condition?(living) != false else { return (.refused, nil) }
         guard write.action != .create else { return (.exists(living), nil) }
         guard write.action != .delete else { return (.deleted, try tombstone(of: record)) }
         if write.action == .compact
@@ -85,7 +114,6 @@ extension RecordWriter {
             return try renew(record, by: write)
         }
         var changes: FieldChanges = write.changes
-        if let values = write.valuesForRecord?(record) { changes.values = values }
         if write.action == .restore {
             changes.values += record.values.filter { old in !changes.values.contains { $0.name == old.name } }
                 .map { ($0.name, .null) }
@@ -93,8 +121,12 @@ extension RecordWriter {
         if write.action == .sync || write.action == .restore {
             changes.values.removeAll { record[$0.name] == $0.value }
         }
-        if !write.keepsExpiry, write.action != .sync || !changes.values.isEmpty {
-            changes.values = expiring(changes.values, by: write)
+        if write.renewal != .never, write.action != .sync || !changes.values.isEmpty {
+            let earliest: Int64 = write.renewal == .unlessEarlier ? record.expiresAtMilliseconds ?? .max : .min
+            changes.values = expiring(changes.values, by: write, notBefore: earliest)
+        }
+        if write.pinsExpiry, changes.values.contains(where: { $0.name == UserRecord.expiryName }) {
+            changes.values.append((UserRecord.expiryPinName, .null))
         }
         guard !changes.values.isEmpty || !changes.operations.isEmpty else { return (.unchanged(living), nil) }
         let stamp: Stamp = try stamp(after: record.latestStamp.time)
@@ -103,7 +135,7 @@ extension RecordWriter {
             return write.action == .restore ? try renew(record, by: write) : (.rejected(error), nil)
         }
         guard let new else { return (.unchanged(living), nil) }
-        if let rejection = write.check?(record, new) { return (.rejected(rejection), nil) }
+        if let rejection = write.sizeRejection(from: record, to: new) { return (.rejected(rejection), nil) }
         let row: EncodedRow = try encoded(new)
         return (.updated(row), row)
     }
@@ -120,15 +152,14 @@ extension RecordWriter {
         guard write.action != .patch, write.action != .compact else { return (.missing, nil) }
         guard write.action != .delete else {
             // A renewal may be on its way, and would bring the record back.
-            guard let hidden, !hidden.isDeleted, write.condition?(nil) != false else { return (.missing, nil) }
+            guard let hidden, !hidden.isDeleted else { return (.missing, nil) }
             return (.missing, try tombstone(of: hidden))
         }
-        guard write.condition?(nil) != false else { return (.refused, nil) }
         return try create(write, over: hidden)
     }
 
     /// Begins a life, and ends those of `old`.
-    package func create(_ write: RecordWrite, over old: UserRecord?) throws(Failure) -> (RecordOutcome, EncodedRow?) {
+    private func create(_ write: RecordWrite, over old: UserRecord?) throws(Failure) -> (RecordOutcome, EncodedRow?) {
         if let name = write.lacking { return (.rejected(FieldRejection(name, .missing)), nil) }
         var (changes, time): (FieldChanges, Int64?) = (write.changes, write.createdAtMilliseconds)
         if write.action == .compact, let old { (changes, time) = (FieldChanges(old.values), old.createdAtMilliseconds) }
@@ -138,6 +169,9 @@ extension RecordWriter {
             changes.isRestoring = true
         }
         changes.values = expiring(changes.values, by: write)
+        if write.pinsExpiry || write.action == .compact && old?.isExpiryPinned == true {
+            changes.values.append((UserRecord.expiryPinName, .null))
+        }
         let terms: WriteTerms = terms(for: write.key)
         // A create of version 3 ends all older fields, and a field that a record lacks is null.
         var defaults: [RecordWrite.Value] = write.defaults
@@ -146,8 +180,14 @@ extension RecordWriter {
             changes.values.removeAll { $0.value == .null }
         }
         let (shown, stamp): (Int64, Stamp) = try creation(after: old?.timeBeforeCreate, atMilliseconds: time)
-        let empty: UserRecord = UserRecord(
+        var empty = UserRecord(
             creating: write.key, atMilliseconds: shown, defaults: defaults, over: old, at: stamp, terms)
+        if terms.hasLives, !write.inherited.isEmpty {
+            empty = empty.writing(
+                write.inherited.map {
+                    UserRecord.Field(name: $0.name, value: $0.value, stamp: min($0.stamp, stamp), life: stamp)
+                })
+        }
         var new: UserRecord
         do { new = try empty.applying(changes, at: stamp, terms) ?? empty } catch {
             // A set with too many elements for entries may still fit into one value.
@@ -157,7 +197,7 @@ extension RecordWriter {
             }
             new = whole
         }
-        if let rejection = write.check?(nil, new) { return (.rejected(rejection), nil) }
+        if let rejection = write.sizeRejection(from: nil, to: new) { return (.rejected(rejection), nil) }
         let row: EncodedRow = try encoded(new)
         return (.created(row), row)
     }
@@ -166,8 +206,11 @@ extension RecordWriter {
         EncodedRow(record.deleted(at: try stamp(after: record.latestStamp.time), terms(for: record.key)))
     }
 
-    private func expiring(_ values: [RecordWrite.Value], by write: RecordWrite) -> [RecordWrite.Value] {
+    private func expiring(_ values: [RecordWrite.Value], by write: RecordWrite, notBefore earliest: Int64 = .min)
+        -> [RecordWrite.Value]
+    {
         guard let expiry = write.timeToLive?.field(at: wallReading, clock) else { return values }
+        if case .timestamp(let end)? = expiry.value.content, end < earliest { return values }
         return values.filter { $0.name != expiry.name } + [expiry]
     }
 
@@ -176,6 +219,13 @@ extension RecordWriter {
             throw tooLarge(bytes: record.fields.map(\.value.bytes.count).max() ?? 0, limit: FieldValue.maxBytes)
         }
         return EncodedRow(record)
+    }
+}
+
+extension RecordWrite {
+    fileprivate func sizeRejection(from old: UserRecord?, to new: UserRecord) -> FieldRejection? {
+        guard let most = maxContentBytes, case let size = new.contentBytes else { return nil }
+        return size > most && size > old?.contentBytes ?? 0 ? FieldRejection([], .recordTooLarge(most)) : nil
     }
 }
 

@@ -22,6 +22,15 @@ extension UserRecord {
     /// No declaration can have this name.
     package static let expiryName: ArraySlice<UInt8> = ArraySlice("_expires".utf8)
 
+    /// A register that is always null, so that no read shows it, on a node of any release. Only its stamp counts.
+    static let expiryPinName: ArraySlice<UInt8> = ArraySlice("acs_expiry_pin".utf8)
+
+    /// Whether the last write of the expiry has asked that users' writes leave it alone.
+    package var isExpiryPinned: Bool {
+        guard let pin = fields.shown(Self.expiryPinName) else { return false }
+        return pin.stamp >= fields.shown(Self.expiryName)?.stamp ?? .least
+    }
+
     /// The time of expiry in these plain registers.
     static func expiry(in fields: [Field]) -> Int64? {
         guard case .timestamp(let time)? = fields.shown(expiryName)?.value.content else { return nil }

@@ -102,6 +102,8 @@ package struct CollectionLayout: Hashable, Sendable {
     package var owner: ArraySlice<UInt8>?
     /// The stored name of the field with the record's team.
     package var team: ArraySlice<UInt8>?
+    /// The fields of the declared `key`.
+    package var uniqueKey: [Column] = []
     /// The stored names of the fields that hold the ids of other records.
     package var references: Set<ArraySlice<UInt8>> = []
     /// Whether each node keeps an index for searches.
@@ -169,8 +171,15 @@ package struct CollectionLayout: Hashable, Sendable {
     /// See `FieldChanges.sets`.
     package var sets: [ArraySlice<UInt8>] { fields.filter { $0.kind == .set }.map(\.storedName) }
 
-    /// The declared indexes, and one each for owner, team, references and expiry unless a declared one begins with it.
+    /// Those for lists, and one for the key unless a declared one begins with its fields.
     var allIndexes: [[Column]] {
+        let findsKey: Bool =
+            uniqueKey.isEmpty || indexes.contains { Set($0.prefix(uniqueKey.count)) == Set(uniqueKey) }
+        return findsKey ? listIndexes : listIndexes.filter { $0 != uniqueKey } + [uniqueKey]
+    }
+
+    /// The declared indexes, and one each for owner, team, references and expiry unless a declared one begins with it.
+    private var listIndexes: [[Column]] {
         guard view == nil, owner != nil || team != nil || !references.isEmpty || hasExpiry else { return indexes }
         let implied: [Column] = fields.filter { holdsIDs($0) || $0 == .expiresAt }
         return indexes + implied.filter { column in !indexes.contains { $0.first == column } }.map { [$0] }

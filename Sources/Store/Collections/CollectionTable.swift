@@ -19,10 +19,11 @@ final class CollectionTable {
     var statistics: TableStatistics = .init()
     private let insertMany: MultiRowStatement
     private let delete: Statement
-    /// These three grow with the columns, and so are prepared at their first use.
+    /// These four grow with the columns, and so are prepared at their first use.
     private var insert: PreparedQuery?
     private var replace: PreparedQuery?
     private var madeReader: TableReader?
+    private var lookUp: (columns: [CollectionLayout.Column], query: PreparedQuery)?
     private let columns: [CollectionLayout.Column]
     /// The places of the columns that some index has, without the id.
     private let indexed: [Int]
@@ -115,6 +116,30 @@ final class CollectionTable {
         for place in layout.fields.indices {
             try put.bind(ColumnValue(layout.fields[place], of: record), at: first + 2 + Int32(place))
         }
+    }
+
+    /// The least ids of the living rows with these values; `nil`: the table lacks one of their fields.
+    func ids(with values: [RecordWrite.Value], aliveAt milliseconds: Int64, upTo limit: Int) throws(StoreError)
+        -> [String]?
+    {
+        let wanted: [CollectionLayout.Column] = values.compactMap { name, _ in
+            layout.fields.first { $0.storedName == name }
+        }
+        guard wanted.count == values.count else { return nil }
+        if lookUp?.columns != wanted {
+            let alive: [String] = layout.hasExpiry ? ["coalesce(expires_at > ?, 1)"] : []
+            let condition: String = (wanted.map { "\($0.quoted) = ?" } + alive).joined(separator: " AND ")
+            let sql: String = "SELECT id FROM \(layout.quoted) WHERE \(condition) ORDER BY id"
+            lookUp = (wanted, try PreparedQuery(sql, beside: delete))
+        }
+        guard let query = lookUp?.query else { return nil }
+        defer { query.statement.reset() }
+        var arguments: [any SQLValue] = zip(wanted, values).map { $0.content(of: $1.value) }
+        if layout.hasExpiry { arguments.append(Timestamp.format(milliseconds)) }
+        try query.statement.bind(arguments)
+        var ids: [String] = []
+        while ids.count < limit, try query.statement.step() { ids.append(query.statement.text(0)) }
+        return ids
     }
 
     /// Whether the table has the row that `show` writes for this living record.

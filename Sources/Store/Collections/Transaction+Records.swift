@@ -7,11 +7,12 @@ extension Transaction: RecordWriter {
     private static let maxTransactionBytes = 128 << 20
 
     /// Carries out the writes in order. See `RecordWrite.maxTouchedBytes`.
-    mutating func write(_ writes: [RecordWrite], mode: RecordWrite.Mode) throws(StoreError)
+    mutating func write(_ asked: [RecordWrite], mode: RecordWrite.Mode) throws(StoreError)
         -> [RecordOutcome]
     {
-        guard admits(writes.wireVersion) else { throw .recordsNotAdmitted }
-        for index in writes.indices { try takeEdit(of: writes[index].key) }
+        guard admits(asked.wireVersion) else { throw .recordsNotAdmitted }
+        for index in asked.indices { try takeEdit(of: asked[index].key) }
+        let writes: [RecordWrite] = try addingKeyCandidates(to: asked)
         guard mode == .separate else {
             let plan: RecordPlan<StoredRow> = try plan(writes, mode: mode)
             if let refused = try outcomesOverQuota(writes, plan) { return refused }
@@ -22,7 +23,7 @@ extension Transaction: RecordWriter {
         for run in MultiRowStatement.runs(of: writes) {
             if run.allSatisfy(\.alwaysCreates), try database.rows.areNew(run.map(\.key), database.connection) {
                 let created: [(RecordOutcome, EncodedRow?)] = try run.map { (write) throws(StoreError) in
-                    try create(write, over: nil)
+                    try plan(write, over: nil)
                 }
                 let rows: [EncodedRow] = created.compactMap(\.1)
                 try touch(rows.reduce(0) { $0 + $1.bytes.count })

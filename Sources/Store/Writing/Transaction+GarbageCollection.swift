@@ -38,8 +38,12 @@ extension Transaction: FencedRows {
             create.createdAtMilliseconds = todo.createdAtMilliseconds
             if case .created = try write(create) { return true } else { return false }
         case .record(let record):
+            try takeEdit(of: record.key)
+            guard try row(record.key)?.encoded.record?.isAlive(at: wallReading.milliseconds) != true else {
+                return false
+            }
             var create = RecordWrite(.restore, record.key, record.values)
-            create.condition = { $0 == nil }
+            create.pinsExpiry = record.isExpiryPinned
             create.createdAtMilliseconds = record.createdAtMilliseconds
             return try !write([create], mode: .atomic).contains(where: \.isFailure)
         }

@@ -149,8 +149,9 @@ package struct MemoryReplica: Replica, Sendable {
         guard !without.isEmpty, let old = self[write.key]?.record else { return write }
         if without.contains(.hiddenDelete), write.action == .delete, !old.isAlive(at: wall.milliseconds) { return nil }
         var write: RecordWrite = write
-        write.keepsExpiry =
-            without.contains(.neverStamp) && write.timeToLive == .never && old.expiresAtMilliseconds == nil
+        if without.contains(.neverStamp), write.timeToLive == .never, old.expiresAtMilliseconds == nil {
+            write.renewal = .never
+        }
         return write
     }
 

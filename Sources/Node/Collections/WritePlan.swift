@@ -1,0 +1,101 @@
+package import ACSAPIValues
+internal import ACSNodeConfiguration
+package import ACSReplication
+internal import ACSStore
+
+/// Holds a write to the rights of its caller.
+package protocol WriteRights: Sendable {
+    /// Takes out of the write what is not the caller's, or throws the refusal. `record` is `nil` if there is none.
+    func restrict(_ write: inout RecordWrite, over record: UserRecord?) throws
+}
+
+/// A write of one record, and all that judges it. Requests, imports, undos and the library's calls each make one.
+package struct WritePlan: WriteResolver {
+    /// The values that a write gives to a record that exists.
+    package enum Update: Sendable {
+        /// Those that a new record gets.
+        case asNew
+        /// These, except where they repeat what a read shows in place of a value of another type. Such a value also
+        /// stays in the fields that are `absent`.
+        case replace([RecordWrite.Value], absent: [ArraySlice<UInt8>] = [])
+        /// The same for a row of a file. The automatic `times` are written only with another change.
+        case imported([RecordWrite.Value], times: [RecordWrite.Value] = [])
+        /// Those of a JSON merge patch (RFC 7396).
+        case merge(JSONObject)
+    }
+
+    /// Those of the collection.
+    package let rules: RecordRules
+    /// The write as it is for a new record, before any rights apply.
+    package var draft: RecordWrite
+    var update: Update = .asNew
+    /// `nil`: the caller has every right.
+    package var rights: (any WriteRights)?
+    /// The values that pass only if the record has them already.
+    package var broken: BrokenRules?
+    /// Gets the living record, or `nil`, and throws if the client has expected another.
+    package var precondition: (@Sendable (EncodedRow?) throws -> Void)?
+    /// Whether an update has to keep the fields of the key.
+    var keepsKey: Bool = false
+    /// The id is not that of the key, so the write may only update.
+    var hasForeignID: Bool = false
+
+    /// What the store takes.
+    package var write: RecordWrite {
+        if case .asNew = update, rights == nil, broken == nil, precondition == nil, !keepsKey { return draft }
+        var write: RecordWrite = draft
+        write.resolver = self
+        return write
+    }
+
+    /// Leaves the expiry of an existing record as it is.
+    package mutating func keepExpiry() {
+        draft.renewal = .never
+        draft.pinsExpiry = false
+    }
+
+    /// The rights come first, so that no other refusal tells anything about a record that is out of reach.
+    package func resolve(_ write: inout RecordWrite, over living: EncodedRow?) throws {
+        let record: UserRecord? = living?.record
+        if let record { write.changes.values = values(over: record) }
+        do { try rights?.restrict(&write, over: record) } catch { throw broken?.error(over: nil) ?? error }
+        if let broken {
+            if let error = broken.error(over: record) { throw error }
+            write.changes.values.removeAll { broken.contains($0.name) }
+        }
+        guard record != nil || write.action != .patch else { return }
+        try precondition?(living)
+        if record == nil, hasForeignID, write.lacking == nil { throw FieldRejection([], .otherID) }
+        guard let record, keepsKey, write.action != .create else { return }
+        for column in rules.declaration.key {
+            guard let new = write.changes.values.first(where: { $0.name == column.storedName })?.value,
+                FieldValue(column.content(of: new)) != FieldValue(record.content(of: column))
+            else { continue }
+            throw FieldRejection(column.storedName, .fixed)
+        }
+    }
+
+    private func values(over record: UserRecord) -> [RecordWrite.Value] {
+        switch update {
+        case .asNew: return draft.changes.values
+        case .merge(let patch): return rules.values(merging: patch, into: record)
+        case .replace(let values, let absent): return keepingHidden(values, of: record, absent: absent, isImport: false)
+        case .imported(let values, let times):
+            let own: [RecordWrite.Value] = keepingHidden(values, of: record, absent: [], isImport: true)
+            return own.contains { record[$0.name] != $0.value } ? own + times : own
+        }
+    }
+
+    /// A read shows no value, and one of another type, as null, 0 or an empty set. That is no change when it comes back.
+    private func keepingHidden(
+        _ values: [RecordWrite.Value], of record: UserRecord, absent: [ArraySlice<UInt8>], isImport: Bool
+    ) -> [RecordWrite.Value] {
+        values.filter { name, value in
+            guard value.bytes.count <= 2 || absent.contains(name), case let stored = record[name],
+                let column = rules.declaration.layout.fields.first(where: { $0.storedName == name }),
+                stored == .null ? isImport && column.kind != .plain : column.hides(stored)
+            else { return true }
+            return !absent.contains(name) && value != .null && value != FieldValue(column.content(of: stored))
+        }
+    }
+}

@@ -1,0 +1,32 @@
+internal import ACSReplication
+
+/// Finds records by the fields of a `key`. Most have the id that is derived from it, but an import, SQL or an earlier
+/// declaration may have given them another.
+extension Transaction {
+    /// The writes with their `UniqueKey.candidates`: rows of the table, and the records of earlier ones among them.
+    mutating func addingKeyCandidates(to writes: [RecordWrite]) throws(StoreError) -> [RecordWrite] {
+        guard writes.contains(where: { $0.uniqueKey != nil }) else { return writes }
+        var result: [RecordWrite] = writes
+        var firstWrites: [String: [[FieldValue]: RowKey]] = [:]
+        var deleteCount: Int = 0
+        for (index, write) in writes.enumerated() {
+            if write.action == .delete { deleteCount += 1 }
+            guard let values = write.uniqueKey?.values, case let name = write.key.collection else { continue }
+            // One row may be the write's own, and each delete may have ended another.
+            guard
+                let ids = try state.tables.tables[name]?.ids(
+                    with: values, aliveAt: wallReading.milliseconds, upTo: deleteCount + 2)
+            else { throw .tableChanges(name: name) }
+            var candidates: [RowKey] = ids.compactMap { RowKey(collection: name, id: $0) }
+            for key in candidates { try takeEdit(of: key) }
+            let unique: [FieldValue] = values.map { $0.value }
+            if let first = firstWrites[name]?[unique] {
+                candidates.append(first)
+            } else {
+                firstWrites[name, default: [:]][unique] = write.key
+            }
+            result[index].uniqueKey?.candidates = candidates.filter { $0 != write.key }
+        }
+        return result
+    }
+}
