@@ -42,13 +42,13 @@ KEYS = """
 KEYS_YAML = """collections:
   artist:  # 'Artist'
     fields:
-      ArtistId: string
+      ArtistId: integer
       code: integer
-      mentor: {type: string, references: artist}
+      mentor: {type: integer, references: artist}
     indexes: [[code], [ArtistId]]
   album:
     fields:
-      Artist: {type: string, references: artist}
+      Artist: {type: integer, references: artist}
       code: integer
       gone: integer
       label_id: integer
@@ -213,12 +213,55 @@ def test_foreign_keys_become_references(tmp_path: pathlib.Path) -> None:
         command(node, "import", file)
         client = Client(node)
         same(client.get("/api/album/7?expand=Artist").json["_expand"]["Artist"]["code"], 60, "an old album's artist")
-        artist = client.expect(201, "POST /api/artist", {"code": 80}).json
-        album = client.expect(201, "POST /api/album", {"Artist": artist["id"]}).json["id"]
+        artist = client.expect(201, "POST /api/artist", {"id": 4, "ArtistId": 4, "code": 80}).json
+        album = client.expect(201, "POST /api/album", {"Artist": artist["ArtistId"]}).json["id"]
         same(client.get(f"/api/album/{album}?expand=Artist").json["_expand"]["Artist"], artist, "a new album's artist")
-    has("".join(command(None, "declare", file, "--collection", "album")), "Artist: string\n", "ids of 'Artist'")
+    has("".join(command(None, "declare", file, "--collection", "album")), "Artist: integer\n", "ids of 'Artist'")
     has(command(None, "declare", file, "--new-ids", status=1)[1], "--collection")
     has(command(None, "declare", file, "--new-ids", "--collection", "artist")[0], "mentor: integer")
+
+
+def test_old_queries_keep_their_answers_and_indexes(tmp_path: pathlib.Path) -> None:
+    more = "INSERT INTO Artist VALUES (10, 80, 2); INSERT INTO album VALUES (8, 10, 80, 4, 5)"
+    file = execute(tmp_path / "music.db", KEYS + more)
+    joins = [
+        f"SELECT count(*) FROM {one} CROSS JOIN {other} ON {condition}"
+        for tables, condition in [(["artist", "album"], "Artist = ArtistId"), (["album", "track"], "album = album.id")]
+        for one, other in [tables, tables[::-1]]
+    ]
+    with node_with(command(None, "declare", file)[0]) as (node, _):
+        command(node, "import", file)
+        node.stop()
+        # With statistics, SQLite may prefer to scan such small tables.
+        execute(node.database, "DROP TABLE IF EXISTS sqlite_stat1")
+        with (
+            contextlib.closing(sqlite3.connect(file)) as old,
+            contextlib.closing(sqlite3.connect(node.database)) as new,
+        ):
+            for query in ["SELECT max(ArtistId) FROM artist", "SELECT code FROM album WHERE Artist > 3", *joins]:
+                same(new.execute(query).fetchall(), old.execute(query).fetchall(), query)
+            for query in joins:
+                inner = new.execute(f"EXPLAIN QUERY PLAN {query}").fetchall()[-1][3]
+                require(inner.startswith("SEARCH") and "AUTOMATIC" not in inner, f"{query}: {inner}")
+
+
+def test_the_proposal_of_0_5_0_still_imports(tmp_path: pathlib.Path) -> None:
+    old = KEYS_YAML.replace("ArtistId: integer", "ArtistId: string").replace("type: integer", "type: string")
+    same(imported(old, execute(tmp_path / "music.db", KEYS))[0]["artist"][1], ["2", "2", 60, "1"], "an artist")
+
+
+def test_the_proposed_search_reads_no_ids(tmp_path: pathlib.Path) -> None:
+    file = execute(tmp_path / "towns.db", """
+        CREATE TABLE towns (code TEXT PRIMARY KEY, name TEXT, "no" TEXT, twin TEXT REFERENCES towns, mayor_id TEXT);
+        INSERT INTO towns VALUES ('osl', 'Christiania', 'x', NULL, 'osl1'), ('rsl', 'Roslyn', 'y', 'osl', NULL),
+            ('bgo', 'Bergen', 'z', 'osl', NULL);
+    """)
+    declarations = command(None, "declare", file)[0]
+    has(declarations, 'search: [name, "no"]')
+    with node_with(declarations) as (node, _):
+        command(node, "import", file)
+        same(Client(node).get("/api/towns?q=osl").ids, ["rsl"], "the towns found")
+    has(command(None, "declare", "--id", "sku", text="sku,PAID,ShopId,n\na,cash,b,1\n")[0], "search: [PAID]")
 
 
 def test_the_times_of_a_table_are_alike_or_named(tmp_path: pathlib.Path) -> None:

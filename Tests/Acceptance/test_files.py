@@ -31,16 +31,19 @@ SHOP = """
 """
 SHOP_YAML = """collections:
   order_lines:  # 'Order Lines'
+    search: [sku]
     fields:
       OrderId: {type: string, required: true, references: orders}
       sku: {type: string, required: true}
       price: number
     indexes: [[OrderId, sku]]
   members_2:  # 'members'
+    search: [note]
     fields:
       note: string
       weight_kg: number  # 'weight kg'
   orders:
+    search: [email]
     fields:
       email: {type: string, required: true}
       paid: boolean
@@ -49,6 +52,7 @@ SHOP_YAML = """collections:
     fields:
       code: string
       "n": integer
+    indexes: [[code]]
 """
 ITEMS = "collections: {items: {fields: {name: {type: string, required: TRUE}, n: integer, tree: json}}}"
 # A child begins with the peak of its parent, and that of pytest would hide the command's own.

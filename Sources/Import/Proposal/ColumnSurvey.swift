@@ -18,7 +18,7 @@ struct ColumnSurvey {
     /// By heading. Only the columns of a database have one.
     private(set) var texts: [String: TextSurvey] = [:]
 
-    /// Reads the whole source, and leaves it for another reader. `keys`: the columns that become strings in any case.
+    /// Reads the whole source, and leaves it for another reader. `keys`: the columns that hold ids.
     init(_ source: RecordSource, keys: Set<String>, progress: (_ count: Int) -> Void) throws {
         let reading: FileReading = source.reading
         names = ColumnNames(reading)

@@ -11,12 +11,20 @@ package struct ProposedDeclaration {
         var type: FieldType
         var isRequired: Bool = false
         var references: String?
+
+        /// Such as `user_id`, `UserId` or `uuid`.
+        var isNamedLikeID: Bool {
+            ["_id", "Id", "uuid", "Uuid", "guid", "Guid"].contains { name.hasSuffix($0) }
+                || name.hasSuffix("ID") && name.dropLast(2).last?.isUppercase != true
+                || ["id", "uuid", "guid"].contains(ColumnNames.field(for: heading).lowercased())
+        }
     }
 
     private(set) var fields: [Field] = []
     /// What was left out or guessed, as sentences.
     package private(set) var notes: [String] = []
     private var indexes: [[String]] = []
+    private var searched: [String] = []
     private let source: RecordSource
 
     /// Reads the source twice: for the types, and then as an import does. Throws a `RecordFault`, or the error of the source.
@@ -37,7 +45,16 @@ package struct ProposedDeclaration {
         }
         if let table = source.table {
             try adoptColumns(of: table, survey, references)
-            adoptRules(of: table, references)
+            adoptRules(of: table)
+            keys.formUnion(table.foreignColumns)
+        }
+        for (field, (column, guess)) in zip(fields, survey.fields) where field.type == .string {
+            let holdsIDs: Bool =
+                column.isID || field.heading == source.table?.idSource || keys.contains(field.heading)
+                || field.isNamedLikeID
+            // A note may advise another type, which `search` would refuse.
+            let isDoubtful: Bool = guess.doubt != nil || survey.texts[field.heading]?.doubt(as: .string) != nil
+            if !holdsIDs, !isDoubtful { searched.append(field.name) }
         }
         let proposed: CollectionDeclaration = try declaration
         var file: CollectionFile = try CollectionFile(try source.fitted(to: proposed), into: proposed)
@@ -69,7 +86,7 @@ package struct ProposedDeclaration {
             let heading: String = column.heading
             guard let declared = table.columns.first(where: { $0.name == heading }) else { continue }
             let own: FieldType = survey.textType(of: heading) ?? guess.type(declaredAs: declared.type)
-            fields[index].type = references.holdsIDs(heading, of: table) ? .string : own
+            fields[index].type = references.type(of: declared, in: table, guess) ?? own
             fields[index].isRequired = declared.isRequired && !guess.hasNull
             fields[index].references = references.collection(for: heading, of: table)
             if !column.isCreatedAt, let doubt = survey.texts[heading]?.doubt(as: own) {
@@ -81,10 +98,10 @@ package struct ProposedDeclaration {
         notes += try references.notes(on: fields, of: table)
     }
 
-    private mutating func adoptRules(of table: DatabaseTable, _ references: DatabaseReferences) {
+    private mutating func adoptRules(of table: DatabaseTable) {
         var wanted: [[String]] = table.indexes
-        // The joins of the old program go by the key's own name.
-        if let key = table.idSource, references.holdsIDs(key, of: table) { wanted.append([key]) }
+        // The queries of the old program go by the key's own name.
+        if let key = table.idSource { wanted.append([key]) }
         let linked: [Field] = fields.filter { $0.references != nil }
         // These have an index anyway.
         let implied: [[String]] = [["id"]] + linked.map { [$0.name] }
@@ -102,7 +119,7 @@ package struct ProposedDeclaration {
         if !rules.isEmpty { notes.append("Not carried over: \(rules.joined(separator: "; ")).") }
     }
 
-    /// The same as a node would tell it, without the indexes and references.
+    /// The same as a node would tell it, without indexes, references and search.
     var declaration: CollectionDeclaration {
         get throws(RecordFault) {
             let all: [(String, JSONValue)] = fields.map {
@@ -132,6 +149,7 @@ package struct ProposedDeclaration {
             "  \(key(source.collection)):" + comment(source.table?.name ?? source.collection, unless: source.collection)
         ]
         if !options.isEmpty { lines.append("    # Import with \(options.joined(separator: " "))") }
+        if !searched.isEmpty { lines.append("    search: [\(searched.map(key).joined(separator: ", "))]") }
         lines.append("    fields:" + (fields.isEmpty ? " {}" : ""))
         lines += fields.map { field in
             var rules: String = field.isRequired ? ", required: true" : ""

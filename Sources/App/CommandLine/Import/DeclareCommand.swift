@@ -12,7 +12,8 @@ struct DeclareCommand: ParsableCommand {
         """
         Writes YAML for the configuration, or for its collections_file. Each column gets the narrowest type that changes \
         none of its values, so 007 stays a string. The columns id and created_at belong to every record, and are left out. \
-        Each table of a database becomes a collection, with its indexes, references, times and JSON.
+        Each table of a database becomes a collection, with its indexes, references, times and JSON. 'search' names the \
+        strings that hold no ids.
 
         What this command accepts, 'import' takes whole with the same options. Each guess is named on the standard error.
         """, failure: "the file has a fault")
@@ -60,7 +61,8 @@ struct DeclareCommand: ParsableCommand {
             references = DatabaseReferences(try database.foreignKeys(), among: sources)
             otherNotes += database.notes
             otherNotes.append(
-                "Ids sort as texts, so 10 comes before 9. No node enforces a reference or cascades a delete.")
+                "Ids and strings sort as texts, so 10 comes before 9. No node enforces a reference or cascades a delete."
+            )
         } else {
             let name: String = collection ?? Self.collection(for: path)
             try check(name: name)

@@ -96,7 +96,9 @@ struct LineMeasurement {
         guard process.terminationStatus == 0, let key = text.range(of: "collections:\n") else {
             throw BenchmarkError.node("'declare' refuses \(file)", log: KernelFile.text(of: log))
         }
-        return "\n" + FarCluster.writtenDeclaration + text[key.upperBound...]
+        // A search index would take time from the transfer that is measured.
+        let lines: [Substring] = text[key.upperBound...].split(separator: "\n").filter { !$0.hasPrefix("    search:") }
+        return "\n\(FarCluster.writtenDeclaration)\(lines.joined(separator: "\n"))\n"
     }
 
     /// Sales with random ids and numbers, so that they compress about as real data does.
