@@ -18,6 +18,12 @@ package struct CollectionFile {
     let ids: ScratchSet
     /// The records so far, also those of other collections.
     private(set) var count: Int = 0
+    /// `nil` unless the collection has a `key`.
+    private(set) var keys: FileKeys?
+    /// For `--replace` in a collection with a `key`.
+    package var holders: KeyHolders?
+    /// The id of the last record, if it is new and takes its key from one of `KeyHolders.displaced`.
+    private(set) var displacingID: String?
 
     private var reader: RecordReader
     private let reading: FileReading
@@ -29,8 +35,6 @@ package struct CollectionFile {
     private var exported: ExportedLines
     /// `nil` unless the source is CSV or TSV.
     private var table: SavedTable?
-    /// `nil` unless the collection has a `key`.
-    private var derived: DerivedIDs?
     private var hasRecordWithoutID: Bool = false
     private var skippedCount: Int = 0
     /// For each field that has had one, the first text that was read as null.
@@ -53,7 +57,7 @@ package struct CollectionFile {
         conversion = FieldConversion(for: reader, dateOrder: reading.dateOrder, decimalMark: reading.decimalMark)
         exported = ExportedLines(into: declaration, clearsMissingFields: mode == .replace)
         ids = try ScratchSet()
-        if !declaration.key.isEmpty { derived = try DerivedIDs(declaration) }
+        if !declaration.key.isEmpty { keys = try FileKeys(declaration) }
         if let origin = reader.origin {
             table = SavedTable(
                 stored, origin: origin, reading: reading, declaration: declaration, updates: mode != .skip,
@@ -78,7 +82,7 @@ package struct CollectionFile {
         if hasRecordWithoutID, !reading.makesNewIDs {
             notes.append("Records without an id got a new one, so a second import adds them again; see --id.")
         }
-        notes += derived?.notes ?? []
+        notes += keys?.notes ?? []
         notes += table?.findings.notes ?? []
         return notes + exported.notes + reader.notes + valueNotes + reader.doubts
     }
@@ -99,6 +103,7 @@ package struct CollectionFile {
 
     /// The next record as JSON, and as the source has it; `nil` at the end. An array has the parts of a very large record.
     mutating func next() throws -> (json: JSONValue, source: Record)? {
+        displacingID = nil
         while let record = try reader.next() {
             count += 1
             if isOfAnother(record) {
@@ -140,11 +145,14 @@ package struct CollectionFile {
 
     /// `nil` for a record that only repeats an earlier one with its key.
     private mutating func json(of record: Record) throws -> JSONValue? {
-        if let json = exported.restored(record, takesID: !reading.makesNewIDs && reading.idColumn ?? "id" == "id") {
-            _ = try id(in: Record.Field(name: "id", value: record["id"]), of: record)
+        let takesID: Bool = !reading.makesNewIDs && reading.idColumn ?? "id" == "id"
+        if let line = exported.unchanged(record, takesID: takesID), let json = exported.restored(line, from: record) {
+            let id: String = try id(in: Record.Field(name: "id", value: record["id"]), of: record)
+            if let columns = keys?.declaration.key { try noteKey(in: line.fields(columns), withID: id, from: record) }
             return json
         }
-        var (key, fields): (Record.Field?, [SavedTable.Cell]) = try cells(of: record)
+        let revealed: Record = exported.revealing(record)
+        var (key, fields): (Record.Field?, [SavedTable.Cell]) = try cells(of: revealed)
         let taken: ScratchSet = ids
         try table?.restore(&key, &fields, in: record, taken: taken)
         var members: [(String, JSONValue)] = []
@@ -160,19 +168,43 @@ package struct CollectionFile {
             members += layout.columns.dropFirst().filter { !given.contains($0.name) }.map { ($0.name, .null) }
         }
         let lacksID: Bool = key.map { $0.value == .null } ?? (reading.idColumn == nil)
-        if derived != nil, lacksID {
-            try schema.check(.object(JSONObject(members)), from: record)
-            guard let id = try derived?.id(of: JSONObject(members), from: record, taken: taken) else { return nil }
-            members.append(("id", .string(id)))
-        } else {
-            members.append(("id", .string(try id(in: key, of: record))))
+        let ownID: String? = keys != nil && lacksID ? nil : try id(in: key, of: record)
+        if let ownID { members.append(("id", .string(ownID))) }
+        var row = JSONObject(members)
+        try schema.check(.object(row), from: record)
+        if let ownID {
+            try noteKey(in: row, withID: ownID, from: record)
+        } else if try !identifyByKey(&row, from: record) {
+            return nil
         }
-        let json: JSONValue = .object(JSONObject(members))
-        try schema.check(json, from: record)
+        let json: JSONValue = .object(row)
         guard ImportBatch.canSend(json, from: record) else {
             throw RecordFault(record, "the record has more than the 8 MiB or 262,144 JSON values of one request")
         }
         return json
+    }
+
+    /// An exported record may lack values of the key.
+    private mutating func noteKey(in row: JSONObject, withID id: String, from record: Record) throws {
+        guard let key = keys?.declaration.derivedID(of: row) else { return }
+        _ = try keys?.insert(key, of: row, from: record, hasID: true)
+        if try holders?.holder(of: key, inPlaceOf: id) != nil { displacingID = id }
+    }
+
+    /// The row stays without an id, and the node finds its record. Only `--replace` has to know that record here.
+    /// Returns `false` for a row that only repeats an earlier one.
+    private mutating func identifyByKey(_ row: inout JSONObject, from record: Record) throws -> Bool {
+        guard let key = keys?.declaration.derivedID(of: row) else {
+            let names: String = RecordFault.quoteEach(keys?.declaration.key.map(\.name) ?? [])
+            throw RecordFault(record, "a record without an id needs each field of the key: \(names)")
+        }
+        guard try keys?.insert(key, of: row, from: record, hasID: false) == true else { return false }
+        let holder: String? = try holders?.holder(of: key, inPlaceOf: key)
+        guard try ids.insert(holder ?? key) else {
+            throw RecordFault(record, "an earlier record has the id of this key, \(RecordFault.quote(holder ?? key))")
+        }
+        if let holder { row.append("id", .string(holder)) }
+        return true
     }
 
     private mutating func value(of column: Record.Field, as type: FieldType, in record: Record) throws(RecordFault)

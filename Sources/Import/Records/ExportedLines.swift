@@ -41,7 +41,7 @@ struct ExportedLines {
             (
                 !unshown.isEmpty,
                 "Kept values that the declaration hides: \(list(unshown)). To convert values to the declared types, "
-                    + "pass the lines through jq -c 'del(.\(ExportedRecord.member))'."
+                    + "pass the lines through \(ExportedRecord.convertingFilter) and import them with --update."
             ),
             (
                 !omitted.isEmpty,
@@ -55,17 +55,46 @@ struct ExportedLines {
         return notes.filter(\.applies).map(\.text)
     }
 
-    /// The record for the node, if the line is unchanged; an array of its parts, if it exceeds a request. `takesID`: the line's
-    /// `id` is that of the record.
-    mutating func restored(_ record: Record, takesID: Bool) -> JSONValue? {
-        guard case .object(let stored) = record[ExportedRecord.member] else { return nil }
-        let line: JSONObject = JSONObject(record.fields.map { ($0.name, $0.value) })
-        guard takesID, var exported = ExportedRecord(line: line, of: layout.name) else {
-            for member in stored.object("hidden").members { Self.note(member.name, in: &omitted) }
-            return nil
+    /// `nil` for new input. `takesID`: the line's `id` is that of the record.
+    func unchanged(_ record: Record, takesID: Bool) -> ExportedRecord? {
+        guard takesID, case .object = record[ExportedRecord.member] else { return nil }
+        return ExportedRecord(line: JSONObject(record.fields.map { ($0.name, $0.value) }), of: layout.name)
+    }
+
+    /// A line as new input. If its `check` is null, its members get their hidden values, for a conversion.
+    mutating func revealing(_ record: Record) -> Record {
+        guard case .object(let stored) = record[ExportedRecord.member] else { return record }
+        let names: JSONObject = stored.object("names")
+        var revealed: Record = record
+        for (name, value) in stored.object("hidden").pairs {
+            guard stored["check"] == JSONValue.null,
+                let field = layout.fields.first(where: { $0.storedName.elementsEqual(name.utf8) }),
+                let index = record.fields.firstIndex(where: { (names.string($0.name) ?? $0.name) == name })
+            else {
+                Self.note(name, in: &omitted)
+                continue
+            }
+            revealed.fields[index].value = value
+            if case .string(let text) = value, stored.object("types").string(name) == "json" {
+                // A field of strings gets the text of an array or an object.
+                switch (FieldConversion.json(in: text), field.type) {
+                case (nil, _), (.array?, .string), (.object?, .string): break
+                case (let parsed?, _): revealed.fields[index].value = parsed
+                }
+            }
+            if field.type == .string, case .boolean(let truth) = revealed.fields[index].value {
+                revealed.fields[index].value = .string("\(truth)")
+            }
         }
+        return revealed
+    }
+
+    /// An unchanged line for the node; an array of its parts, if it exceeds a request.
+    mutating func restored(_ unchanged: ExportedRecord, from record: Record) -> JSONValue? {
+        guard case .object(let stored) = record[ExportedRecord.member] else { return nil }
+        var exported: ExportedRecord = unchanged
         noteUnshown(exported)
-        if stored["hidden"] == nil, let plain = plain(line, exported), ImportBatch.canSend(plain, from: record) {
+        if stored["hidden"] == nil, let plain = plain(record, exported), ImportBatch.canSend(plain, from: record) {
             return plain
         }
         for field in layout.fields where clearsMissingFields && field != .expiresAt {
@@ -120,8 +149,8 @@ struct ExportedLines {
     }
 
     /// The line as new input, if that makes the same record. This is the usual case, and nodes of 0.3.0 take it too.
-    private func plain(_ line: JSONObject, _ exported: ExportedRecord) -> JSONValue? {
-        let members: ArraySlice<JSONObject.Member> = line.members.dropLast()
+    private func plain(_ line: Record, _ exported: ExportedRecord) -> JSONValue? {
+        let members: ArraySlice<Record.Field> = line.fields.dropLast()
         guard members.map(\.name) == layout.columns.map(\.name),
             zip(exported.values, layout.fields).allSatisfy({
                 $0.name == $1.storedName && ($0.value.type ?? $1.type) == $1.type
@@ -155,5 +184,17 @@ struct ExportedLines {
 
     private static func note(_ name: String, in names: inout [String]) {
         if names.count < maxNameCount, !names.contains(name) { names.append(name) }
+    }
+}
+
+extension ExportedRecord {
+    /// What these columns show of the record.
+    func fields(_ columns: [CollectionLayout.Column]) -> JSONObject {
+        var shown = JSONObject()
+        for column in columns {
+            let value: FieldValue = values.first { $0.name == column.storedName }?.value ?? .null
+            shown.append(column.name, column.content(of: value).json)
+        }
+        return shown
     }
 }

@@ -122,6 +122,14 @@ package final class Importer {
     /// Counts a row that the caller has kept back.
     func countSkipped() { target.tally.update { $0.skipped += 1 } }
 
+    /// The same for a row that a dry run would create.
+    func countCreated(_ id: String) {
+        target.tally.update { tally in
+            tally.created += 1
+            if tally.ids[0].count < 10 { tally.ids[0].append(id) }
+        }
+    }
+
     /// Lets the node log the import. After a failure of the node or the network, it does so by itself a little later.
     package func finish(after error: (any Error)? = nil) async {
         guard !target.isDryRun, tally.hasAnswer, error == nil || error is RecordFault else { return }

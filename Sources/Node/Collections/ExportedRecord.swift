@@ -22,6 +22,9 @@ package struct ExportedRecord: Sendable {
 
     /// The name of the last member. No field can have it.
     package static let member: String = "_stored"
+    /// A command that sets each line's `check` to null, so that `import` converts its hidden values. jq 1.6 would round large
+    /// integers, and the log would escape double quotes.
+    package static let convertingFilter: String = "sed 's/[^:]*$/null}}/'"
 
     /// The collection and the id.
     package let key: RowKey

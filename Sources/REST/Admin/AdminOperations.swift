@@ -117,7 +117,7 @@ extension Operation {
             tag: AdminEndpoints.tag.name,
             summary: "Import records",
             note:
-                "A record whose id exists stays as it is; with `update` the named fields that differ are written. "
+                "A record whose id or key exists stays as it is; with `update` the named fields that differ are written. "
                 + "An unchanged line of an export becomes the record that it was, whatever the declaration is now.",
             parameters: [.collection, .importRun],
             body: .closedObject(
@@ -139,7 +139,9 @@ extension Operation {
                         Schema.nextImportBytes, Schema.Property.notAsked,
                     ]
                         + Schema.examplesOfImport)),
-            errors: [.noSuchCollection], isAdmin: true
+            errors: [
+                .noSuchCollection, Problem(status: .conflict, detail: "a row has the key of a record with another id"),
+            ], isAdmin: true
         ).onRecords()
         // The request puts two levels around each record.
         operation.maximumDepth += 2

@@ -3,6 +3,7 @@ internal import ACSCommands
 internal import ACSImport
 internal import ACSNodeConfiguration
 internal import ACSOperations
+internal import ACSREST
 internal import ACSReplication
 internal import ACSStore
 internal import ArgumentParser
@@ -15,7 +16,7 @@ struct ImportCommand: AsyncParsableCommand {
         "import", "Creates records or todos from CSV, TSV, JSON, JSON lines or an SQLite database.",
         """
         With --collection, each column goes into the declared field of its name, and an empty cell is null. A record \
-        whose id exists is skipped. An unchanged line of 'export' comes back as it was, whatever the declaration is now. \
+        whose id or key exists is skipped. An unchanged line of 'export' comes back as it was, whatever the declaration is now. \
         An SQLite database needs no --collection: each table goes into the collection that 'declare' has proposed for it.
 
         For todos, each row or object needs extern_id and todo, and may have completed and created_at. A table needs a header \
@@ -76,11 +77,16 @@ struct ImportCommand: AsyncParsableCommand {
         try await NodeClient.with(node) { client in
             let sources: [RecordSource] = try await wanted(among: all, client)
             database?.notes.forEach(TerminalProgress.warn)
-            // A missing declaration, or the answer no, stops the command before it has written any table.
+            // A missing declaration, a repeated key or the answer no stops the command before it has written any table.
             let declarations: [CollectionDeclaration] = try await client.declarations(of: sources.map(\.collection))
-            for (source, declaration) in zip(sources, declarations) { try await confirm(source, declaration, client) }
+            var holders: [String: KeyHolders] = [:]
             for (source, declaration) in zip(sources, declarations) {
-                try await importRecords(from: source, declaration, client)
+                holders[declaration.name] = try await checkKeys(of: source, declaration, client)
+                try await confirm(source, declaration, holders[declaration.name], client)
+            }
+            for (source, declaration) in zip(sources, declarations) {
+                try await importRecords(
+                    from: source, declaration, holders.removeValue(forKey: declaration.name), client)
             }
         }
     }
@@ -114,13 +120,32 @@ struct ImportCommand: AsyncParsableCommand {
         try show(importer)
     }
 
-    private func importRecords(from source: RecordSource, _ declaration: CollectionDeclaration, _ client: NodeClient)
+    /// Reads the whole source for a collection with a `key`, and throws at any fault. Only `--replace` gets a result.
+    private func checkKeys(of source: RecordSource, _ declaration: CollectionDeclaration, _ client: NodeClient)
+        async throws -> KeyHolders?
+    {
+        guard !declaration.key.isEmpty else { return nil }
+        do {
+            var records: CollectionFile = try await collectionFile(source, into: declaration, client, isLast: false)
+            _ = try records.readIDs()
+            guard replaces, var holders = try KeyHolders(for: records) else { return nil }
+            try await client.export(.exportRecords(of: declaration.name)) { try holders.add($0) }
+            return holders
+        } catch {
+            throw CommandFailure("\(source.locate("\(error)"))\nNothing is changed.")
+        }
+    }
+
+    private func importRecords(
+        from source: RecordSource, _ declaration: CollectionDeclaration, _ holders: KeyHolders?, _ client: NodeClient
+    )
         async throws
     {
         let importer: Importer = Importer(
             client, into: declaration.name, updates: mode != .skip, isDryRun: isDryRun, isForced: isForced)
         do {
             var records: CollectionFile = try await collectionFile(source, into: declaration, client, isLast: true)
+            records.holders = holders
             try await importer.send(&records, of: source, deletesOthers: replaces)
         } catch {
             await importer.finish(after: error)
@@ -144,7 +169,9 @@ struct ImportCommand: AsyncParsableCommand {
     }
 
     /// Asks a person at a terminal before `--replace` deletes more than half of a collection. That takes a reading of its own.
-    private func confirm(_ source: RecordSource, _ declaration: CollectionDeclaration, _ client: NodeClient)
+    private func confirm(
+        _ source: RecordSource, _ declaration: CollectionDeclaration, _ holders: KeyHolders?, _ client: NodeClient
+    )
         async throws
     {
         guard replaces, !isDryRun, !isConfirmed, file != "-", isatty(STDIN_FILENO) == 1, isatty(STDERR_FILENO) == 1
@@ -152,6 +179,7 @@ struct ImportCommand: AsyncParsableCommand {
         let ids: ScratchSet
         do {
             var records: CollectionFile = try await collectionFile(source, into: declaration, client, isLast: false)
+            records.holders = holders
             ids = try records.readIDs()
         } catch is RecordFault {
             // The import will stop at the same fault, and delete nothing.
