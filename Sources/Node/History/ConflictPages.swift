@@ -42,7 +42,9 @@ package struct ConflictPages: Sendable {
             .filter { $0.key.id.hasPrefix(prefix) }
             if items.isEmpty { layouts.removeFirst() }
             for item in items {
-                if let conflict = item.record.flatMap(Conflict.init),
+                var stored: Conflict? = item.record.flatMap(Conflict.init)
+                stored?.bindOwnership(owner: layout.owner, team: layout.team)
+                if let conflict = stored,
                     recordID.map({ $0 == ByteString(conflict.key.id) }) != false,
                     let column = layout.fields.first(where: { $0.storedName == conflict.field }),
                     !layout.automatic.contains(conflict.field), try await isShown(conflict)

@@ -15,6 +15,8 @@ package struct Conflict: Hashable, Sendable {
     ].map {
         ArraySlice($0.utf8)
     }
+    private static let ownerFieldName: ArraySlice<UInt8> = ArraySlice("owner_field".utf8)
+    private static let teamFieldName: ArraySlice<UInt8> = ArraySlice("team_field".utf8)
 
     /// The record.
     package let key: RowKey
@@ -28,10 +30,24 @@ package struct Conflict: Hashable, Sendable {
     package let stamp: Stamp
     /// The owner and the team that the record had on both sides; null where they differed, or the finder knew of none.
     package var ownership: Ownership = .init()
+    /// The stored names of the fields that `ownership` comes from, as strings. A finder of 0.5.0 leaves them null.
+    private var ownershipFields = Ownership()
 
     /// See the properties.
     package init(key: RowKey, field: ArraySlice<UInt8>, lost: FieldValue, kept: FieldValue, stamp: Stamp) {
         (self.key, self.field, self.lost, self.kept, self.stamp) = (key, field, lost, kept, stamp)
+    }
+
+    /// Takes the stored names of the fields that a node declares as owner and team. A value that the finder took from another
+    /// field becomes null: board 1 is not project 1.
+    package mutating func bindOwnership(owner: ArraySlice<UInt8>?, team: ArraySlice<UInt8>?) {
+        func text(_ name: ArraySlice<UInt8>?) -> FieldValue {
+            name.map { FieldValue(tag: FieldType.string.rawValue, bytes: $0) } ?? .null
+        }
+        let fields = Ownership(owner: text(owner), team: text(team))
+        if ownershipFields.owner != .null, ownershipFields.owner != fields.owner { ownership.owner = .null }
+        if ownershipFields.team != .null, ownershipFields.team != fields.team { ownership.team = .null }
+        ownershipFields = fields
     }
 
     /// Whether this is the key of a conflict's own record.
@@ -60,6 +76,8 @@ package struct Conflict: Hashable, Sendable {
         var write: RecordWrite = RecordWrite(.create, ownKey)
         // Finders may have met different versions. Each writes all fields, so that one finder's values win together.
         write.defaults = zip(Self.names, values).map { ($0, $1.bytes.count <= FieldValue.maxBytes ? $1 : .null) }
+        if ownership.owner != .null { write.defaults.append((Self.ownerFieldName, ownershipFields.owner)) }
+        if ownership.team != .null { write.defaults.append((Self.teamFieldName, ownershipFields.team)) }
         write.timeToLive = .milliseconds(life)
         return write
     }
@@ -86,6 +104,7 @@ extension Conflict {
         // A finder of 0.4.0 writes no owner, and its values beat the defaults.
         if record.fields.shown(Self.names[0])?.stamp == .least {
             ownership = Ownership(owner: values[6], team: values[7])
+            ownershipFields = Ownership(of: record, owner: Self.ownerFieldName, team: Self.teamFieldName)
         }
     }
 }

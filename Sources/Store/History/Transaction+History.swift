@@ -52,7 +52,8 @@ extension Transaction {
             }
             arrival = nil
             conflict.ownership = sides.reduce(sides.first ?? Ownership()) { $0.intersection($1) }
-            if let row = try create(conflict.create(forMilliseconds: life), over: nil).1 {
+            conflict.bindOwnership(owner: layout?.owner, team: layout?.team)
+            if let row = try plan(conflict.create(forMilliseconds: life), over: nil).1 {
                 try writeLocal(row, over: nil)
             }
         }
