@@ -129,6 +129,7 @@ public final class Node: Sendable {
             store: store, schedule: schedule, standsAlone: standsAlone, passes: scrubPasses, logger: logger)
         async let _ = upkeep.run()
         async let _ = backupSchedule?.run(for: self)
+        async let _ = DeclarationCheck(store: store, logger: logger).run(declarations.collections, after: nil)
         if let cluster = settings.cluster, let transport, let keys {
             let member = MemberService(
                 settings, cluster, transport: transport, keys: keys, store: store, clock: clock, hooks: hooks,

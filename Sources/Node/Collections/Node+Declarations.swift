@@ -37,10 +37,12 @@ extension Node {
             guard case .diskFull = error else { throw NodeError(error) }
             throw NodeError(NodeError(error).code, "\(error): a change needs room for its new tables, and 64 MiB more")
         }
+        let former: [CollectionDeclaration] = declarations.collections
         var unannounced: Declarations = new
         unannounced.digest = declarations.digest
         declared.value = unannounced
         serve()
         declared.value = new
+        if let store { await DeclarationCheck(store: store, logger: logger).run(new.collections, after: former) }
     }
 }

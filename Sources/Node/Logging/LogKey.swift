@@ -16,6 +16,7 @@ package enum LogKey: String {
     case bindAddress = "bind.address"
     case advertiseAddress = "advertise.address"
     case reason
+    case advice
     case seed
     case cause
     case count
