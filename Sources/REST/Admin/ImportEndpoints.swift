@@ -61,7 +61,9 @@ final class ImportEndpoints: Sendable {
                     throw error
                 }
             }
-            if arguments.body.boolean("dry_run") == true { return try await foresee(writes) }
+            if arguments.body.boolean("dry_run") == true { return try await foresee(writes, rules) }
+            // A refusal comes before the first write, so that the caller's counts stay right.
+            for write in writes where write.needsOwnRecord { _ = try await write.foreseen(by: rules, on: node) }
             let (counts, size) = try await write { try await carryOut(writes, rules) }
             log.add(counts, to: rules.declaration.name, by: arguments)
             return .json(
@@ -111,8 +113,9 @@ final class ImportEndpoints: Sendable {
 
     private func carryOut(_ writes: [RecordWrite], _ rules: RecordRules) async throws -> ImportCounts {
         var counts: ImportCounts = ImportCounts()
-        for outcome in try await node.write(each: writes, by: rules) {
+        for (index, outcome) in try await node.write(each: writes, by: rules).enumerated() {
             switch outcome {
+            case .exists(let holder) where writes[index].action == .sync: throw writes[index].takenKey(by: holder.key)
             case .created: counts.created += 1
             case .updated: counts.updated += 1
             case .deleted: counts.deleted += 1
@@ -123,17 +126,15 @@ final class ImportEndpoints: Sendable {
     }
 
     /// The answer to a dry run. It only reads, so other writes need not wait for it.
-    private func foresee(_ writes: [RecordWrite]) async throws -> Response {
+    private func foresee(_ writes: [RecordWrite], _ rules: RecordRules) async throws -> Response {
         var (created, updated, deleted): ([String], [String], [String]) = ([], [], [])
         for write in writes {
-            guard let record = try await node.row(write.key)?.record else {
+            guard let (record, values) = try await write.foreseen(by: rules, on: node) else {
                 if write.action != .delete { created.append(write.key.id) }
                 continue
             }
             if write.action == .delete { deleted.append(write.key.id) }
-            guard write.action == .sync else { continue }
-            let values: [RecordWrite.Value] = ((try? write.resolved(over: EncodedRow(record))) ?? write).changes.values
-            if values.contains(where: { record[$0.name] != $0.value }) { updated.append(write.key.id) }
+            if values.contains(where: { record[$0.name] != $0.value }) { updated.append(record.key.id) }
         }
         return .json(
             .ok,
@@ -189,7 +190,20 @@ final class ImportEndpoints: Sendable {
             guard faults.list.isEmpty else { throw NodeError(faults: faults.list) }
             writes.append(try rules.imported(record, updates: updates))
         }
+        if !rules.declaration.key.isEmpty { try checkKeys(of: writes, body.objects("records")) }
         for id in body.strings("delete") { writes.append(RecordWrite(.delete, try rules.key(id))) }
         return writes
+    }
+
+    /// Throws a 422 for two different records with one key.
+    private static func checkKeys(of writes: [RecordWrite], _ records: [JSONObject]) throws(NodeError) {
+        var places: [[FieldValue]: Int] = [:]
+        for index in writes.indices {
+            guard let key = writes[index].uniqueKey?.values.map({ $0.value }),
+                let earlier = places.updateValue(index, forKey: key), records[earlier] != records[index]
+            else { continue }
+            let message: String = "expected another key than that of body.records[\(earlier)]"
+            throw NodeError(faults: [RequestFault(message: message, location: "body.records[\(index)]")])
+        }
     }
 }
