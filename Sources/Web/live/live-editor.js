@@ -2,7 +2,7 @@
 
 import { byID, make } from "../frame/page.js";
 import { todoPath } from "./live-node.js";
-import { notice, originText, patch, showLength, speak } from "./live-view.js";
+import { keepDraft, notice, originText, patch, showLength, speak } from "./live-view.js";
 
 export class TodoEditor {
     /** The `todo` at the opening, and `theirs`: the text that the node has now, or `null` after a delete. */
@@ -18,6 +18,8 @@ export class TodoEditor {
         byID("save").addEventListener("click", () => this.#save());
         byID("force").addEventListener("click", () => this.#save());
         byID("cancel").addEventListener("click", () => byID("editor").close());
+        // A browser changes line ends.
+        keepDraft("editor", () => byID("draft").value !== this.#edit.todo.todo.replace(/\r\n?/g, "\n"));
         byID("draft").addEventListener("input", () => showLength("draft", byID("draft").value));
         byID("draft").addEventListener("keydown", (event) => {
             if (event.key !== "Enter" || event.shiftKey || event.isComposing) return;

@@ -63,6 +63,11 @@ export class FieldInput {
         return this.element.value !== (this.isStored ? this.#shown : "");
     }
 
+    /** Unlike `isChanged`, this is false for the default of a new record. */
+    get isEdited() {
+        return this.element.value !== this.#shown;
+    }
+
     get kindText() {
         const form = this.rule.type === "set" && (this.#hasLines ? "one element on each line" : "as JSON");
         const { type, references, required, remarks = [] } = this.rule;

@@ -12,7 +12,7 @@ const typingMilliseconds = 150;
  * The parameter for what the reader has typed above a column: a value, a comparison such as `>= 5`, or `null`. Above a
  * set, it is an element.
  */
-function condition({ name, value, dataset: { type } }) {
+function condition({ name, value, dataset: { type, holds } }) {
     if (name === "_q") return value.trim() ? [name, value.trim()] : undefined;
     if (type === "set") return value.trim() ? [`${name}:has`, value.trim()] : undefined;
     // A text may begin with `<`, so a comparison of texts needs a blank after its sign.
@@ -20,6 +20,8 @@ function condition({ name, value, dataset: { type } }) {
     const [, sign, rest] = pattern.exec(value.trim());
     if (rest === "") return undefined;
     if (rest === "null" && (!sign || sign === "!=")) return [`${name}:null`, !sign];
+    // Words are for the picker. The node would refuse to compare them with integers.
+    if (type === "reference" && holds === "integer" && !/^-?\d+$/.test(rest)) return undefined;
     return [`${name}:${signs[sign] ?? (textTypes.includes(type) ? "contains" : "eq")}`, rest];
 }
 
@@ -51,7 +53,7 @@ export class RecordFilters {
         byID("grid-head").replaceChildren(...columns.map((column, index) => make("div",
             { role: "columnheader", class: column.type }, index === 0 && tick,
             column.isFixed ? make("span", {}, column.name)
-                : this.#controls(column, requests.referredBy(column.name)))));
+                : this.#controls(column, requests))));
     }
 
     /** Takes the query of the URL. Returns whether the table asks for other records afterwards. */
@@ -67,15 +69,21 @@ export class RecordFilters {
         return JSON.stringify([this.conditions, this.sort]) !== before;
     }
 
+    /** Applies what has been typed, without waiting for a pause. */
+    flush() {
+        if (this.#typingTimer !== undefined) this.#change();
+    }
+
     /** The search comes first. */
     get #inputs() {
         return [...byID("records").querySelectorAll("[type=search]")];
     }
 
-    /** `target` has the requests of the collection that the column refers to. */
-    #controls({ name, type }, target) {
+    #controls({ name, type }, requests) {
+        const target = requests.referredBy(name);
         const input = make("input", {
             id: `page-filter-${name}`, type: "search", name, "data-type": target ? "reference" : type,
+            "data-holds": requests.collection.fields[name]?.type ?? type,
             "aria-label": `Filter by ${name}`, autocomplete: "off",
             placeholder: target ? "pick" : type === "set" ? "has" : textTypes.includes(type) ? "text" : "= < >",
         });
@@ -93,6 +101,8 @@ export class RecordFilters {
     }
 
     #change() {
+        clearTimeout(this.#typingTimer);
+        this.#typingTimer = undefined;
         // The reader may have left the tab meanwhile.
         if (location.hash.split(/[/?]/)[1] !== this.#name) return;
         const typed = [...this.#inputs.map(({ name, value }) => [name, value]), ["_sort", this.sort]];

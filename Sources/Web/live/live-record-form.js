@@ -4,7 +4,8 @@ import { byID, make } from "../frame/page.js";
 import { FieldInput } from "./live-record-fields.js";
 import { idTwin, matchesURL, recordName } from "./live-record-names.js";
 import { ReferenceInput } from "./live-record-reference.js";
-import { durationText, onSubmit, patch, timeElement } from "./live-view.js";
+import { RecordRequests } from "./live-record-requests.js";
+import { durationText, keepDraft, onSubmit, patch, timeElement, valueText } from "./live-view.js";
 
 function expiryText({ ttl }, record) {
     return [
@@ -45,9 +46,11 @@ function formFields(requests, record, presets) {
     return [...fields, new FieldInput("id", { type: "string", remarks: ["the node makes one if empty"] }, null, false)];
 }
 
-function referrerLinks({ access, collection }, { id }) {
-    const links = access.referrers(collection).map(({ source, field }) =>
-        make("a", { class: "element", href: matchesURL(source, field, id) }, `${source.name} · ${field}`));
+async function referrerLinks({ access, collection }, record) {
+    const links = await Promise.all(access.referrers(collection).map(async ({ source, field }) => {
+        const value = valueText(record[await new RecordRequests(access, source).referredBy(field).referredField()]);
+        return make("a", { class: "element", href: matchesURL(source, field, value) }, `${source.name} · ${field}`);
+    }));
     return links.length > 0 && ["Records that refer to this one:", links];
 }
 
@@ -65,12 +68,14 @@ export class RecordForm {
         this.onWritten = onWritten;
         onSubmit("record-form", () => this.#save());
         byID("record-fields").addEventListener("input", () => this.#showHints());
-        byID("record-body").addEventListener("click", (event) => this.#guardDraft(event));
+        byID("record-body").addEventListener("click", (event) => {
+            if (event.target.closest("a") && !event.ctrlKey && !event.metaKey && !this.#leave()) event.preventDefault();
+        });
+        keepDraft("record", () => this.#hasDraft);
         byID("record-delete").addEventListener("click", () => this.#delete());
         byID("record-cancel").addEventListener("click", () => byID("record").close());
         byID("record-history").addEventListener("click", () => {
-            byID("record").close();
-            history.open(this.#requests, this.#record.id);
+            if (this.#leave()) history.open(this.#requests, this.#record.id);
         });
     }
 
@@ -86,7 +91,7 @@ export class RecordForm {
         const [title, place] = [recordName(collection, record), record && `${collection.name} ${record.id}`];
         patch(byID("record-title"), title ?? place ?? `New record in ${collection.name}`);
         patch(byID("record-place"), record && [title && `${place} · `, "created ", timeElement(record.created_at)]);
-        patch(byID("record-referrers"), record && referrerLinks(requests, record));
+        this.#showReferrers();
         patch(byID("record-expiry"), expiryText(collection, record));
         patch(byID("record-fault"));
         patch(byID("record-delete"), "Delete");
@@ -99,12 +104,22 @@ export class RecordForm {
         (first || byID("record-title")).focus();
     }
 
-    /** A link leads away from the form. */
-    #guardDraft(event) {
-        if (!event.target.closest("a") || event.ctrlKey || event.metaKey) return;
-        if (!this.#fields.some((field) => field.isChanged)) return byID("record").close();
-        event.preventDefault();
-        patch(byID("record-fault"), "Save or cancel your changes before you follow a link.");
+    get #hasDraft() {
+        return this.#fields.some((field) => field.isEdited);
+    }
+
+    /** Closes the form unless it has a draft. Returns whether it is closed. */
+    #leave() {
+        if (this.#hasDraft) patch(byID("record-fault"), "Save or cancel your changes first.");
+        else byID("record").close();
+        return !byID("record").open;
+    }
+
+    async #showReferrers() {
+        const record = this.#record;
+        patch(byID("record-referrers"));
+        const links = record && await referrerLinks(this.#requests, record);
+        if (record === this.#record) patch(byID("record-referrers"), links);
     }
 
     #showHints() {

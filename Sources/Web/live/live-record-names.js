@@ -58,11 +58,12 @@ export function referenceText(record, { name, target }) {
 }
 
 export function referenceLink(record, column) {
-    const [id, { target }] = [record[column.name], column];
-    if (typeof id !== "string" || id === "") return valueText(id);
-    const isKnown = Boolean(record._expand?.[column.name]);
+    const { name, target } = column;
+    const id = valueText(record[name]);
+    if (id === "") return id;
+    const referred = record._expand?.[name];
     return make("a", {
-        href: recordURL(target, id), class: isKnown ? "reference" : "reference unknown",
-        title: `${target.name} ${id}${isKnown ? "" : " is missing, or your token may not read it"}`,
+        href: recordURL(target, valueText(referred?.id ?? id)), class: referred ? "reference" : "reference unknown",
+        title: `${target.name} ${id}${referred ? "" : " is missing, or your token may not read it"}`,
     }, referenceText(record, column));
 }

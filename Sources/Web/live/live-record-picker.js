@@ -13,7 +13,10 @@ function choiceRank({ id, name = "" }, text) {
     return [id === text, own === typed, own.startsWith(typed), own.includes(typed), true].indexOf(true);
 }
 
-/** The input becomes a combobox. `list` must stand beside it. A choice has an `id`, and may have a `name`. */
+/**
+ * The input becomes a combobox. `list` must stand beside it. The `id` of a choice is the text that a reference holds.
+ * A choice may have a `record` and a `name`.
+ */
 export class RecordPicker {
     #choices = [];
     #active = -1;
@@ -46,10 +49,12 @@ export class RecordPicker {
     async search(text) {
         const { requests } = this;
         // The id of a view may be a number, which a word cannot be compared with.
-        const [exact, found] = await Promise.all(
-            [text && requests.find(text).catch(() => undefined), requests.search(text, offeredRecords)]);
+        const [exact, found, field] = await Promise.all([
+            text && requests.find(text).catch(() => undefined), requests.search(text, offeredRecords),
+            requests.referredField(),
+        ]);
         const all = [exact, ...found].filter(Boolean)
-            .map((record) => ({ id: valueText(record.id), name: recordName(requests.collection, record) }));
+            .map((record) => ({ id: valueText(record[field]), record, name: recordName(requests.collection, record) }));
         return all.filter(({ id }, index) => index === 0 || id !== all[0].id)
             .sort((a, b) => (text ? choiceRank(a, text) - choiceRank(b, text) : 0));
     }

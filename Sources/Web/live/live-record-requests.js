@@ -2,6 +2,7 @@
 
 import { nextCursor } from "../client/client.js";
 import { idTwin } from "./live-record-names.js";
+import { valueText } from "./live-view.js";
 
 /** Without an index on `created_at`, each page of the newest records scans the whole collection. */
 const maximumScannedRecords = 20_000;
@@ -31,7 +32,7 @@ export class RecordRequests {
     /** The requests of the collection that a field refers to; `undefined` if there is none that the reader may read. */
     referredBy(field) {
         const target = this.access.find(this.collection.fields[field]?.references);
-        return target && new RecordRequests(this.access, target);
+        return target && new ReferenceRequests(this, field, target);
     }
 
     async search(words, limit) {
@@ -54,8 +55,13 @@ export class RecordRequests {
     }
 
     /** `undefined` if there is no such record. */
-    async find(id) {
-        return (await this.#send("GET", `${this.#path()}?${new URLSearchParams({ "id:eq": id })}`)).value[0];
+    find(id) {
+        return this.first({ "id:eq": id });
+    }
+
+    /** The first record of a list, if it has one. */
+    async first(query) {
+        return (await this.#send("GET", `${this.#path()}?${new URLSearchParams({ ...query, limit: 1 })}`)).value[0];
     }
 
     create(values) {
@@ -123,5 +129,38 @@ export class RecordRequests {
 
     #send(method, path, body) {
         return this.access.request(this.collection, method, path, body);
+    }
+}
+
+/** The requests of a collection that a field refers to. The field holds an id, or the value of a key of one field. */
+class ReferenceRequests extends RecordRequests {
+    #source;
+    #field;
+    #key;
+
+    /** `source` has the requests of the field's own collection. */
+    constructor(source, field, target) {
+        super(source.access, target);
+        this.#source = source;
+        this.#field = field;
+        this.#key = target.key?.length === 1 ? target.key[0] : undefined;
+    }
+
+    async find(value) {
+        const mayBeKey = this.#key && (this.collection.fields[this.#key].type !== "integer" || /^-?\d+$/.test(value));
+        return await super.find(value) ?? (mayBeKey ? this.first({ [`${this.#key}:eq`]: value }) : undefined);
+    }
+
+    /** `id`, or the key's field. A declaration does not tell which of them the field holds, so a stored record does. */
+    async referredField() {
+        const { fields, owner, team } = this.#source.collection;
+        const field = this.#field;
+        if (!this.#key) return "id";
+        if ([owner, team?.field].includes(field)) return this.#key;
+        const sample = await this.#source.first({ [`${field}:null`]: false, _expand: field }).catch(() => undefined);
+        const referred = sample?._expand[field];
+        const holdsKeys = referred ? valueText(referred[this.#key]) === valueText(sample[field])
+            : fields[field].type === "integer";
+        return holdsKeys ? this.#key : "id";
     }
 }

@@ -21,8 +21,11 @@ import { counted, notice, patch, quoted, valueText } from "./live-view.js";
  */
 function columnsOf({ fields, ttl, isView }, access) {
     const types = { id: { type: "string" }, ...fields, ...(!isView && { created_at: { type: "timestamp" } }) };
-    const columns = Object.entries(types)
-        .map(([name, { type, references }]) => ({ name, type, target: access.find(references) }));
+    const columns = Object.entries(types).map(([name, { type, references }]) => {
+        const target = access.find(references);
+        // An integer that refers to a record shows as a name.
+        return { name, type: target ? "string" : type, target };
+    });
     return ttl ? [...columns, { name: "expires_at", type: "timestamp", isFixed: true }] : columns;
 }
 
@@ -47,6 +50,8 @@ export class RecordTable {
     #filters = new RecordFilters(() => this.#restart());
     #widths = new ColumnWidths(byID("grid"));
     #pollsSinceFault = 0;
+    /** The first result gets the focus when it comes. */
+    #isLeavingSearch = false;
 
     constructor(node, access) {
         Object.assign(this, { node, access, list: new ScrollingList(this, byID("grid"), byID("grid-rows")) });
@@ -63,6 +68,13 @@ export class RecordTable {
         byID("schema-close").addEventListener("click", () => byID("schema").close());
         byID("history-open").addEventListener("click", () => this.history.open(this.requests));
         byID("csv").addEventListener("click", () => this.#download());
+        byID("search").addEventListener("keydown", (event) => {
+            this.#isLeavingSearch = ["ArrowDown", "Enter"].includes(event.key) && !event.isComposing;
+            if (!this.#isLeavingSearch) return;
+            event.preventDefault();
+            this.#filters.flush();
+            this.list.scrollToTop();
+        });
     }
 
     /** `query` is that of the URL. An unchanged declaration and query keep their place, also with another token. */
@@ -173,6 +185,14 @@ export class RecordTable {
         const column = /^query\.(\w+):/.exec(fault?.errors?.[0]?.location)?.[1];
         const message = fault?.isDenial ? this.access.denial(this.collection, "read", fault) : fault?.message;
         patch(byID("records-fault"), message && notice("bad", (column ? `Filter by ${column}: ` : "") + message));
+        if (this.#isLeavingSearch && (records[0] || total === 0 || fault)) this.#leaveSearch();
+    }
+
+    /** The rows of a view have no button, so the arrows scroll its table. */
+    #leaveSearch() {
+        this.#isLeavingSearch = false;
+        const row = byID("grid-rows").firstChild;
+        if (row && document.activeElement === byID("search")) (row.querySelector("button") ?? byID("grid")).focus();
     }
 
     #isNamed(field, query) {

@@ -24,6 +24,21 @@ export function onSubmit(name, action) {
     });
 }
 
+/** Keeps Escape, and the back button of a telephone, from closing the dialog `name` while it `hasDraft()`. */
+export function keepDraft(name, hasDraft) {
+    const guard = (event) => {
+        if (event.defaultPrevented || !byID(name).open || !hasDraft()) return;
+        event.preventDefault();
+        patch(byID(`${name}-fault`), "Save or cancel your changes first.");
+    };
+    byID(name).addEventListener("cancel", guard);
+    // A browser does not let a page prevent two `cancel` events in a row.
+    addEventListener("keydown", (event) => {
+        const dialog = event.target.closest("dialog") ?? byID(name);
+        if (event.key === "Escape" && !event.isComposing && dialog === byID(name)) guard(event);
+    });
+}
+
 /** A tone is a class of live.css: good, warn, bad, calm, plain or remote. */
 export function pill(tone, text) {
     return make("span", { class: `pill ${tone}` }, text);
