@@ -23,7 +23,11 @@ const event = (name, value, id) => `${id ? `id: ${id}\n` : ""}event: ${name}\nda
 const snapshot = (...ids) => event("reset", {}, "snapshot")
     + ids.map((id) => event("created", { record: { id } })).join("");
 
-const declarations = json(200, [{ name: "c" }, { name: "likes", key: ["article"] }]);
+const declarations = json(200, [
+    { name: "c", fields: { like: { references: "likes" } } }, { name: "likes", key: ["article"] },
+    { name: "notes", owner: "by", access: { read: ["owner"] } }, { name: "cards", team: {}, access: { read: ["team"] } },
+    { name: "posts", owner: "by", access: { read: ["public"] } },
+]);
 
 /** A node that passes every probe, and has the `declarations`. It gives the `answers` in turn, and repeats the last. */
 async function node(context, ...answers) {
@@ -123,6 +127,69 @@ test("a 404 is a success only for a repeated delete", async (context) => {
     const records = clientOf([await node(context, broken), await node(context, json(404, {}))]).collection("c");
     await records.delete("a");
     await assert.rejects(records.delete("a"), { status: 404, isUnconfirmed: false });
+});
+
+test("a repeated delete fails if its 404 may be a refusal", async (context) => {
+    const missing = json(404, {});
+    const after = async (read) => clientOf([await node(context, broken), await node(context, missing, read)]);
+    const refusal = { status: 404, isUnconfirmed: true };
+    for (const [name, read] of [["posts", ok], ["posts", broken], ["notes", missing], ["cards", missing], ["typo", missing]]) {
+        await assert.rejects((await after(read)).collection(name).delete("a"), refusal, name);
+    }
+    await assert.rejects((await after(ok)).request("DELETE", "/api/posts/a"), refusal);
+    await (await after(missing)).collection("posts").delete("a");
+    await (await after(missing)).request("DELETE", "/todos/by-extern-id/a");
+});
+
+test("a write fails if a proxy leads it to a page, or makes a read of it", async (context) => {
+    const redirect = (status) => json(status, {}, { Location: "/elsewhere" });
+    const login = (response) => response.writeHead(200, { "Content-Type": "text/html" }).end("<h1>Log in</h1>");
+    const behindProxy = async (...answers) => clientOf([await node(context, ...answers)]).collection("c");
+    await assert.rejects((await behindProxy(redirect(302), login)).delete("a"), /elsewhere/);
+    await assert.rejects((await behindProxy(redirect(301), json(200, []))).create({}), /elsewhere/);
+    assert.deepEqual(await (await behindProxy(redirect(308), ok)).create({}), { id: "a" });
+});
+
+/** A sorted live list. Its node's streams are ready at once, and its reads get the `answers` in turn. */
+async function followSorted(context, ...answers) {
+    const to = (path) => one.requests.filter(({ line }) => line.startsWith(`GET ${path}`));
+    const one = await node(context, (response) => (response.req.url.startsWith("/events/") ? stream(event("ready", {}, "1"))
+        : answers[Math.min(to("/api/c").length, answers.length) - 1])(response));
+    const shown = [];
+    const list = clientOf([one]).collection("c").live({ q: "x", sort: "-n", expand: "like" },
+        ({ records, error }) => shown.push(error?.status ?? [...records.keys()].join("")));
+    context.after(() => list.close());
+    return { list, shown, to };
+}
+
+test("a sorted live list outlasts a failed read, and a read from a node that is behind", async (context) => {
+    const old = json(200, [{ id: "a" }], { ETag: '"1"' });
+    const { list, shown, to } = await followSorted(context, old, json(503, {}), old, json(200, [{ id: "b" }, { id: "a" }]));
+    await until(() => shown.length > 0);
+    assert.deepEqual(to("/events").map(({ line }) => line), ["GET /events/c?q=x"]);
+    to("/events")[0].response.write(event("created", { record: { id: "b" } }));
+    await until(() => list.records.has("b"));
+    assert.deepEqual(shown, ["a", 503, "a", "ba"]);
+});
+
+test("a live list loads no referenced collection, and reads again for a record that it refers to", async (context) => {
+    const { list, to } = await followSorted(context, json(200, [{ id: "a", like: 7, _expand: { like: null } }], { ETag: '"1"' }));
+    // A read without an event is conditional.
+    const readCount = () => to("/api/c").filter((request) => !request["if-none-match"]).length;
+    const send = (text) => to("/events/likes").at(-1).response.write(text);
+    await until(() => readCount() === 2);
+    send(event("created", { record: { id: "other", article: 8 } }));
+    await until(() => to("/api/c").at(-1)["if-none-match"]);
+    assert.equal(readCount(), 2);
+    for (const text of [{ id: "7" }, { id: "k", article: 7 }].map((record) => event("created", { record })).concat(snapshot())) {
+        const before = readCount();
+        send(text);
+        await until(() => readCount() > before);
+    }
+    assert.deepEqual(to("/events/likes").map((request) => [request.line, request["last-event-id"]]),
+        Array(2).fill(["GET /events/likes", undefined]));
+    list.close();
+    await until(() => to("/events").every(({ response }) => response.destroyed));
 });
 
 test("an abort ends a request, and tries no other node", async (context) => {

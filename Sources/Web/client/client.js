@@ -7,6 +7,8 @@
  * @typedef {{ location: string, message: string, value?: unknown }} Fault
  * @typedef {{ detail?: string, errors?: Fault[], index?: number, record?: any }} Problem See RFC 9457.
  * @typedef {{ method: string, url: string, body?: unknown, headers?: Record<string, string> }} BatchRequest
+ * @typedef {{ name: string, fields: Record<string, { references?: string }>, view?: boolean, key?: string[],
+ *     owner?: string, team?: object, access?: { read?: string[] } }} Declaration
  */
 
 /**
@@ -37,6 +39,8 @@ const streamSilenceMilliseconds = 25_000;
 const reconnectMilliseconds = { first: 200, longest: 5000, longestAsked: 60_000 };
 /** A node that has answered within this time gets an unrepeatable write without a probe. */
 const trustMilliseconds = 1000;
+/** This module's own option for a stream that gives its connection to any other. */
+const spareStream = Symbol("spareStream");
 
 /** A request that has failed. */
 export class ClientError extends Error {
@@ -73,6 +77,7 @@ export class Client {
     #urls;
     #url;
     #answeredAt = -Infinity;
+    #hasHadAnswer = false;
     #timeout;
     #login;
     /** @type {Promise<string | undefined> | undefined} */
@@ -136,8 +141,12 @@ export class Client {
         if (isInDoubt && !request.isRepeatable && this.#urls.length > 1) {
             await this.request("GET", "/health/ready", { signal: options.signal }).catch(() => {});
         }
-        const { status, headers, text } = await this.#send(request, async (connection, { status, headers }) => (
-            { status, headers, text: await connection.text() }));
+        const { status, headers, text } = await this.#send(request, async (connection, response) => {
+            const { status, headers, url } = response;
+            const text = await connection.text();
+            if (request.isRead || !isDiverted(response, text)) return { status, headers, text };
+            throw new ClientError(status, { detail: `expected a node's answer to the write, found that of ${url}` });
+        });
         const parse = options.parse ?? (headers.get("Content-Type")?.includes("json") ? JSON.parse : String);
         return { value: text ? parse(text) : undefined, status, headers };
     }
@@ -170,7 +179,7 @@ export class Client {
         const { signal, parse = JSON.parse } = request.options;
         /** @type {Connection | undefined} */
         let stream;
-        const claim = { url: () => this.#url, giveUp: () => stream?.close() };
+        const claim = { url: () => this.#url, giveUp: () => stream?.close(), isSpare: spareStream in request.options };
         streamSeats.add(claim, signal);
         for (let pause = reconnectMilliseconds.first; !signal?.aborted;) {
             let leastPause = 0;
@@ -191,7 +200,7 @@ export class Client {
                 throw new ClientError();
             } catch (error) {
                 if (streamSeats.refuses(claim)) continue;
-                if (error instanceof ClientError && error.status === 429) leastPause = 1000 * (error.retryAfter ?? 0);
+                leastPause = askedPause(error);
                 emit("error", error);
             } finally {
                 if (stream) this.#streams.delete(stream);
@@ -199,8 +208,7 @@ export class Client {
                 this.#answeredAt = -Infinity;
             }
             // The clients of a failed node must not all arrive at the next one at once.
-            await delayUnlessAborted(
-                Math.min(leastPause, reconnectMilliseconds.longestAsked) + pause * (0.5 + Math.random()), signal);
+            await delayUnlessAborted(leastPause + pause * (0.5 + Math.random()), signal);
             pause = Math.min(2 * pause, reconnectMilliseconds.longest);
         }
     }
@@ -229,6 +237,10 @@ export class Client {
                         throw Object.assign(new ClientError(undefined, undefined, error), { isUnconfirmed: true });
                     }
                     errors.push(error);
+                    // A browser does not tell a page whether the node is down or has refused the page's origin.
+                    if (!this.#hasHadAnswer && error.cause instanceof TypeError && isCrossOrigin(url)) {
+                        error.message += `; if one runs, check that node.http.cors.origins has ${location.origin}`;
+                    }
                     // A query that is too slow would hold up the lists of each node in turn.
                     const isRefusal = error.status !== undefined && error.status < 500
                         || /^the query took too long/.test(error.problem?.detail ?? "");
@@ -270,8 +282,10 @@ export class Client {
             const connection = new Connection(url, await unlessAborted(login, signal), signal, this.#timeout);
             const response = await connection.open(request, syncToken);
             this.syncToken = response.headers.get("Sync-Token") ?? this.syncToken;
-            // An earlier attempt may have deleted the record.
-            const isDeleted = response.status === 404 && request.method === "DELETE" && request.isUnconfirmed;
+            this.#hasHadAnswer = true;
+            // An earlier attempt may have deleted the todo. For a record, a 404 may be a refusal.
+            const isDeleted = response.status === 404 && request.method === "DELETE" && request.isUnconfirmed
+                && request.target.startsWith("/todos/by-extern-id/");
             if (response.ok || isDeleted) return read(connection, response);
             const error = new ClientError(response.status, problemOf(await connection.text()));
             error.retryAfter = Number(response.headers.get("Retry-After")) || undefined;
@@ -385,7 +399,7 @@ export class Collection {
             return await post();
         } catch (error) {
             const mayRepeat = error instanceof ClientError && error.isUnconfirmed && !text?.includes('"$add":')
-                && await this.#hasKey(options) && JSON.stringify(body) === text;
+                && (await this.#declaration(options))?.key?.length && JSON.stringify(body) === text;
             if (!mayRepeat) throw error;
         }
         try {
@@ -403,15 +417,11 @@ export class Collection {
     }
 
     /**
-     * `false` also if no node answers, or if the caller may not read the collection.
+     * `undefined` if no node answers, or if the caller may not read the collection.
      * @param {RequestOptions} [options]
      */
-    async #hasKey(options = {}) {
-        const { headers, signal } = options;
-        const answer = await this.#client.request("GET", "/api", { headers, signal }).catch(() => undefined);
-        /** @type {{ name: string, key?: string[] }[]} */
-        const collections = answer && Array.isArray(answer.value) ? answer.value : [];
-        return collections.some(({ name, key }) => name === this.#name && key?.length);
+    async #declaration(options) {
+        return (await readableDeclarations(this.#client, options)).get(this.#name);
     }
 
     /**
@@ -439,20 +449,43 @@ export class Collection {
      * @param {RequestOptions} [options]
      */
     async delete(id, options) {
-        await this.#ask("DELETE", id, options);
+        try {
+            await this.#ask("DELETE", id, options);
+        } catch (error) {
+            const mayBeDeleted = error instanceof ClientError && error.status === 404 && error.isUnconfirmed;
+            if (!mayBeDeleted || !await this.#isGone(id, options)) throw error;
+        }
+    }
+
+    /**
+     * Judges the 404 of a delete. A node also answers 404 for the record of another owner or team.
+     * @param {string} id
+     * @param {RequestOptions} [options]
+     */
+    async #isGone(id, options = {}) {
+        const declaration = await this.#declaration(options);
+        if (!declaration) return false;
+        if (!declaration.owner && !declaration.team) return true;
+        if (!declaration.access?.read?.some((role) => ["public", "authenticated"].includes(role))) return false;
+        const { headers, signal } = options;
+        return this.get(id, { headers, signal }).then(() => false, (error) => error?.status === 404);
     }
 
     /**
      * Keeps a copy of the records that match the conditions, and calls `onChange` after each change of its state.
-     * @param {Query | null} conditions
+     * @param {Query | null} conditions May have `q`, `sort`, `expand` and `limit` too.
      * @param {(list: LiveList<T>) => void} onChange
-     * @param {Pick<RequestOptions, "headers" | "parse">} [options]
+     * @param {Pick<RequestOptions, "expand" | "headers" | "parse">} [options]
      * @returns {LiveList<T>}
      */
     live(conditions, onChange, options) {
         const query = Object.fromEntries(QueryText.entries(conditions));
         if ("snapshot" in query) throw new TypeError('query.snapshot: write "snapshot:eq" for a field of this name');
         if (options && "query" in options) throw new TypeError("the query of a list is its first argument");
+        if (options?.expand || Object.entries(query).some(ListReader.isBeyondStreams)) {
+            return new LiveList((receive) => new ListReader(this.#client, this.#name, { ...options, query }, receive),
+                onChange);
+        }
         query.snapshot = true;
         return new LiveList((receive) => this.#client.events(`/events/${this.#name}`, { ...options, query }, receive),
             onChange);
@@ -472,14 +505,15 @@ export class Collection {
 }
 
 /**
+ * `_expand` has a record or `null` for each expanded field. The row of a view has only its columns.
  * @template T
- * @typedef {T & { id: string, created_at?: string, expires_at?: string | null, _expand?: Record<string, any> }} Stored
+ * @typedef {T & { id: string, created_at: string, expires_at?: string | null, _expand?: any }} Stored
  */
 
 /** @template T */
 export class LiveList {
     /**
-     * By id, in no order. It never has half a snapshot. Without a connection it keeps the last state.
+     * By id, in the order of `sort`. It never has half a snapshot. Without a connection it keeps the last state.
      * @type {Map<string, Stored<T>>}
      */
     records = new Map();
@@ -530,6 +564,258 @@ export class LiveList {
         if (name === "ready") [this.records, this.isLive, this.error] = [this.#copy, true, undefined];
         if (name === "error") [this.isLive, this.error] = [false, data];
     }
+}
+
+/**
+ * Feeds a live list with `sort`, `expand` or `limit`. Only the node knows the order of all types, the caller's rights
+ * and the next record behind a limit. So events only tell when to read the list again, and each answer is a snapshot.
+ */
+class ListReader {
+    /** A `rest` follows each read. A check is a read without an event. */
+    static #milliseconds = { leastRest: 100, longestRest: 5000, firstCheck: 1000, poll: 2000, longestCheck: 30_000 };
+    #control = new AbortController();
+    /** Is aborted when a read is due. */
+    #alarm = new AbortController();
+    /**
+     * What has been read since the stream was ready; `undefined` without a stream.
+     * @type {{ references: ReferenceWatch, since: number, text?: string, tag?: string | null } | undefined}
+     */
+    #session;
+    #client;
+    #path;
+    #options;
+    #emit;
+
+    /** @param {[string, unknown]} parameter */
+    static isBeyondStreams([name, value]) {
+        return /^_?(sort|expand|limit)$/.test(name) && value !== undefined && value !== null;
+    }
+
+    /**
+     * @param {Client} client
+     * @param {string} name
+     * @param {RequestOptions} options
+     * @param {(name: string, data?: any) => void} emit
+     */
+    constructor(client, name, options, emit) {
+        const { signal } = this.#control;
+        const { headers, parse } = options;
+        this.#client = client;
+        this.#path = `/api/${name}?${QueryText.of(`/api/${name}`, true, options)}`;
+        this.#options = { headers, parse, signal };
+        this.#emit = emit;
+        const conditions = QueryText.entries(options.query).filter((entry) => !ListReader.isBeyondStreams(entry));
+        const wake = () => this.#alarm.abort();
+        followChanges(client, name, { headers, signal, query: Object.fromEntries(conditions) }, (event, data) => {
+            if (event === "error" || event === "ready") this.#endSession();
+            if (event === "error") return emit(event, data);
+            this.#session ??= { references: new ReferenceWatch(client, name, headers, wake), since: performance.now() };
+            wake();
+        });
+        this.#run();
+    }
+
+    close() {
+        this.#control.abort();
+        this.#alarm.abort();
+        this.#endSession();
+    }
+
+    #endSession() {
+        this.#session?.references.close();
+        this.#session = undefined;
+    }
+
+    /** Checks go on with all streams open, since a balancer may give a read to a node that lacks the event's write. */
+    async #run() {
+        const { leastRest, longestRest, firstCheck, poll, longestCheck } = ListReader.#milliseconds;
+        const { signal } = this.#control;
+        for (let check = firstCheck, rest = leastRest; !signal.aborted; await delayUnlessAborted(rest, signal)) {
+            await delayUnlessAborted(this.#session?.references.isComplete ? check : Math.min(check, poll),
+                this.#alarm.signal);
+            const isCheck = !this.#alarm.signal.aborted;
+            check = isCheck ? Math.min(2 * check, longestCheck) : firstCheck;
+            this.#alarm = new AbortController();
+            const start = performance.now();
+            try {
+                await this.#read(isCheck ? this.#session?.tag : undefined);
+                // Steady writes must not keep the node busy with one long list.
+                rest = Math.min(leastRest + 4 * (performance.now() - start), longestRest);
+            } catch (error) {
+                if (signal.aborted) return;
+                if (this.#session) this.#session.text = undefined;
+                this.#emit("error", error);
+                this.#alarm.abort();
+                rest = Math.max(Math.min(2 * rest, longestRest), askedPause(error));
+            }
+        }
+    }
+
+    /** @param {string | null} [tag] Of the last answer. */
+    async #read(tag) {
+        const session = this.#session;
+        if (!session) return;
+        const { references, since } = session;
+        const { headers, signal, parse = JSON.parse } = this.#options;
+        references.hold();
+        const answer = await this.#client.request("GET", this.#path, {
+            headers: { ...headers, ...(tag && { "If-None-Match": tag }) }, signal, cache: "no-store", parse: String,
+        }).catch((error) => {
+            if (error?.status !== 304) throw error;
+        });
+        if (session !== this.#session) return;
+        if (answer) session.tag = answer.headers.get("ETag");
+        if (answer && answer.value !== session.text) {
+            const records = parse(session.text = answer.value);
+            references.take(records);
+            this.#emit("reset");
+            for (const record of records) this.#emit("created", { record });
+            this.#emit("ready");
+        }
+        references.release();
+        // A search box makes a list for each letter. Such a list ends before it costs further requests.
+        if (performance.now() - since >= ListReader.#milliseconds.firstCheck) references.open();
+    }
+}
+
+/** Tells when a record has changed that a list refers to. It reads no record of the referenced collections. */
+class ReferenceWatch {
+    static #maximumHeldCount = 1000;
+    #control = new AbortController();
+    /**
+     * For each expanded field: the `ids` that matter, and the values that have found no record.
+     * @type {Map<string, { ids: Set<unknown>, missing: Set<unknown> }>}
+     */
+    #fields = new Map();
+    /**
+     * The fields whose stream is ready; `undefined` before `open`.
+     * @type {Set<string> | undefined}
+     */
+    #followed;
+    /** @type {{ fields: string[], record: any }[] | undefined} */
+    #held;
+    #client;
+    #name;
+    #options;
+    #onChange;
+
+    /**
+     * @param {Client} client
+     * @param {string} name The list's collection.
+     * @param {RequestOptions["headers"]} headers
+     * @param {() => void} onChange
+     */
+    constructor(client, name, headers, onChange) {
+        this.#client = client;
+        this.#name = name;
+        this.#options = { headers, signal: this.#control.signal, [spareStream]: true };
+        this.#onChange = onChange;
+    }
+
+    /** `false` with a view, with a collection that the caller may not read, or without a free connection. */
+    get isComplete() {
+        return [...this.#fields.keys()].every((field) => this.#followed?.has(field));
+    }
+
+    /** Opens one stream for each referenced collection, unless that has been done. */
+    async open() {
+        if (this.#followed || this.#fields.size === 0) return;
+        const followed = this.#followed = new Set();
+        const expanded = [...this.#fields.keys()];
+        const declarations = await readableDeclarations(this.#client, this.#options);
+        const rules = declarations.get(this.#name)?.fields;
+        for (const { name, view } of declarations.values()) {
+            const fields = expanded.filter((field) => rules?.[field]?.references === name);
+            if (view || fields.length === 0) continue;
+            followChanges(this.#client, name, this.#options, (event, { record }) => {
+                if (record) return this.#judge(fields, record);
+                if (event === "error" && !followed.has(fields[0])) return;
+                for (const field of fields) followed[event === "ready" ? "add" : "delete"](field);
+                this.#onChange();
+            });
+        }
+    }
+
+    close() {
+        this.#control.abort();
+    }
+
+    /** Keeps changes until `release`, since the answer that is under way may refer to other records. */
+    hold() {
+        this.#held = [];
+    }
+
+    release() {
+        const held = this.#held ?? [];
+        this.#held = undefined;
+        for (const { fields, record } of held) this.#judge(fields, record);
+    }
+
+    /** @param {any[]} records */
+    take(records) {
+        this.#fields = new Map(Object.keys(records[0]?._expand ?? {}).map((field) => {
+            const referring = records.filter((record) => record[field] !== null);
+            const ids = referring.flatMap((record) => [record[field], record._expand[field]?.id]);
+            const missing = referring.filter((record) => !record._expand[field]).map((record) => record[field]);
+            return [field, { ids: new Set(ids.map(comparableID)), missing: new Set(missing.map(comparableID)) }];
+        }));
+    }
+
+    /**
+     * Any value of the record counts as its key. A false match costs one read.
+     * @param {string[]} fields
+     * @param {any} record
+     */
+    #judge(fields, record) {
+        if (this.#held && this.#held.length < ReferenceWatch.#maximumHeldCount) {
+            this.#held.push({ fields, record });
+            return;
+        }
+        const isReferredTo = fields.flatMap((field) => this.#fields.get(field) ?? []).some(({ ids, missing }) =>
+            ids.has(comparableID(record.id)) || Object.values(record).some((key) => missing.has(comparableID(key))));
+        if (isReferredTo || this.#held) this.#onChange();
+    }
+}
+
+/**
+ * Is equal for an integer and its digits, however `parse` has read the integer.
+ * @param {unknown} value
+ */
+function comparableID(value) {
+    const text = typeof value === "object" ? JSON.stringify(value) : String(value);
+    return Number(text) || text;
+}
+
+/**
+ * Follows a collection without snapshots, until `options.signal` ends that. Changes may be missing before each `ready`.
+ * @param {Client} client
+ * @param {string} name
+ * @param {RequestOptions & { signal: AbortSignal }} options
+ * @param {(name: string, data: any) => void} receive
+ */
+function followChanges(client, name, options, receive) {
+    if (options.signal.aborted) return;
+    /** @returns {{ close(): void }} */
+    const connect = () => client.events(`/events/${name}`, { ...options, resumes: false }, (event, data) => {
+        if (event !== "reset") return receive(event, data);
+        // The whole collection would follow.
+        stream.close();
+        stream = connect();
+    });
+    let stream = connect();
+    options.signal.addEventListener("abort", () => stream.close());
+}
+
+/**
+ * By name. Empty if no node answers.
+ * @param {Client} client
+ * @param {RequestOptions} [options]
+ * @returns {Promise<Map<string, Declaration>>}
+ */
+async function readableDeclarations(client, options = {}) {
+    const { headers, signal } = options;
+    const all = await client.request("GET", "/api", { headers, signal }).then(({ value }) => value, () => []);
+    return new Map(Array.isArray(all) ? all.map((declaration) => [declaration.name, declaration]) : []);
 }
 
 /**
@@ -644,12 +930,13 @@ class QueryText {
     }
 }
 
-/** @typedef {{ url(): string, giveUp(): void }} SeatClaim A stream's claim to a connection. */
+/** @typedef {{ url(): string, giveUp(): void, isSpare: boolean }} SeatClaim A stream's claim to a connection. */
 
 /**
  * Keeps a connection free for requests. Without TLS a browser speaks HTTP/1.1, and has six connections to a node for
  * all of its pages. So the pages of an origin tell each other of their streams, and each computes the same five that
- * may connect: those of the visible pages that were used last. Web Locks would be simpler, but need TLS.
+ * may connect: those of the visible pages that were used last. Spare streams come after all others. Web Locks would be
+ * simpler, but need TLS.
  */
 class StreamSeats {
     static refusal = "this browser has too many live lists for a node without TLS: close one, or use https";
@@ -662,7 +949,7 @@ class StreamSeats {
     #isAsleep = false;
     /** @type {Set<SeatClaim>} */
     #claims = new Set();
-    /** @type {Map<number, { id: number, rank: number, nodes: string[], owesAnswer?: boolean }>} */
+    /** @type {Map<number, { id: number, rank: number, nodes: string[], spares?: string[], owesAnswer?: boolean }>} */
     #otherPages = new Map();
     /** @type {BroadcastChannel | undefined} */
     #channel;
@@ -684,11 +971,15 @@ class StreamSeats {
 
     /** @param {SeatClaim} claim */
     refuses(claim) {
-        const place = [...this.#claims].indexOf(claim);
-        const { id, rank, nodes } = this.#ownPage;
+        const place = [...this.#claims].filter(({ isSpare }) => isSpare === claim.isSpare).indexOf(claim);
+        const own = this.#ownPage;
+        const kind = claim.isSpare ? "spares" : "nodes";
+        const nodes = own[kind];
         if (!nodes[place]?.startsWith("http:")) return false;
-        const ahead = [...this.#otherPages.values()].filter((page) => (page.rank - rank || page.id - id) > 0)
-            .flatMap((page) => page.nodes).concat(nodes.slice(0, place));
+        const others = [...this.#otherPages.values()];
+        const ahead = others.filter((page) => (page.rank - own.rank || page.id - own.id) > 0)
+            .flatMap((page) => page[kind] ?? []).concat(nodes.slice(0, place));
+        if (claim.isSpare) ahead.push(...[own, ...others].flatMap((page) => page.nodes));
         return this.#isAsleep || ahead.filter((node) => node === nodes[place]).length >= StreamSeats.#count;
     }
 
@@ -716,8 +1007,9 @@ class StreamSeats {
     }
 
     get #ownPage() {
-        const nodes = [...this.#claims].map((claim) => originOfNode(claim.url()));
-        return { id: this.#id, rank: globalThis.document?.hidden ? 0 : this.#usedAt, nodes };
+        const [nodes, spares] = [false, true].map((isSpare) =>
+            [...this.#claims].filter((claim) => claim.isSpare === isSpare).map((claim) => originOfNode(claim.url())));
+        return { id: this.#id, rank: globalThis.document?.hidden ? 0 : this.#usedAt, nodes, spares };
     }
 
     #enforce() {
@@ -817,8 +1109,7 @@ class Connection {
         this.#signal?.addEventListener("abort", this.close);
         // With `no-store`, Chromium repeats the preflight of each request to another origin. A node lets no cache use
         // an answer without asking, so the default is never stale.
-        const isCrossOrigin = globalThis.location && originOfNode(this.url) !== location.origin;
-        const cache = options.cache ?? (isCrossOrigin ? "default" : "no-store");
+        const cache = options.cache ?? (isCrossOrigin(this.url) ? "default" : "no-store");
         const response = await this.#watched(fetch(this.url + target, {
             method, headers, body, cache, keepalive: options.keepalive, signal: this.#control.signal,
         }));
@@ -878,6 +1169,29 @@ function originOfNode(url) {
     } catch {
         return "";
     }
+}
+
+/** @param {string} url */
+function isCrossOrigin(url) {
+    return Boolean(globalThis.location) && originOfNode(url) !== location.origin;
+}
+
+/**
+ * Whether a write's success is the page of a proxy or a login, or a list: a 301 or a 302 turns a POST into a GET.
+ * @param {Response} response
+ * @param {string} text
+ */
+function isDiverted({ headers, redirected }, text) {
+    return (text !== "" && headers.get("Content-Type")?.includes("html")) || (redirected && text.startsWith("["));
+}
+
+/**
+ * The milliseconds that a 429 asks to wait, or 0.
+ * @param {unknown} error
+ */
+function askedPause(error) {
+    const seconds = error instanceof ClientError && error.status === 429 ? error.retryAfter ?? 0 : 0;
+    return Math.min(1000 * seconds, reconnectMilliseconds.longestAsked);
 }
 
 /**
