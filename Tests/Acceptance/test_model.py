@@ -9,19 +9,46 @@ import pathlib
 
 import pytest
 from harness.namespaces import hosts_denial
-from harness.nodes import Node
+from harness.nodes import ROOT, Node
 from model import differences, surface
 from model.hosts import DECLARATIONS, make_network, protect
+from model.invariants import Caveat
 from model.machine import Run
+from model.scenes import scene
+from model.scripts import BREACHES, DIFFERENCES
+
+
+def prepare_network() -> None:
+    if cause := hosts_denial():
+        pytest.skip(f"needs named network namespaces: {cause}")
+    make_network()
 
 
 @pytest.mark.exhaustive
 @pytest.mark.isolated("net")
 def test_a_cluster_equals_one_ideal_node(transport: str, pytestconfig: pytest.Config) -> None:
-    if cause := hosts_denial():
-        pytest.skip(f"needs named network namespaces: {cause}")
-    make_network()
+    prepare_network()
     Run(transport, pytestconfig.option.seed, pytestconfig.option.model_minutes).finish()
+
+
+@pytest.mark.exhaustive
+@pytest.mark.isolated("net")
+@pytest.mark.parametrize("row", differences.Row, ids=lambda row: row.value)
+def test_a_scripted_history_provokes_the_row(row: differences.Row) -> None:
+    prepare_network()
+    with scene() as played:
+        DIFFERENCES[row](played, *played.world.hosts)
+        assert played.world.tally.excused[row], "the model has not needed this excuse"
+
+
+@pytest.mark.exhaustive
+@pytest.mark.isolated("net")
+@pytest.mark.parametrize("name", BREACHES)
+def test_the_invariants_hold_when(name: str) -> None:
+    prepare_network()
+    with scene() as played:
+        BREACHES[name](played, *played.world.hosts)
+        assert not played.world.tally.caveats
 
 
 def test_each_route_and_command_has_a_step_or_a_reason(tmp_path: pathlib.Path) -> None:
@@ -36,3 +63,9 @@ def test_each_route_and_command_has_a_step_or_a_reason(tmp_path: pathlib.Path) -
 
 def test_the_excuses_are_the_rows_of_the_manual() -> None:
     assert [row.value for row in differences.Row] == differences.rows_of_manual()
+    assert list(DIFFERENCES) == list(differences.Row)
+
+
+def test_the_manual_warns_of_each_exception_from_the_invariants() -> None:
+    for page, words in (caveat.value for caveat in Caveat):
+        assert words in " ".join((ROOT / "docs" / page).read_text().split()), f"docs/{page} no longer says: {words}"

@@ -9,7 +9,8 @@ import signal
 from harness.clients import Record, same
 from harness.nodes import eventually, executable, require, run
 
-from .ideal import KEYS, Change, Ideal, Key, by_key, fields, keys_of
+from .ideal import Change, Ideal
+from .records import KEYS, Key, by_key, fields, keys_of
 from .steps import Refused, Skipped, Turn, step
 from .world import rescued
 from .writes import await_sql, run_sql
@@ -117,12 +118,13 @@ def drop(turn: Turn) -> None:
 
 @step()
 def reload(turn: Turn) -> None:
-    """Adds or removes an index."""
+    """Adds or removes an index, and chooses what a search reads, on one node."""
     host = turn.host
     declaration = host.settings["collections"][turn.collection]
     declaration["indexes"] = [] if declaration.get("indexes") else [["hits"]]
+    declaration["search"] = turn.pick([False, True, ["title", "tags"], ["text", "title", "link"]])
     count = host.log.read_text().count(RELOADED)
-    turn.world.tell(f"{host.name} reloads {turn.collection}")
+    turn.world.tell(f"{host.name} reloads {turn.collection} with search: {declaration['search']}")
     host.configuration.write_text(json.dumps(host.settings))
     host.process.send_signal(signal.SIGHUP)
     eventually(f"{host.name} has reloaded", lambda: host.log.read_text().count(RELOADED) > count)

@@ -1,4 +1,4 @@
-"""Steps of callers that may only create. The node chooses the ids: for `ratings` by their key, for `messages` freely.
+"""Steps of callers that may only create. The node chooses the ids: freely for `messages`, and else by the key.
 
 Nobody deletes such an entry, and its values only grow. So two copies merge to the greater value of each field.
 """
@@ -6,10 +6,11 @@ Nobody deletes such an entry, and its values only grow. So two copies merge to t
 from harness.clients import Record, same
 from harness.nodes import require
 
-from .ideal import Key
+from .records import Key
 from .rights import USERS
-from .steps import Turn, step
+from .steps import Skipped, Turn, step
 from .world import patiently
+from .writes import run_sql
 
 
 def note_entry(turn: Turn, key: Key, entry: Record) -> None:
@@ -47,11 +48,40 @@ def rate(turn: Turn) -> None:
 
 
 @step()
+def rate_after_sql(turn: Turn) -> None:
+    """A row from SQL keeps its own id, and still takes its key."""
+    turn.caller = turn.pick(list(USERS))
+    name, entry = turn.text(), {"author": turn.owner, "item": turn.text(), "stars": 0, "paid": False}
+    run_sql(turn.host, f"INSERT INTO ratings (id, {', '.join(entry)}) VALUES {(name, *entry.values())}")
+    patiently(turn.host.client().get, f"/api/ratings/{name}")
+    note_entry(turn, f"ratings/{name}", entry)
+    patiently(turn.host.client(turn.caller).expect, 409, "POST /api/ratings", {"item": entry["item"]})
+
+
+@step()
+def expand_authors(turn: Turn) -> None:
+    """The author of a message is the key of a profile, and not its id."""
+    def profiles() -> dict[str, Key]:
+        return {entry["author"]: key for key, entry in turn.ideal.entries.items() if key.startswith("profiles/")}
+
+    turn.caller, body = turn.pick(list(USERS)), {"item": "profile", "stars": 0}
+    if turn.owner not in profiles():
+        note_entry(turn, create(turn, "profiles", body, 201), {"author": turn.owner, **body, "paid": False})
+    turn.caller = "office"
+    messages = turn.send("GET /api/messages?expand=author").json
+    for message in messages:
+        found = message["_expand"]["author"]
+        same(found and f"profiles/{found['id']}", profiles().get(message["author"]), "the profile of an author")
+    if not messages:
+        raise Skipped
+
+
+@step()
 def send_message(turn: Turn) -> None:
     """The caller first tries to get at an entry of any node, which this node may lack."""
     turn.caller = turn.pick(list(USERS))
     client, body = turn.host.client(turn.caller), {"item": turn.text(), "stars": 0}
-    keys = sorted({key for host in turn.world.hosts for key in host.ideal.entries})
+    keys = sorted({key for host in turn.world.hosts for key in host.ideal.entries if "profiles/" not in key})
     for key in turn.chance.sample(keys, min(1, len(keys))):
         collection, name = key.split("/")
         patiently(client.expect, 422, f"POST /api/{collection}", {"id": name, **body})

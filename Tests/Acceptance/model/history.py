@@ -7,12 +7,13 @@ from harness.nodes import Failure, await_equal, require
 
 from .differences import Row
 from .hosts import Host
-from .ideal import KEYS, TEXTS, Change, Key, Write, fields, keys_of, texts, unexpired
+from .ideal import Change, Write
 from .losses import logs_without_forgotten_lives, logs_without_rescued_writes, logs_without_silent_losses
 from .merging import outcomes, undone
-from .rights import GUARDED, PROTECTED, USERS, reaches
+from .records import KEYS, TEXTS, Key, fields, keys_of, texts, unexpired
+from .rights import GUARDED, PROTECTED, reaches
 from .steps import Skipped, Turn, step
-from .world import World, read, shown
+from .world import COLLECTIONS, World, read, shown
 
 
 def admitted(turn: Turn) -> list[int]:
@@ -70,7 +71,7 @@ def history_pages(turn: Turn) -> None:
 
 def note_undo(turn: Turn, key: Key, record: Record | None, is_of_user: bool = False) -> None:
     """A user's undo writes no guarded field. If it creates the record, they are as in any create of a user."""
-    guarded = {name: record[name] for name in GUARDED} if record and is_of_user else {}
+    guarded = {name: record[name] for name in GUARDED if name in record} if record and is_of_user else {}
     values = {name: value for name, value in (record or {}).items() if name not in guarded}
     if record or turn.ideal.stored[key]:
         turn.wrote(Change(values, creator=guarded, deletes=not record, by="undo"), key)
@@ -83,8 +84,10 @@ def judge_undo(turn: Turn, key: Key, to: str, found: Record | None) -> None:
     if not found and any(write.change.by == "drop" and write.at > to for write in turn.ideal.writes[key]):
         return
 
+    keeps_expiry = turn.has_kept_expiry(key)
+
     def result(then: Record | None) -> Record | None:
-        return undone(unexpired(then, to), present)
+        return undone(unexpired(then, to), present, keeps_expiry)
 
     def results(writes: list[Write]) -> list[Record | None]:
         return [result(outcome.stored) for outcome in outcomes(writes, turn.world.rescued_until[key])]
@@ -121,18 +124,11 @@ def dismissed_writes(turn: Turn, key: Key, to: str) -> list[Write]:
 
 
 def undo_record(turn: Turn, body: Record, refusals: list[int]) -> Record | None:
-    statuses = admitted(turn) + refusals + ([403, 410] if turn.owner else [])
-    statuses += [] if turn.may("update") and turn.may("delete") else [404]
+    """Without `refusals`, it has to succeed for a caller who may update the record."""
+    statuses = admitted(turn) + refusals + ([403] if turn.owner and refusals else [])
+    statuses += [] if turn.may("update") and (turn.may("delete") or not refusals) else [404]
     found = fields(turn.send(f"POST {turn.path}/undo", body, expect=statuses).json)
     judge_version(turn, found)
-    if turn.owner and found != turn.record:
-        verb = "delete" if not found else "update" if turn.record else "create"
-        is_allowed = reaches(turn.caller, verb, turn.collection, turn.record or found)
-        if verb == "create" and found["author"] != USERS[turn.caller].sub:
-            is_allowed = is_allowed and reaches(turn.caller, "delete", turn.collection, found)
-        require(is_allowed, f"{turn.caller} may not {verb} {turn.key}, but an undo did")
-        for name in GUARDED if verb == "update" else []:
-            same(found[name], turn.record[name], f"{name} of {turn.key} after the undo of {turn.caller}")
     return found
 
 
@@ -141,7 +137,9 @@ def some_time(turn: Turn) -> str:
 
 
 def undo_to(turn: Turn, to: str) -> None:
-    found = undo_record(turn, {"to": to}, [410])
+    log = turn.ideal.log(turn.key)
+    is_known = log and turn.host.has_seen_all and all(write.change.by in ["api", "undo"] for write in log)
+    found = undo_record(turn, {"to": to}, [] if is_known and not turn.owner else [410])
     judge_undo(turn, turn.key, to, found)
     note_undo(turn, turn.key, found, bool(turn.owner))
 
@@ -164,11 +162,14 @@ def undo_to_listed_time(turn: Turn) -> None:
 def undo_to_version(turn: Turn) -> None:
     key, entry = turn.pick([one for one in turn.world.outputs["versions"][-12:] if "version" in one[1]])
     turn.aim(key)
-    listed = turn.host.client().send(f"GET {turn.path}/history")
-    expected = undone(fields(entry["record"]), turn.record)
+    listed = turn.host.client(turn.caller).send(f"GET {turn.path}/history")
+    then = fields(entry["record"])
+    expected = undone(then, turn.record, keeps_expiry=False)
     must_work = expected and listed.status == 200 and entry["version"] in [one["version"] for one in listed.json]
+    if must_work and turn.owner:
+        must_work = turn.may("update") and all(then.get(name) == turn.record.get(name) for name in GUARDED)
     found = undo_record(turn, {"version": entry["version"]}, [] if must_work else [410])
-    same(found, expected, f"the restored version of {key}")
+    same(found, undone(then, turn.record, turn.has_kept_expiry(key)), f"the restored version of {key}")
     note_undo(turn, key, found, bool(turn.owner))
 
 
@@ -185,7 +186,7 @@ def undo_collection(turn: Turn) -> None:
 
 
 def conflicts_on(host: Host, caller: str = "office") -> dict[tuple[str, ...], Record]:
-    listed = read(host, "/api/_conflicts", caller).json
+    listed = [one for one in read(host, "/api/_conflicts", caller).json if one["collection"] in COLLECTIONS]
     return {(f"{one['collection']}/{one['id']}", one["field"], one["at"], str(one["lost"])): one for one in listed}
 
 
@@ -199,6 +200,7 @@ def is_of_old_copy(world: World, host: Host, key: Key, at: str) -> bool:
 
 
 def judge_conflicts(world: World, host: Host, caller: str) -> None:
+    world.audit.judge_answer(caller, read(host, "/api/_conflicts", caller).text)
     for name, conflict in conflicts_on(host, caller).items():
         key, complaint = name[0], f"{host.name} shows {caller} a conflict of {name[0]} that %s: {conflict}"
         require(name not in host.ideal.dismissed, complaint % "was dismissed")
@@ -206,9 +208,6 @@ def judge_conflicts(world: World, host: Host, caller: str) -> None:
         if is_dropped or not host.ideal.concurrent(key):
             require(is_of_old_copy(world, host, key, conflict["at"]), complaint % "was dropped, or has no rival")
             world.excuse(Row.OLD_CONFLICT, name)
-        if conflict["field"] in TEXTS:
-            values = {conflict["lost"], conflict["kept"]} - {None}
-            require(caller not in USERS or values <= world.owned[caller], complaint % "has the text of another owner")
 
 
 def require_conflicts(host: Host) -> None:
@@ -232,12 +231,16 @@ def conflicts(turn: Turn) -> None:
 @step("POST /api/_conflicts/dismiss", weight=3)
 def dismiss(turn: Turn) -> None:
     await_equal(turn.world.side(turn.host))
-    before = conflicts_on(turn.host)
-    key, field, *_ = turn.pick(sorted(before))
+    key, field, *_ = turn.pick(sorted(conflicts_on(turn.host)))
     turn.aim(key)
-    body = {"collection": turn.collection, "id": turn.id} | ({"field": field} if turn.one_in(2) else {})
+    dismiss_conflicts(turn, {"field": field} if turn.one_in(2) else {})
+
+
+def dismiss_conflicts(turn: Turn, selection: Record) -> None:
+    key, before = turn.key, conflicts_on(turn.host)
+    body = {"collection": turn.collection, "id": turn.id} | selection
     own = {name for name in conflicts_on(turn.host, turn.caller) if name[:2] == (key, body.get("field", name[1]))}
-    allowed = {name for name in own if not turn.owner or name[1] != PROTECTED}
+    allowed = {name for name in own if not turn.owner or name[1] not in PROTECTED}
     statuses = [403] if "field" in body and allowed != own else [204] if own else [204, 404]
     turn.send("POST /api/_conflicts/dismiss", body, expect=statuses)
     same({*before} - {*conflicts_on(turn.host)}, allowed, f"the dismissed conflicts of {key}")

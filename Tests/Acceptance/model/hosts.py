@@ -26,7 +26,11 @@ ENTRY = {
     "fields": {"author": "string", "item": "string", "stars": "integer", "paid": PAID},
     "owner": "author", "access": {"read": ["office"], "create": ["owner"], "update": ["office"]},
 }
-ENTRIES = {"ratings": {**ENTRY, "key": ["author", "item"]}, "messages": ENTRY}
+ENTRIES = {
+    "ratings": {**ENTRY, "key": ["author", "item"]}, "profiles": {**ENTRY, "key": ["author"]},
+    "messages": {**ENTRY, "fields": ENTRY["fields"] | {"author": {"type": "string", "references": "profiles"}}},
+}
+TEAM = {"team": {"field": "board", "claim": "groups"}}
 
 
 def declaration(name: str, **more_fields: object) -> Record:
@@ -38,7 +42,7 @@ DECLARATIONS = {
     "collections": {
         "notes": declaration("notes") | {"search": True},
         "sessions": declaration("sessions") | {"ttl": "never"},
-        "cards": declaration("cards", board="string", paid=PAID) | {"team": {"field": "board", "claim": "groups"}},
+        "cards": declaration("cards", board="string", paid=PAID) | TEAM,
         **ENTRIES,
     },
     "views": {"scores": {
@@ -46,6 +50,17 @@ DECLARATIONS = {
         "owner": "id", "access": {"read": ["owner", "office"]},
     }},
 }
+
+
+def unequal_declarations(number: int) -> Record:
+    """The second node has a lower limit, and the third lacks a protected field."""
+    fields = {"author": "string", "title": "string", "text": "string"} | ({} if number == 3 else {"banned": PAID})
+    limits = {"records": 1 if number == 2 else 2, "record_size": "1KiB", "writes": "1000/s"}
+    common = {"owner": "author", "history": "1d", "limits": limits}
+    return {
+        "orders": {**common, "fields": fields, "access": ACCESS["orders"], "ttl": "30d"},
+        "posts": {**common, "fields": fields | {"board": "string"}, "access": ACCESS["posts"], "ttl": "never", **TEAM},
+    }
 
 
 def make_network() -> None:
@@ -81,6 +96,7 @@ class Host(Node):
         self.host = f"192.0.2.{number}"
         self.url, self.address = f"http://{self.host}:{self.port}", f"{self.host}:7946"
         self.settings |= copy.deepcopy(DECLARATIONS)
+        self.settings["collections"] |= unequal_declarations(number)
         self.settings["node"]["http"]["host"] = self.host
         self.settings["node"]["transport"]["bind_addr"] = self.address
         self.settings["node"]["database"]["collection_interval"] = 0.3

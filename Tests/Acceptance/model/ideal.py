@@ -1,49 +1,12 @@
 """One node as the manual describes it, which also remembers its writes."""
 
 import dataclasses
-import datetime
-import time
-from typing import Any
 
 from harness.clients import Record
 
+from .invariants import Request
+from .records import EMPTY, KEYS, UNEQUAL_KEYS, Key, keys_of, texts, unexpired
 from .rights import reaches
-
-# `notes/ann:1` is a collection and an id.
-Key = str
-KEYS: list[Key] = [f"{table}/{name}" for table in ["notes", "sessions"] for name in ["ann:1", "ann:2", "ben:1"]]
-KEYS += ["cards/ann:red:1", "cards/ben:red:1", "cards/ben:blue:1"]
-EMPTY: Record = {"author": None, "title": None, "text": None, "hits": 0, "tags": [], "link": None, "expires_at": None}
-# Only cards declare these.
-EMPTY |= {"board": None, "paid": False}
-# The test never writes the same text twice, except by feeding an answer back. So a text names its write.
-TEXTS = ["title", "text"]
-
-
-def keys_of(collection: str) -> list[Key]:
-    return [key for key in KEYS if key.startswith(f"{collection}/")]
-
-
-def now(ahead: float = 0) -> str:
-    """A time as nodes spell it. Such texts compare as their times do."""
-    moment = datetime.datetime.fromtimestamp(time.time() + ahead, datetime.timezone.utc)
-    return moment.isoformat(timespec="milliseconds").replace("+00:00", "Z")
-
-
-def fields(record: Record | None) -> Record | None:
-    return None if record is None else {name: record.get(name, empty) for name, empty in EMPTY.items()}
-
-
-def by_key(collection: str, records: list[Record]) -> dict[Key, Any]:
-    return {f"{collection}/{record['id']}": fields(record) for record in records}
-
-
-def texts(record: Record | None) -> set[str]:
-    return {record[name] for name in TEXTS if record and record[name]}
-
-
-def unexpired(record: Record | None, at: str | None = None) -> Record | None:
-    return None if record and record["expires_at"] and record["expires_at"] <= (at or now()) else record
 
 
 @dataclasses.dataclass
@@ -53,9 +16,11 @@ class Change:
     values: Record = dataclasses.field(default_factory=dict)
     add: int = 0
     elements: dict[str, bool] = dataclasses.field(default_factory=dict)
-    # The guarded fields of a user's new record. They lose to any written value.
+    # The guarded fields of a user's new record. They lose to any written value, unless an undo revives them.
     creator: Record = dataclasses.field(default_factory=dict)
     deletes: bool = False
+    # Staff chooses the expiry with `?ttl`.
+    pins: bool = False
     # One of api, sql, undo, import, compact and drop.
     by: str = "api"
     # The writes whose increments are in the total of an exported record.
@@ -107,6 +72,11 @@ class Ideal:
             key: max(sources, key=lambda source: len(source.writes[key])).stored[key] if sources else None
             for key in KEYS
         }
+        # For the invariants: the requests that have reached the node, and what it has last shown of UNEQUAL_KEYS.
+        self.requests: dict[Key, frozenset[Request]] = {
+            key: frozenset().union(*(source.requests[key] for source in sources)) for key in KEYS + UNEQUAL_KEYS
+        }
+        self.observed: dict[Key, Record | None] = dict(sources[0].observed) if sources else {}
         # The key, field, time and origin of each dismissed conflict.
         self.dismissed: set[tuple[str, ...]] = set().union(*(source.dismissed for source in sources))
         # The records of entries.py.

@@ -4,8 +4,9 @@ import dataclasses
 import itertools
 from collections.abc import Iterator
 
-from .ideal import EMPTY, Change, Write
+from .ideal import Change, Write
 from .merging import MOST_CHOICES
+from .records import EMPTY
 
 # A part of a write is this, or the name of a field, or an element of the set.
 DELETE = "delete"

@@ -1,7 +1,4 @@
-"""The state machine. Hypothesis chooses the steps, while the nodes go through one past after another.
-
-A cluster outlives many of Hypothesis's examples, since a start takes longer than most examples do.
-"""
+"""A random run: steps are drawn from a deck, while the nodes go through one past after another."""
 
 import collections
 import itertools
@@ -10,72 +7,48 @@ import time
 import traceback
 from collections.abc import Iterator
 
-import hypothesis
 import pytest
-from hypothesis import stateful, strategies
-from hypothesis.configuration import set_hypothesis_home_dir
 
-from . import admin, entries, history, reads, writes  # noqa: F401 (they add their steps)
-from .differences import Row, rows_of_manual
-from .hosts import WORK, Host
+from . import admin, entries, history, reads, unequal, writes  # noqa: F401 (they add their steps)
+from .differences import Row
+from .hosts import Host
+from .invariants import Caveat
 from .pasts import PASTS
+from .records import KEYS, UNEQUAL_KEYS
 from .steps import STEPS, Cue, Refused, Skipped, Turn, Unknown
-from .world import COLLECTIONS, Spent, World
+from .world import COLLECTIONS, Spent, Tally, World
 
 STEPS_IN_A_PHASE = 30
 # A run goes on until each step has succeeded, but for no more than so many further clusters.
 FURTHER_CLUSTERS = 12
 LAST_STEPS = 6
-SETTINGS = hypothesis.settings(
-    max_examples=20, stateful_step_count=50, deadline=None, database=None, derandomize=False,
-    phases=[hypothesis.Phase.generate], suppress_health_check=list(hypothesis.HealthCheck),
-)
-
-
-class Machine(stateful.RuleBasedStateMachine):
-    def __init__(self, run: "Run") -> None:
-        super().__init__()
-        self.run = run
-
-    @stateful.rule(card=strategies.integers(0, 255))
-    def step(self, card: int) -> None:
-        """Raises nothing, since Hypothesis would replay a failure on nodes that have moved on."""
-        run = self.run
-        try:
-            if not run.has_ended and (cue := next(run.cues, None)):
-                run.take(cue.step or run.draw(card), cue.host)
-                return
-        except Exception as error:
-            run.failure = error
-        run.has_ended = True
+# The steps that write the key of their cue.
+RIVALS = ["patch"] * 5 + ["put", "put", "post", "delete", "sql", "undo_to_time"]
+RIVAL_ATTEMPTS = 4
 
 
 class Run:
     def __init__(self, transport: str, seed: int, minutes: float) -> None:
         self.transport, self.seed, self.deadline = transport, seed, time.monotonic() + minutes * 60
         self.results: collections.Counter[tuple[str, str]] = collections.Counter()
-        self.excused: collections.Counter[Row] = collections.Counter()
+        self.tally = Tally()
         self.chance = random.Random(seed)
         self.further = itertools.count()
         self.deck: list[str] = []
         self.cues = self.schedule()
         self.world: World | None = None
-        self.has_ended = False
-        self.failure: Exception | None = None
 
     def finish(self) -> None:
-        set_hypothesis_home_dir(WORK / "hypothesis")
         try:
-            while not self.has_ended:
-                machine = hypothesis.seed(self.chance.getrandbits(64))(lambda: Machine(self))
-                stateful.run_state_machine_as_test(machine, settings=SETTINGS)
+            while cue := next(self.cues, None):
+                self.take(cue)
+        except Exception as error:
+            raise pytest.fail.Exception(self.report(error), pytrace=False) from None
         finally:
             self.cues.close()
             print(self.summary())
-        if self.failure:
-            pytest.fail(self.report(self.failure), pytrace=False)
         assert not self.unproved(), "these never succeeded"
-        assert {row.value for row in self.excused} <= set(rows_of_manual())
+        assert not self.tally.is_thin, "less than half of the merges had concurrent writes"
 
     def report(self, error: Exception) -> str:
         """The cause and the last steps come first, since the summary of a run shows only the start of a failure."""
@@ -83,15 +56,18 @@ class Run:
         head = [f"{type(error).__name__}: {error}", f"--seed {self.seed} -k {self.transport}; the last steps:"]
         return "\n".join([*head, *story[-LAST_STEPS:], "", "All steps of this cluster:", *story, "", trace])
 
-    def draw(self, card: int) -> str:
-        """A deck keeps the steps to their weights. With a rule for each, Hypothesis mostly takes the first one."""
+    def draw(self) -> str:
+        """A deck keeps the steps to their weights."""
         if not self.deck:
             self.deck = [name for name, step in STEPS.items() for _ in range(step.weight)]
             self.chance.shuffle(self.deck)
-        return self.deck.pop(card % len(self.deck))
+        return self.deck.pop()
 
-    def take(self, name: str, host: Host) -> None:
+    def take(self, cue: Cue) -> None:
+        name, host = cue.step or self.draw(), cue.host
         turn, result = Turn(self.world, host, random.Random(self.chance.getrandbits(64))), "done"
+        if cue.key:
+            turn.aim(cue.key)
         try:
             STEPS[name].take(turn)
         except (Refused, Skipped, Unknown) as end:
@@ -112,13 +88,16 @@ class Run:
 
     def schedule(self) -> Iterator[Cue]:
         while time.monotonic() < self.deadline or next(self.further) <= FURTHER_CLUSTERS:
-            self.world = World(self.transport, self.excused)
+            self.world = World(self.transport, self.tally)
             try:
                 self.world.open()
                 yield from self.phase(self.world.hosts[0])
                 for name in sorted(PASTS, key=lambda name: (self.results[name, "done"] > 0, self.chance.random())):
                     yield from self.live_through(name)
-                    if time.monotonic() >= self.deadline and not self.unproved():
+                    # A node that was down only catches up, so cuts have to make up for those pasts.
+                    if self.tally.is_thin:
+                        yield from self.live_through("cut_off")
+                    if time.monotonic() >= self.deadline and not self.unproved() and not self.tally.is_thin:
                         return
             except Spent:
                 continue
@@ -140,9 +119,25 @@ class Run:
         """The node with the special past takes half of the steps."""
         for _ in range(STEPS_IN_A_PHASE):
             yield Cue(self.chance.choice(self.world.running + [special] * special.is_up))
+        if special.is_up and special.is_cut:
+            yield from self.contend(special)
+
+    def contend(self, special: Host) -> Iterator[Cue]:
+        """Lets both sides of a cut write each record but one, which shows that a lone write survives."""
+        for key in self.chance.sample(KEYS, len(KEYS) - 1) + UNEQUAL_KEYS:
+            pair = [special, self.chance.choice([host for host in self.world.running if not host.is_cut])]
+            self.chance.shuffle(pair)
+            for host in pair * RIVAL_ATTEMPTS:
+                if self.world.only_follows(host, key):
+                    yield Cue(host, self.chance.choice(RIVALS), key) if key in KEYS else Cue(host, "try_rights")
 
     def summary(self) -> str:
         kinds = ["done", "refused", "unknown", "skipped"]
         lines = [f"\n{self.transport:22}" + "".join(f"{kind:>9}" for kind in kinds)]
         lines += [f"{name:22}" + "".join(f"{self.results[name, kind]:9}" for kind in kinds) for name in STEPS | PASTS]
-        return "\n".join([*lines, "excused: " + ", ".join(f"{row.value} {self.excused[row]}" for row in Row)])
+        tally = self.tally
+        return "\n".join([
+            *lines, f"merges: {tally.merges}, with concurrent writes: {tally.concurrent_merges}",
+            "excused: " + ", ".join(f"{row.value} {tally.excused[row]}" for row in Row),
+            "caveats: " + ", ".join(f"{caveat.name.lower()} {tally.caveats[caveat]}" for caveat in Caveat),
+        ])

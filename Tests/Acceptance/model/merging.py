@@ -11,7 +11,9 @@ from typing import Any
 from harness.clients import Record
 
 from .differences import Row
-from .ideal import EMPTY, Ideal, Key, Write, unexpired
+from .ideal import Ideal, Write
+from .records import EMPTY, Key, unexpired
+from .rights import OWNERSHIP
 
 Excuse = tuple[Row, Write]
 # Where the manual says "may": what happens to which write.
@@ -30,7 +32,6 @@ class Outcome:
     # The record, expired or not.
     stored: Record | None
     excuses: set[Excuse]
-    chosen: set[Choice]
 
 
 def outcomes(log: list[Write], rescued_until: int) -> Iterator[Outcome]:
@@ -46,11 +47,11 @@ def outcomes_by(chosen: set[Choice], log: list[Write]) -> Iterator[Outcome]:
     excuses = {(ROWS[what], write) for what, write in chosen}
     life = last_life(log, chosen, excuses)
     if not life:
-        yield Outcome(None, excuses, chosen)
+        yield Outcome(None, excuses)
         return
     for found in itertools.product(*(candidates(life, name, chosen) for name in EMPTY)):
         values, further = zip(*found, strict=True)
-        yield Outcome(dict(zip(EMPTY, values, strict=True)), excuses.union(*further), chosen)
+        yield Outcome(dict(zip(EMPTY, values, strict=True)), excuses.union(*further))
 
 
 def since_last_common_delete(log: list[Write]) -> list[Write]:
@@ -90,8 +91,9 @@ def begins(write: Write) -> bool:
 
 
 def may_begin_anew(write: Write) -> bool:
-    """An undo does if it goes back across a second create."""
-    return write.change.by == "undo" and bool(write.before and write.after) and sum(map(begins, write.seen)) > 1
+    """Staff's undo does if it goes back across a second create."""
+    is_whole = write.change.by == "undo" and not write.change.creator
+    return is_whole and bool(write.before and write.after) and sum(map(begins, write.seen)) > 1
 
 
 def is_anew(write: Write, chosen: set[Choice]) -> bool:
@@ -150,7 +152,7 @@ def last_life(log: list[Write], chosen: set[Choice], excuses: set[Excuse]) -> li
 def written(write: Write, chosen: set[Choice]) -> tuple[Record, Record]:
     """The values that a write names, and those that it replaces."""
     if is_anew(write, chosen):
-        return {name: value for name, value in write.after.items() if name not in write.change.creator}, EMPTY
+        return write.after, EMPTY
     return write.change.values, write.before or EMPTY
 
 
@@ -159,9 +161,27 @@ def candidates(life: list[Write], name: str, chosen: set[Choice]) -> Iterator[tu
     if name == "tags":
         yield from (elements(life, chosen, keeps) for keeps in [False, True])
         return
+    revivals = [write for write in life if write.creates and write.change.by == "undo" and write.change.creator]
+    for sources in itertools.product(*(grants(write, name) for write in revivals if name in OWNERSHIP)):
+        yield from latest(sorted({*life, *filter(None, sources)}, key=lambda write: write.number), name, chosen)
+
+
+def grants(undo: Write, name: str) -> set[Write | None]:
+    """A user's undo revives an owner or a team as of the write that gave it. `None` is the user's own create.
+
+    The model does not know that write, so these are the weakest and the strongest one that fit.
+    """
+    fitting = [old for old in undo.seen if old.after and old.after[name] == undo.after[name]]
+    found = [None for old in fitting if old.creates and old.change.creator and old.change.by == "api"]
+    found += sorted((old for old in fitting if name in written(old, set())[0]), key=lambda old: old.number)
+    return {found[0], found[-1]} if found else {None}
+
+
+def latest(life: list[Write], name: str, chosen: set[Choice]) -> Iterator[tuple[Any, set[Excuse]]]:
+    """The last value that was written, and those that it may have left alone."""
     found: list[Any] = []
     passed: set[Excuse] = set()
-    creators = [old.change.creator for old in reversed(life) if old.creates or is_anew(old, chosen)]
+    creators = [old.change.creator for old in reversed(life) if old.creates]
     creator = next(filter(None, creators), {})
     for write in [*(write for write in reversed(life) if name in written(write, chosen)[0]), None]:
         values, replaced = written(write, chosen) if write else (EMPTY | creator, EMPTY)
@@ -216,8 +236,8 @@ def has_old_values(key: Key, found: Record | None, cluster: Ideal, old: Ideal) -
     return all(found[name] in [side[name] for side in sides] for name in plain) and tags.issuperset(found["tags"])
 
 
-def undone(then: Record | None, present: Record | None) -> Record | None:
+def undone(then: Record | None, present: Record | None, keeps_expiry: bool) -> Record | None:
     """What an undo to a version gives. Its expiry is final unless the record has outlived it."""
-    if then and not unexpired(then):
+    if then and (keeps_expiry or not unexpired(then)):
         return {**then, "expires_at": present["expires_at"]} if present else None
     return then

@@ -100,7 +100,7 @@ def cut_off(world: World, host: Host, chance: random.Random) -> Iterator[None]:
     """A third node may be down while the two sides meet."""
     cut(world, host)
     yield
-    if chance.randrange(2):
+    if chance.randrange(3) == 0:
         stop(world, third := other_than(world, host, chance))
         rejoin(world, host)
         yield
@@ -155,23 +155,30 @@ def restored(world: World, host: Host, chance: random.Random) -> Iterator[Cue | 
         yield
     if not world.outputs["backups"]:
         raise Skipped
-    backup = chance.choice(world.outputs["backups"])
+    restore(world, host, chance.choice(world.outputs["backups"]))
+    yield from come_back(world, host, bool(chance.randrange(2)))
+
+
+def restore(world: World, host: Host, backup: Backup) -> None:
     stop(world, host)
     host.wipe()
     world.tell(f"-- {host.name} is restored from {backup.path.name}")
     run(executable(), "restore", backup.path, host.database)
     host.ideal = Ideal(backup.ideal)
     world.old_copies = Ideal(world.old_copies, host.ideal)
-    yield from come_back(world, host, bool(chance.randrange(2)))
+
+
+def evict(world: World, host: Host, member: Host) -> None:
+    cut(world, host)
+    operate(world, member, "evict", "--force", host.name)
+    host.is_outside = True
+    world.old_copies = Ideal(world.old_copies, host.ideal)
 
 
 @past("evict", "POST /admin/evict")
 def evicted(world: World, host: Host, chance: random.Random) -> Iterator[Cue | None]:
     """The cluster gets time to collect its deletes. If it is slower, the node has only less to rescue."""
-    cut(world, host)
-    operate(world, member := other_than(world, host, chance), "evict", "--force", host.name)
-    host.is_outside = True
-    world.old_copies = Ideal(world.old_copies, host.ideal)
+    evict(world, host, member := other_than(world, host, chance))
     yield
     yield Cue(member, "delete_shared_record")
     end = time.monotonic() + 5

@@ -6,10 +6,21 @@ import json
 from harness.clients import Record, Stream, same
 from harness.nodes import require
 
-from .hosts import ENTRIES, TARGETS
-from .ideal import Key, by_key, fields, texts
+from .hosts import ENTRIES, TARGETS, Host
+from .records import TEXTS, Key, by_key, collection_of, fields, texts
+from .rights import reaches
 from .steps import Turn, step
-from .world import COLLECTIONS, patiently
+from .world import COLLECTIONS, UNEQUAL_COLLECTIONS, patiently
+
+
+def searched(host: Host, collection: str) -> list[str]:
+    declared = host.settings["collections"][collection].get("search")
+    return declared if isinstance(declared, list) else [*TEXTS, "author", "board", "link"]
+
+
+def is_found(turn: Turn, record: Record, word: str) -> bool:
+    values = [record[name] or "" for name in searched(turn.host, turn.collection)]
+    return any(word in text for value in values for text in (value if isinstance(value, list) else [value]))
 
 
 def some_query(turn: Turn) -> tuple[str, dict[Key, Record]]:
@@ -19,8 +30,9 @@ def some_query(turn: Turn) -> tuple[str, dict[Key, Record]]:
         ("author=ben", lambda record: record["author"] == "ben"),
         ("hits:gte=40", lambda record: record["hits"] >= 40),
         ("tags:has=a", lambda record: "a" in record["tags"]),
-        ("q=1", lambda record: any("1" in text for text in [*texts(record), record["link"] or ""])),
-        ("q=BEN", lambda record: record["author"] == "ben" or "ben" in (record["link"] or "")),
+        ("q=1", lambda record: is_found(turn, record, "1")),
+        ("q=BEN", lambda record: is_found(turn, record, "ben")),
+        ("q=c", lambda record: is_found(turn, record, "c")),
     ])
     return query, {key: one for key, one in turn.ideal.records(turn.collection, turn.caller).items() if holds(one)}
 
@@ -50,14 +62,16 @@ def get_with_token(turn: Turn) -> None:
 
 @step("GET /api/{name}")
 def list_pages(turn: Turn) -> None:
-    """Each page comes from any node of the side."""
+    """Each page comes from any node of the side that searches the same fields."""
+    names = searched(turn.host, turn.collection)
+    hosts = [host for host in turn.world.side(turn.host) if searched(host, turn.collection) == names]
     query, expected = some_query(turn)
     path, found = f"/api/{turn.collection}?{query}&sort=hits&limit=2&count=true", []
     while path and len(found) <= len(expected):
         answer = turn.send(f"GET {path}")
         same(int(answer.headers["X-Total-Count"]), len(expected), "the count")
         found += by_key(turn.collection, answer.json).items()
-        path, turn.host = answer.next, turn.pick(turn.world.side(turn.host))
+        path, turn.host = answer.next, turn.pick(hosts)
     same(found, sorted(expected.items(), key=lambda item: (item[1]["hits"], item[0])), "the pages")
 
 
@@ -66,7 +80,7 @@ def search(turn: Turn) -> None:
     """Looks for a text that the record has, or once had."""
     word = turn.pick(sorted({text for write in turn.ideal.writes[turn.key] for text in texts(write.after)}) or ["t10"])
     records = turn.ideal.records(turn.collection, turn.caller)
-    expected = {key: one for key, one in records.items() if any(word in text for text in texts(one))}
+    expected = {key: one for key, one in records.items() if is_found(turn, one, word)}
     same(by_key(turn.collection, turn.send(f"GET /api/{turn.collection}?q={word}").json), expected, "the search")
 
 
@@ -108,6 +122,9 @@ def totals(turn: Turn) -> None:
     counts = {one["name"]: one["count"] for one in turn.send("GET /api").json if not one.get("view")}
     readable = {name: len(turn.ideal.records(name, turn.caller)) for name in COLLECTIONS}
     readable |= {name: sum(key.startswith(name) for key in turn.ideal.entries) for name in ENTRIES if not turn.owner}
+    for name in UNEQUAL_COLLECTIONS:
+        records = [record for key, record in turn.ideal.observed.items() if collection_of(key) == name]
+        readable[name] = sum(reaches(turn.caller, "read", name, record) for record in records)
     same(counts, readable, "the counts")
     expected = scores(turn, "sessions")
     same({row["id"]: row["hits"] for row in turn.send("GET /api/scores").json}, expected, "the view")

@@ -19,14 +19,16 @@ USERS = {
     "former-ann": User("ann", []), "former-ben": User("ben", ["blue"]),
 }
 OF_OWNERS = {"read": ["owner", "office"], "write": ["owner", "office"]}
+OF_TEAMS = {"read": ["owner", "team", "office"], "write": ["team", "office"], "delete": ["owner", "office"]}
 ACCESS = {
-    "notes": OF_OWNERS, "sessions": OF_OWNERS,
-    "cards": {"read": ["owner", "team", "office"], "write": ["team", "office"], "delete": ["owner", "office"]},
+    "notes": OF_OWNERS, "sessions": OF_OWNERS, "cards": OF_TEAMS,
+    "orders": OF_OWNERS | {"delete": ["office"]}, "posts": OF_TEAMS,
 }
-# The field with a `write` of its own.
-PROTECTED = "paid"
+OWNERSHIP = ["author", "board"]
+# The fields with a `write` of their own.
+PROTECTED = ["paid", "banned"]
 # No user changes these fields.
-GUARDED = ["author", "board", PROTECTED]
+GUARDED = OWNERSHIP + PROTECTED
 
 
 def reaches(caller: str, verb: str, collection: str, record: Record | None) -> bool:

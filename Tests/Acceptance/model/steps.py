@@ -12,9 +12,10 @@ from harness.nodes import NO_ANSWER, await_equal, require
 
 from .differences import Row
 from .hosts import Host
-from .ideal import KEYS, Change, Key, keys_of, now
+from .ideal import Change
+from .records import KEYS, Key, collection_of, keys_of, now
 from .rights import USERS, reaches
-from .world import COLLECTIONS, World, read
+from .world import COLLECTIONS, World, read, shown
 
 
 class Refused(Exception):
@@ -38,10 +39,11 @@ class Step:
 
 @dataclasses.dataclass
 class Cue:
-    """The node of the next step, and the step's name unless it is drawn."""
+    """The node of the next step, and the step's name and key unless they are drawn."""
 
     host: Host
     step: str | None = None
+    key: Key | None = None
 
 
 STEPS: dict[str, Step] = {}
@@ -114,7 +116,7 @@ class Turn:
         self, request: str, body: object = None, headers: dict[str, str] | None = None, *, expect: int | list[int] = 200
     ) -> Answer:
         """Returns a success, and raises `Refused` for an expected error."""
-        said = [json.dumps(part) for part in [body, headers] if part]
+        said = [f"{json.dumps(part):.600}" for part in [body, headers] if part]
         self.world.tell(" ".join([self.host.name, self.caller, request, *said]))
         try:
             answer = self.host.client(self.caller).send(request, body, headers)
@@ -122,6 +124,7 @@ class Turn:
             require(self.host.process.poll() is None, f"{self.host.name} has ended")
             raise Refused if request.startswith("GET") else Unknown from error
         self.world.story[-1] += f" -> {answer.status}"
+        self.world.audit.judge_answer(self.caller, answer.text, [request, body])
         if answer.status == 503:
             raise Refused if request.startswith("GET") else Unknown
         statuses = expect if isinstance(expect, list) else [expect]
@@ -134,8 +137,10 @@ class Turn:
     def command(self, *words: object, caller: str = "admin", text: str = "", refusal: str | None = None) -> str:
         """The output of a success. Raises `Refused` for a failure whose message has the words of `refusal`."""
         self.world.tell(f"{self.host.name} {caller} $ {' '.join(map(str, words))}")
+        self.caller = caller
         result = self.host.command(*words, caller=caller, text=text)
         self.world.story[-1] += f" -> {result.returncode} {' '.join(result.stderr.split()):.300}"
+        self.world.audit.judge_answer(caller, result.stdout + result.stderr, words)
         if result.returncode == 1 and refusal is not None and refusal in result.stderr:
             raise Refused
         if result.returncode == 1 and any(word in result.stderr for word in ["503", "not ready", "no answer"]):
@@ -143,9 +148,20 @@ class Turn:
         require(result.returncode in [0, 3], f"{words[0]} ended with {result.returncode}: {result.stderr}")
         return result.stdout
 
+    def has_kept_expiry(self, key: Key) -> bool:
+        """Whether the caller's update, which the ideal node still lacks, has met an expiry that staff chose."""
+        end = (self.ideal.record(key) or {}).get("expires_at")
+        changes = [write.change for write in self.ideal.writes[key] if write.change.values.get("expires_at") == end]
+        if not self.owner or not any(change.pins for change in changes):
+            return False
+        # An import or an undo has repeated that time, with the pin or without.
+        return len(changes) == 1 or shown(self.host, collection_of(key)).get(key, {}).get("expires_at") == end
+
     def wrote(self, change: Change, key: Key | None = None) -> None:
         self.has_written = True
-        self.world.write(self.host, key or self.key, change, self.start)
+        if change.by != "sql" and self.has_kept_expiry(key or self.key):
+            change.values.pop("expires_at", None)
+        self.world.write(self.host, "admin" if change.by == "sql" else self.caller, key or self.key, change, self.start)
 
     def conclude(self) -> None:
         """Compares the nodes of this side with their ideal node. A token must be enough to see a write."""

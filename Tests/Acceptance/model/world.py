@@ -1,6 +1,7 @@
 """One cluster, the ideal node of each of its sides, and the outputs that later steps feed back."""
 
 import collections
+import dataclasses
 import itertools
 import json
 import pathlib
@@ -15,11 +16,14 @@ from harness.nodes import PATIENCE_SECONDS, Failure, await_equal, await_settled
 
 from .differences import Row
 from .hosts import ENTRIES, ENTRY, NUMBERS, WORK, Host
-from .ideal import KEYS, Change, Ideal, Key, Write, by_key, now, texts, unexpired
-from .merging import Choice, Outcome, has_old_values, outcomes, outcomes_by, since_last_common_delete
-from .rights import ACCESS, USERS, reaches
+from .ideal import Change, Ideal, Write
+from .invariants import Audit, Breach, Caveat, Request, may_have_old_values
+from .merging import Outcome, has_old_values, outcomes
+from .records import KEYS, UNEQUAL_KEYS, Key, by_key, collection_of, now, unexpired
+from .rights import reaches
 
-COLLECTIONS = list(ACCESS)
+COLLECTIONS = list(dict.fromkeys(map(collection_of, KEYS)))
+UNEQUAL_COLLECTIONS = list(dict.fromkeys(map(collection_of, UNEQUAL_KEYS)))
 # A node deletes an expired record no sooner than this.
 SWEEP_SECONDS = 3
 
@@ -62,11 +66,27 @@ def rescued(host: Host) -> dict[Key, Record]:
     return {f"{line['_collection']}/{line['id']}": line for line in lines}
 
 
+@dataclasses.dataclass
+class Tally:
+    """What all clusters of a run have met."""
+
+    excused: collections.Counter[Row] = dataclasses.field(default_factory=collections.Counter)
+    caveats: collections.Counter[Caveat] = dataclasses.field(default_factory=collections.Counter)
+    # A merge is one record on nodes that meet with different writes. In a concurrent one, no node has all of them.
+    merges: int = 0
+    concurrent_merges: int = 0
+
+    @property
+    def is_thin(self) -> bool:
+        return self.concurrent_merges * 2 < self.merges
+
+
 class World:
-    def __init__(self, transport: str, excused: collections.Counter[Row]) -> None:
+    def __init__(self, transport: str, tally: Tally) -> None:
         self.folder = pathlib.Path(tempfile.mkdtemp(dir=WORK))
         self.hosts = [Host(self.folder, number, transport) for number in NUMBERS]
-        self.excused = excused
+        self.tally = tally
+        self.audit = Audit(tally.caveats)
         self.counted: set[tuple[Row, object]] = set()
         self.story: list[str] = []
         self.numbers = itertools.count(1)
@@ -74,8 +94,6 @@ class World:
         self.rescued_until: dict[Key, int] = collections.defaultdict(int)
         # The writes that nodes had when they were restored or evicted.
         self.old_copies = Ideal()
-        # The texts that records have had while each user could read them.
-        self.owned: dict[str, set[str]] = collections.defaultdict(set)
         # For each author and item.
         self.rating_keys: dict[tuple[str, str], Key] = {}
 
@@ -97,7 +115,7 @@ class World:
         """Counts a difference, once for each cause."""
         if cause is None or (row, cause) not in self.counted:
             self.counted.add((row, cause))
-            self.excused[row] += 1
+            self.tally.excused[row] += 1
 
     @property
     def running(self) -> list[Host]:
@@ -109,28 +127,42 @@ class World:
     def lacks_writes(self, host: Host, key: Key) -> bool:
         return any(other.ideal.writes[key] - host.ideal.writes[key] for other in self.hosts)
 
-    def write(self, host: Host, key: Key, change: Change, at: str) -> None:
+    def only_follows(self, host: Host, key: Key) -> bool:
+        """Whether the other side of a cut has all of this node's writes to the key."""
+        others = [other for other in self.running if other.is_cut != host.is_cut]
+        return any(host.ideal.requests[key] <= other.ideal.requests[key] for other in others)
+
+    def write(self, host: Host, caller: str, key: Key, change: Change, at: str) -> None:
+        """The step goes on to compare the nodes with this write, so the invariants get only what they have shown."""
         ideal = host.ideal
-        ideal.take(key, Write(next(self.numbers), at, change, ideal.writes[key], ideal.stored[key], host.is_outside))
+        write = Write(next(self.numbers), at, change, ideal.writes[key], ideal.stored[key], host.is_outside)
+        ideal.take(key, write)
         self.note(key, ideal.stored[key])
+        if write.before or write.after or reaches(caller, "delete", collection_of(key), write.stored):
+            named = {name for name in change.values if name != "expires_at" or change.pins}
+            self.note_request(host, caller, key, write.before, write.after, named, change.by in ["undo", "compact"])
         for other in self.hosts:
             other.has_seen_all &= other.ideal is ideal
 
     def note(self, key: Key, record: Record | None) -> None:
         self.tell(f"    {key} = {record and list(record.values())}")
-        self.note_readers(key, record)
 
-    def note_readers(self, key: Key, record: Record | None) -> None:
-        for user in USERS:
-            if reaches(user, "read", key.split("/")[0], record):
-                self.owned[user] |= texts(record)
+    def note_request(
+        self, host: Host, caller: str, key: Key, before: Record | None, after: Record | None, named: set[str],
+        restores: bool,
+    ) -> None:
+        seen = host.ideal.requests[key]
+        request = Request(next(self.numbers), caller, key, before, after, named, restores, seen, host.is_outside)
+        self.audit.judge_request(request)
+        host.ideal.requests[key] |= {request}
 
-    def note_handovers(self, key: Key, log: list[Write], known: frozenset[Write], chosen: set[Choice]) -> None:
-        """Missed writes may arrive one by one. So a new owner gets texts that a later one of them replaces."""
-        for write in set(log) - known:
-            arrived = since_last_common_delete([one for one in log if one in known | write.seen | {write}])
-            for choices in [set(), {choice for choice in chosen if choice[1] in arrived}]:
-                self.note_readers(key, next(outcomes_by(choices, arrived)).stored)
+    def observe(self, host: Host, collection: str) -> dict[Key, Record]:
+        """The records on this node's side, with all fields that its nodes declare."""
+        fullest = max(self.side(host), key=lambda one: len(one.settings["collections"][collection]["fields"]))
+        records = read(fullest, f"/api/{collection}").json
+        # A node that lacks the field gives its new records no default.
+        records = [record | {"banned": bool(record["banned"])} if "banned" in record else record for record in records]
+        return {f"{collection}/{record['id']}": record for record in records}
 
     def compare(self, host: Host, collection: str, unknown: tuple[Key, ...] = ()) -> None:
         found, expected = shown(host, collection), host.ideal.records(collection)
@@ -163,6 +195,25 @@ class World:
                 allowed.append(view(outcome.stored))
         raise Failure(f"{key} is {found}, and the manual allows only {allowed[:6]}")
 
+    def audit_merge(self, key: Key, hosts: list[Host], merged: Ideal, found: Record | None) -> None:
+        requests = merged.requests[key]
+        try:
+            for host in hosts:
+                known = host.ideal.requests[key]
+                before = host.ideal.record(key) if key in KEYS else host.ideal.observed.get(key)
+                self.audit.judge_arrivals(key, before, found, known, requests - known, self.rescued_until[key])
+            self.audit.judge_readers(key, found)
+        except Breach:
+            returning = [host.ideal.requests[key] for host in hosts if host.is_outside]
+            if not found or not any(may_have_old_values(requests, old) for old in returning):
+                raise
+            self.tally.caveats[Caveat.OLD_VALUES] += 1
+            self.excuse(Row.OLD_VALUES)
+            raise Spent from None
+        is_complete = [host.ideal.requests[key] == requests for host in hosts]
+        self.tally.merges += not all(is_complete)
+        self.tally.concurrent_merges += not any(is_complete)
+
     def settle(self) -> None:
         """Waits until the nodes that are not cut off agree, and judges what they agree on."""
         hosts = [host for host in self.running if not host.is_cut]
@@ -182,6 +233,11 @@ class World:
                     write.may_be_swept = True
         merged = Ideal(*(host.ideal for host in hosts))
         found = {key: record for name in COLLECTIONS for key, record in shown(hosts[0], name).items()}
+        merged.observed = dict(item for name in UNEQUAL_COLLECTIONS for item in self.observe(hosts[0], name).items())
+        for key in UNEQUAL_KEYS:
+            self.note(key, merged.observed.get(key))
+        for key in KEYS + UNEQUAL_KEYS:
+            self.audit_merge(key, hosts, merged, (found | merged.observed).get(key))
         is_spent = False
         for key in KEYS:
             if any(host.ideal.writes[key] != merged.writes[key] for host in hosts):
@@ -192,11 +248,9 @@ class World:
                     if not any(has_old_values(key, found.get(key), *pair) for pair in pairs):
                         raise
                     self.excuse(Row.OLD_VALUES)
-                    outcome, is_spent = Outcome(found[key], set(), set()), True
+                    outcome, is_spent = Outcome(found[key], set()), True
                 merged.stored[key] = outcome.stored
                 self.note(key, merged.stored[key])
-                for host in hosts:
-                    self.note_handovers(key, merged.log(key), host.ideal.writes[key], outcome.chosen)
         self.excuse_rescued_entries(hosts[0], merged)
         for host in hosts:
             host.ideal, host.is_outside = merged, False

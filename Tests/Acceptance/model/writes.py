@@ -10,8 +10,9 @@ from harness.clients import Record, same
 from harness.nodes import PATIENCE_SECONDS, require
 
 from .hosts import TARGETS, Host
-from .ideal import EMPTY, TEXTS, Change, Key, fields, keys_of, now
+from .ideal import Change
 from .merging import begins
+from .records import EMPTY, TEXTS, Key, fields, keys_of, now
 from .rights import GUARDED, OWNERS, TEAMS, USERS
 from .steps import Refused, Skipped, Turn, step
 from .world import patiently
@@ -210,16 +211,21 @@ def batch(turn: Turn) -> None:
 def write_with_ttl(turn: Turn) -> None:
     """A short life ends within the step, so that no other step races with it."""
     turn.aim(turn.pick(keys_of("sessions")))
-    plan, seconds = plan_patch(turn), turn.pick([0.1, 0.1, 86_400])
+    patch_with_ttl(turn, plan_patch(turn), turn.pick([0.1, 0.1, 86_400]))
+
+
+def patch_with_ttl(turn: Turn, plan: Plan, seconds: float) -> None:
     earliest, statuses = now(seconds - 2), write_statuses(turn, plan.body)
     answer = turn.send(f"PATCH {turn.path}?create=true&ttl={seconds}", plan.body, expect=statuses)
     end = plan.change.values["expires_at"] = answer.json["expires_at"]
-    require(earliest <= end <= now(seconds + 2), f"{turn.key} expires at {end}")
+    plan.change.pins = not turn.owner
+    is_kept = turn.has_kept_expiry(turn.key)
+    require(is_kept or earliest <= end <= now(seconds + 2), f"{turn.key} expires at {end}")
     turn.wrote(plan.change)
     same(fields(answer.json), turn.ideal.stored[turn.key], f"the answer for {turn.key}")
     time.sleep(0.002)
     turn.world.outputs["times"].append(now())
-    while seconds < 1 and now(-0.02) <= end:
+    while seconds < 1 and not is_kept and now(-0.02) <= end:
         time.sleep(0.02)
     for host in turn.world.side(turn.host):
         patiently(turn.world.compare, host, turn.collection)

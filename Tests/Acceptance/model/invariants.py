@@ -1,0 +1,221 @@
+"""What no user can do, by docs/rights.md and docs/owners.md, however nodes merge.
+
+These checks predict no record. They know who sent each request, what its node showed before and after it, and which
+requests had reached that node. They must import neither the ideal node nor its merge.
+"""
+
+import collections
+import dataclasses
+import enum
+import re
+
+from harness.clients import Record
+
+from .records import Key, collection_of, texts, unexpired
+from .rights import GUARDED, OWNERSHIP, USERS, reaches
+
+
+class Breach(Exception):
+    """A user has exceeded their rights. This is no `Failure`, which a patient check would repeat."""
+
+
+class Caveat(enum.Enum):
+    """The only exceptions. Each is a page of the manual, and the words in which it warns users."""
+
+    OLD_VALUES = "differences.md", "deleted values show in fields that the new record has not written, also to another"
+    FORMER_OWNER = "differences.md", "The node answers, and judges `If-Match` and owners, by what it has"
+    UNSEEN_RECORD = "collections.md", "a delete also removes a record of that id which another node created earlier"
+    CREATED_AGAIN = "rights.md", "A user who may delete a record can create it again, with the default"
+    RESCUED = "collections.md", "Then the later create stays, and the earlier record is [rescued]"
+    GIVEN_AWAY = "internals/requests.md", "An owner's create loses to an owner that a wider role has written"
+    LATER_EXPIRY = "internals/records.md", "Of two writes the later one sets the end, also with `ttl=never`"
+
+
+@dataclasses.dataclass(eq=False)
+class Request:
+    """A write that has succeeded. Its records lack a field that no node of its side declares."""
+
+    number: int
+    caller: str
+    key: Key
+    before: Record | None
+    after: Record | None
+    # The fields that it gives a value. `?ttl` names `expires_at`.
+    named: set[str]
+    # It is an undo or a compaction.
+    restores: bool
+    seen: frozenset["Request"] = dataclasses.field(repr=False)
+    is_outside: bool
+
+    @property
+    def is_of_user(self) -> bool:
+        return self.caller in USERS
+
+    @property
+    def ends(self) -> bool:
+        """Whether it deletes a record, sets an expiry that has passed, or is the first create after such a one."""
+        expiries = [old for old in self.seen if old.after and not unexpired(old.after) and not self.before]
+        replaced = {old for one in self.seen if not one.before for old in one.seen}
+        return not unexpired(self.after) or not replaced.issuperset(expiries)
+
+    @property
+    def begins(self) -> bool:
+        return bool(self.after and (self.restores or not self.before))
+
+    @property
+    def creates(self) -> set["Request"]:
+        """The requests that may have begun its record."""
+        return {one for one in {self, *self.seen} if one.begins}
+
+    def may(self, verb: str, record: Record | None) -> bool:
+        return reaches(self.caller, verb, collection_of(self.key), record)
+
+    def grants(self, name: str, value: object) -> bool:
+        """Whether staff gives a field that value."""
+        names_it = self.after and (self.restores or name in self.named)
+        return bool(not self.is_of_user and names_it and self.after.get(name, value) == value)
+
+    def revives(self, name: str, value: object) -> bool:
+        """Whether it undoes a delete, and so brings back an owner or a team that staff has granted."""
+        is_back = self.restores and not self.before and self.after and name in OWNERSHIP and self.after[name] == value
+        return bool(is_back) and any(old.grants(name, value) for old in self.seen)
+
+    def follows_delete_of(self, other: "Request") -> bool:
+        creates = other.creates
+        return any(old.before and not old.after and creates <= old.seen for old in self.seen)
+
+
+def forbid(condition: object, complaint: str) -> None:
+    if condition:
+        raise Breach(complaint)
+
+
+def agree(one: Record | None, other: Record | None) -> bool:
+    """Whether two answers are equal in the fields that both nodes declare."""
+    return all(one[name] == other[name] for name in one.keys() & other.keys()) if one and other else one == other
+
+
+def changed(before: Record, after: Record) -> list[str]:
+    return [name for name in GUARDED if name in before and name in after and before[name] != after[name]]
+
+
+def end_of(record: Record) -> str:
+    """`never` sorts after all times."""
+    return record.get("expires_at") or "never"
+
+
+def ends_earlier(before: Record, after: Record) -> bool:
+    return end_of(after) < end_of(before)
+
+
+def may_have_old_values(cluster: frozenset[Request], returning: frozenset[Request]) -> bool:
+    """`old-values`: a node brings a deleted record, and an outsider has created its id unaware of the delete."""
+    deletes = {one for one in cluster - returning if one.before and not one.after and one.seen & returning}
+    return any(one.is_outside and one.after and not one.before and deletes - one.seen for one in cluster - returning)
+
+
+class Audit:
+    def __init__(self, caveats: collections.Counter[Caveat]) -> None:
+        self.caveats = caveats
+        self.requests: list[Request] = []
+
+    def judge_request(self, request: Request) -> None:
+        """What a request has done on its own side of a cut. No caveat applies."""
+        self.requests.append(request)
+        before, after, user, key = request.before, request.after, request.caller, request.key
+        if not request.is_of_user or agree(before, after):
+            return
+        if not after:
+            forbid(not request.may("delete", before), f"{user} has ended {key}: {before}")
+        elif not before:
+            is_own = request.may("create", after) and after["author"] == USERS[user].sub
+            is_plain = not any(after.get(name) for name in GUARDED if name not in OWNERSHIP)
+            forbid(not is_own or not is_plain, f"{user} has created {key} as {after}")
+        else:
+            forbid(not request.may("update", before), f"{user} has updated {key}: {before}")
+            for name in changed(before, after):
+                raise Breach(f"{user} has changed {name} of {key} from {before[name]} to {after[name]}")
+            self.judge_expiry(request)
+
+    def judge_expiry(self, request: Request) -> None:
+        old, new = end_of(request.before), end_of(request.after)
+        complaint = f"{request.caller} has moved the end of {request.key} from {old} to {new}"
+        forbid(ends_earlier(request.before, request.after) and not request.may("delete", request.before), complaint)
+        for choice in [one for one in request.seen if not one.is_of_user and "expires_at" in one.named]:
+            others = request.seen - choice.seen - {choice}
+            is_last_word = all(one.is_of_user and one.before and choice in one.seen for one in others)
+            forbid(is_last_word and new != old, f"{complaint}, although staff has chosen it")
+
+    def judge_arrivals(
+        self, key: Key, before: Record | None, after: Record | None, known: frozenset[Request],
+        arrived: frozenset[Request], rescued_until: int,
+    ) -> None:
+        """A node with the `known` requests showed `before`. One of the new ones must have the right to each change."""
+        if not before or (after and not changed(before, after) and not ends_earlier(before, after)):
+            return
+        # No delete excuses a change of a record that was created after it.
+        born = first_living_create(known)
+        if ends := [one for one in arrived if one.ends and (one.after or one.number > born)]:
+            self.count_ends(before, after, known, ends)
+            return
+        if rescued_until > min((one.number for one in arrived), default=0):
+            self.caveats[Caveat.RESCUED] += 1
+            return
+        blame = f"requests of {sorted({one.caller for one in arrived})} on other nodes have"
+        forbid(not after, f"{blame} ended {key}: {before}")
+        for name in changed(before, after):
+            if not any(one.grants(name, after[name]) for one in arrived):
+                undos = [one for one in arrived if one.revives(name, after[name])]
+                is_given = any(not has_grant(known - undo.seen, name, before[name]) for undo in undos)
+                forbid(not is_given, f"{blame} changed {name} of {key} from {before[name]} to {after[name]}")
+                self.caveats[Caveat.GIVEN_AWAY] += 1
+        if ends_earlier(before, after) and not any(one.may("delete", before) for one in arrived):
+            renewals = [one for one in arrived if one.after and end_of(one.after) != end_of(one.before or {})]
+            forbid(not renewals, f"{blame} moved the end of {key} from {before['expires_at']} to {after['expires_at']}")
+            self.caveats[Caveat.LATER_EXPIRY] += 1
+
+    def count_ends(self, before: Record, after: Record | None, known: frozenset[Request], ends: list[Request]) -> None:
+        """`judge_request` has found each of these deletes and expiries rightful by what its own node showed."""
+        if not any(one.may("delete", before) or known <= one.seen for one in ends):
+            is_shared = any(one.creates <= known for one in ends)
+            self.caveats[Caveat.FORMER_OWNER if is_shared else Caveat.UNSEEN_RECORD] += 1
+        elif after and all(one.is_of_user for one in ends):
+            self.caveats[Caveat.CREATED_AGAIN] += 1
+
+    def judge_answer(self, caller: str, answer: object, question: object = "") -> None:
+        """Looks for texts in any answer, whatever its format. It may repeat those of the question."""
+        found, asked = (set(re.findall(r"(?<![\w-])t\d+(?![\w-])", str(one))) for one in [answer, question])
+        for text in found - asked if caller in USERS else []:
+            forbid(not self.was_meant_for(caller, text), f"{caller} reads {text}, which was only written for others")
+
+    def judge_readers(self, key: Key, record: Record | None) -> None:
+        for user in USERS:
+            if reaches(user, "read", collection_of(key), record):
+                self.judge_answer(user, texts(record))
+
+    def was_meant_for(self, user: str, text: str) -> bool:
+        """Whether the text stood in a record of the user, or in one that staff gave to the user meanwhile."""
+        holders = [one for one in self.requests if text in texts(one.after)]
+        theirs = [one for one in self.requests if reaches(user, "read", collection_of(one.key), one.after)]
+        return bool({*holders} & {*theirs}) or any(hands_over(one, holder) for one in theirs for holder in holders)
+
+
+def first_living_create(requests: frozenset[Request]) -> int:
+    """The number of the first create that no delete has seen."""
+    deleted = {old for one in requests if one.before and not one.after for old in one.seen}
+    return min((one.number for one in requests - deleted if one.begins), default=0)
+
+
+def has_grant(requests: frozenset[Request], name: str, value: object) -> bool:
+    """Whether staff has changed a field to that value, and nobody has made a new record since."""
+    outdated = {old for one in requests if one.after and not one.before and not one.restores for old in one.seen}
+    return any(one.grants(name, value) and (one.before or {}).get(name) != value for one in requests - outdated)
+
+
+def hands_over(request: Request, other: Request) -> bool:
+    """Whether a request names the owner or team of a record that another one writes concurrently."""
+    if request.key != other.key or request in other.seen or other in request.seen:
+        return False
+    values = [(name, request.after[name]) for name in OWNERSHIP if request.after.get(name)]
+    is_same_record = not request.follows_delete_of(other) and not other.follows_delete_of(request)
+    return is_same_record and any(request.grants(*value) or request.revives(*value) for value in values)

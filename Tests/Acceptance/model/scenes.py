@@ -1,0 +1,71 @@
+"""The verbs of a scripted history. The model judges them as it judges random steps."""
+
+import contextlib
+import random
+from collections.abc import Callable, Iterator
+from typing import Any
+
+from harness.clients import Record
+from harness.nodes import eventually, require
+
+from .hosts import Host
+from .records import Key
+from .steps import Turn
+from .unequal import attempt, versions
+from .world import Tally, World
+from .writes import Plan, carry_out, change_of, patch_with_ttl, write_statuses
+
+KEY = "sessions/ann:1"
+
+
+class Scene:
+    def __init__(self, world: World) -> None:
+        self.world = world
+        self.chance = random.Random(1)
+
+    def take(self, host: Host, step: Callable[..., Any], *arguments: object, caller: str = "office") -> Any:
+        """Takes a step for `KEY`."""
+        turn = Turn(self.world, host, self.chance)
+        turn.aim(KEY)
+        turn.caller = caller
+        result = step(turn, *arguments)
+        turn.conclude()
+        return result
+
+    def write(self, host: Host, caller: str = "ann", add: int = 0, expires: bool = False, **values: object) -> str:
+        """Creates or updates `KEY`. Returns a time between this write and the next."""
+        def step(turn: Turn) -> None:
+            body = values | ({"hits": {"$add": add}} if add else {})
+            plan = Plan("PATCH", f"{turn.path}?create=true", body, write_statuses(turn, body), change_of(turn, values))
+            plan.change.add = add
+            if expires:
+                patch_with_ttl(turn, plan, 0.1)
+            else:
+                carry_out(turn, plan)
+
+        self.take(host, step, caller=caller)
+        return self.world.outputs["times"][-1]
+
+    def send(self, host: Host, caller: str, method: str, key: Key, body: Record | None = None, query: str = "") -> None:
+        """A request for one of `UNEQUAL_KEYS`, which has to succeed."""
+        require(self.take(host, attempt, caller, method, key, body, query), f"{caller} could not {method} {key}{query}")
+
+    def undo_last(self, host: Host, caller: str, key: Key) -> None:
+        self.send(host, caller, "POST", key, {"version": self.take(host, versions, key)[1]["version"]}, "/undo")
+
+    def await_collection(self, host: Host) -> None:
+        side = self.world.side(host)
+        eventually("the deletes are collected", lambda: not any(one.info()["collection"]["tombstones"] for one in side))
+
+
+@contextlib.contextmanager
+def scene() -> Iterator[Scene]:
+    world = World("udp", Tally())
+    try:
+        world.open()
+        yield Scene(world)
+    except Exception:
+        print("\n".join(world.story))
+        raise
+    finally:
+        world.close()
