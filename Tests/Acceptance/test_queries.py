@@ -211,7 +211,8 @@ class Query:
         for name, operation, given in self.conditions:
             rows = [row for row in rows if meets(row[name], operation, given)]
         texts = [name for name, kind in TYPES[self.source].items() if kind == "string"]
-        for word in map(fold, self.words):
+        trimmed = [word for word in (fold(word).strip("\"'.,:;!?") for word in self.words) if word]
+        for word in trimmed or self.words:
             rows = [row for row in rows if any(word in fold(row[name] or "") for name in texts)]
         keys = ["id"]
         if self.groups or self.totals:

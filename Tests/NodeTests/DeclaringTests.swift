@@ -7,6 +7,15 @@ struct DeclaringTests {
 
     init() throws { nodes = try TestNodes() }
 
+    @Test("Code can list the searched fields, and make an integer a reference")
+    func searchList() throws {
+        let notes = Node.Declaration(fields: ["text": .string, "tags": .set, "parent": .integer.referencing("notes")])
+        let listed = try nodes.alone(["notes": notes.indexedForSearch(["tags"])]).declarations
+        let all = try nodes.alone(["notes": notes.indexedForSearch()]).declarations
+        #expect(listed.digest != all.digest)
+        #expect(throws: (any Error).self) { _ = try nodes.alone(["notes": notes.indexedForSearch(["parent"])]) }
+    }
+
     @Test("A node announces declarations only after it has made their routes")
     func announcing() async throws {
         let notes = Node.Declaration(fields: ["text": .string])
