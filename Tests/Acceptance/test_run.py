@@ -24,11 +24,11 @@ README: str = (ROOT / "README.md").read_text()
 NOTES: str = "echo '  notes: {fields: {text: string}}'"
 
 
-def block(language: str, words: str) -> str:
-    """The README's only block that has these words."""
-    blocks = re.findall(rf"^```{language}\n(.*?)^```", README, re.MULTILINE | re.DOTALL)
+def block(language: str, words: str, page: str = README) -> str:
+    """The page's only block that has these words."""
+    blocks = re.findall(rf"^```{language}\n(.*?)^```", page, re.MULTILINE | re.DOTALL)
     found = [text for text in blocks if words in text]
-    require(len(found) == 1, f"the README has {len(found)} blocks of {language} with '{words}'")
+    require(len(found) == 1, f"the page has {len(found)} blocks of {language} with '{words}'")
     return found[0]
 
 
@@ -148,6 +148,28 @@ def test_make_run_serves_the_commands_of_the_readme(transport: str, tmp_path: pa
             checkout.type(hint.replace("curl", "curl --fail-with-body", 1))
     assert checkout.type("git ls-files --modified --others --exclude-standard") == ""
     assert not list(tmp_path.glob("run/*.pid"))
+
+
+@pytest.mark.parametrize("past", ["true", "cp -r configs run"], ids=["new", "with copies that have no secret"])
+def test_the_first_user_of_the_manual_needs_two_commands(past: str, tmp_path: pathlib.Path) -> None:
+    checkout = Checkout(tmp_path, "udp")
+    page = (ROOT / "docs/owners.md").read_text()
+    make_token, create = block("bash", "guestbook", page).splitlines()
+    checkout.type(past)
+    with checkout.running():
+        assert checkout.write(f"{make_token}\n{create}")["author"] == "ann"
+        bens = checkout.type(".build/release/" + block("bash", "--claim", page)).strip()
+        headers = checkout.type("curl -i -H 'Origin: http://localhost:8000' localhost:8081/api/guestbook")
+        assert "access-control-allow-origin: http://localhost:8000" in headers.lower()
+        checkout.type(".build/release/auto-cluster-sync backup run/backup.db || [ $? = 3 ]")
+    assert "warning" not in checkout.type(".build/release/auto-cluster-sync check-config run/local_1.yaml 2>&1")
+    assert "Check the configuration" not in checkout.type("cat run/*.log")
+    assert checkout.type("stat -c %a run/local.secret; git ls-files --modified --others --exclude-standard") == "600\n"
+    files = checkout.type("cat run/*.yaml")
+    assert block("yaml", "guestbook", page) in files and block("yaml", "local.secret", page) in files
+    with checkout.running():
+        assert checkout.write(f"token={bens}\n{create.replace('8080', '8082')}")["author"] == "ben"
+    assert checkout.type("cat run/*.yaml") == files
 
 
 @pytest.mark.parametrize("launcher", ["env", "nohup"])
