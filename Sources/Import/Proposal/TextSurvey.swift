@@ -36,7 +36,9 @@ struct TextSurvey {
                 fits = true
             } else {
                 fits = (try? conversion.value(of: field, as: .timestamp, in: record)) != nil
-                hasClock = hasClock || text.utf8.contains(UInt8(ascii: ":"))
+                if text.utf8.contains(UInt8(ascii: ":")), fits || FieldConversion.needsDateOrder(text) {
+                    hasClock = true
+                }
             }
         }
         if !fits { misfit = (field.value, record.place) }
