@@ -45,7 +45,7 @@ FAULTS = [
     ("fields.a", field(write=["stuff"])),
     ("fields.a", field(write=["owner"])),
     ("fields.a", field(references="nothing")),
-    ("fields.a", field(references="bad", type="integer")),
+    ("fields.a", field(references="bad", type="boolean")),
     *(("team", {"team": team}) for team in [
         "board", {"field": "board"}, {"claim": "groups"}, TEAM | {"field": "nothing"}, TEAM | {"field": "size"},
     ]),

@@ -20,6 +20,8 @@ COLLECTIONS = {
     "sessions": NOTES | {"ttl": "1h"},
     "orders": NOTES | {"ttl": "1h", "access": ACCESS | {"delete": ["staff"]}},
     "trials": NOTES | {"ttl": "never", "limits": {"records": 9}},
+    "inbox": NOTES | {"ttl": "1d", "access": ACCESS | {"create": ["public"]}},
+    "signups": {"fields": {"email": "string"}, "key": ["email"], "access": {"create": ["public"]}},
     "likes": NOTES | {"ttl": "never", "key": ["author", "memo"]},
 }
 
@@ -111,6 +113,17 @@ def test_a_user_renews_an_expiry_of_her_own(node):
     assert end(ann, f"PATCH {path}") > brief
     assert end(ann, f"PATCH {path}?ttl=never") is None
     assert end(ann, f"PATCH {path}") > brief
+
+
+def test_a_stranger_binds_no_user_to_an_expiry(node):
+    name = Client(node).expect(201, "POST /api/inbox?ttl=1h", {"author": "ann"}).json["id"]
+    assert end(user(node, "ann"), f"PATCH /api/inbox/{name}?ttl=never") is None
+
+
+def test_a_taken_key_reveals_no_id_to_a_caller_that_may_not_read(node):
+    Client(node, ADMIN).load("signups", [{"id": "customer-7", "email": "ann@example.org"}])
+    answer = Client(node).expect(409, "POST /api/signups", {"email": "ann@example.org"})
+    assert "customer-7" not in answer.text + str(answer.headers)
 
 
 def test_no_write_brings_an_end_forward_without_the_right_to_delete(node):

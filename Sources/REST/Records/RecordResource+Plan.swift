@@ -49,7 +49,9 @@ extension RecordResource {
             ? Creation(request, by: caller, rights, declaration) : nil
         if let refusal = creation?.refusal, request.action == .create || rights.update == .nothing { throw refusal }
         var write: WritePlan = try write(request, creation?.body ?? request.body, despite: broken, keeping: judge.kept)
-        if rights.isUser { write.draft.pinsExpiry = false }
+        if write.draft.pinsExpiry, rights.isUser || !request.action.verbs.contains(where: { isStaff(caller, to: $0) }) {
+            write.draft.pinsExpiry = false
+        }
         if let creation {
             // A create with a new id repeats none, so its owner can be a written value.
             let isFirst: Bool = request.id == nil && request.body["id"]?.recordID == nil && declaration.key.isEmpty
@@ -67,10 +69,7 @@ extension RecordResource {
 
     /// An operator's undo restores the whole version. Any other is a put of its declared fields, or a delete.
     func plan(_ undo: WritePlan, to past: PastRecord, for caller: Caller, _ rights: Rights) -> Plan {
-        let isOperator: Bool =
-            caller.claim == nil
-            || caller.hasRole(in: declaration.access(to: .update), besides: declaration.isRoleOfStrangers)
-        if isOperator, rights.isComplete { return Plan(undo, rights) }
+        if rights.isComplete, caller.claim == nil || isStaff(caller, to: .update) { return Plan(undo, rights) }
         let refusal: Problem = .forbidden("the caller lacks the right to what this undo does")
         var judge = WriteGuard(rights: rights, rules: rules, withoutRecord: refusal, outOfReach: refusal)
         guard let version = past.then else { return bind(undo, by: judge, verbs: [.delete], owner: nil) }
@@ -86,6 +85,11 @@ extension RecordResource {
         return bind(
             put, by: judge, verbs: [past.now == nil ? .create : .update],
             owner: ownership.owner == .null ? nil : ownership.owner)
+    }
+
+    /// Whether the caller has this right by a role that no stranger can get.
+    private func isStaff(_ caller: Caller, to verb: Rights.Verb) -> Bool {
+        caller.hasRole(in: declaration.access(to: verb), besides: declaration.isRoleOfStrangers)
     }
 
     private func write(

@@ -12,7 +12,7 @@ extension Transaction: RecordWriter {
     {
         guard admits(asked.wireVersion) else { throw .recordsNotAdmitted }
         for index in asked.indices { try takeEdit(of: asked[index].key) }
-        let writes: [RecordWrite] = try addingKeyCandidates(to: asked)
+        let writes: [RecordWrite] = try addingKeyCandidates(to: asked, mode: mode)
         guard mode == .separate else {
             let plan: RecordPlan<StoredRow> = try plan(writes, mode: mode)
             if let refused = try outcomesOverQuota(writes, plan) { return refused }

@@ -4,7 +4,10 @@ internal import ACSReplication
 /// declaration may have given them another.
 extension Transaction {
     /// The writes with their `UniqueKey.candidates`: rows of the table, and the records of earlier ones among them.
-    mutating func addingKeyCandidates(to writes: [RecordWrite]) throws(StoreError) -> [RecordWrite] {
+    /// While a table or its index is missing, clients go on writing with derived ids alone, and an import has to wait.
+    mutating func addingKeyCandidates(to writes: [RecordWrite], mode: RecordWrite.Mode) throws(StoreError)
+        -> [RecordWrite]
+    {
         guard writes.contains(where: { $0.uniqueKey != nil }) else { return writes }
         var result: [RecordWrite] = writes
         var firstWrites: [String: [[FieldValue]: RowKey]] = [:]
@@ -13,10 +16,13 @@ extension Transaction {
             if write.action == .delete { deleteCount += 1 }
             guard let values = write.uniqueKey?.values, case let name = write.key.collection else { continue }
             // One row may be the write's own, and each delete may have ended another.
-            guard
+            guard !state.tables.unindexed.contains(name),
                 let ids = try state.tables.tables[name]?.ids(
                     with: values, aliveAt: wallReading.milliseconds, upTo: deleteCount + 2)
-            else { throw .tableChanges(name: name) }
+            else {
+                if mode == .separate { throw .tableChanges(name: name) }
+                continue
+            }
             var candidates: [RowKey] = ids.compactMap { RowKey(collection: name, id: $0) }
             for key in candidates { try takeEdit(of: key) }
             let unique: [FieldValue] = values.map { $0.value }
