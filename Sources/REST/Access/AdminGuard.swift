@@ -7,8 +7,10 @@ internal import HummingbirdCore
 struct AdminGuard: Sendable {
     /// Those with `access`.
     private let guarded: [CollectionDeclaration]
+    private let names: Set<String>
 
     init(_ collections: [CollectionDeclaration]) {
+        names = Set(collections.map(\.name))
         guarded = collections.filter { !$0.readers.followsServer || $0.fields.contains { $0.writers != nil } }
     }
 
@@ -23,8 +25,9 @@ struct AdminGuard: Sendable {
                 $0.union($1.admission(to: Rights.Verb.allCases))
             }
         }
-        return endpoint.wrapped(as: operation) { [guarded, rights = Self.rightsToAll(for: operation)] arguments, run in
-            for collection in guarded {
+        return endpoint.wrapped(as: operation) {
+            [id = operation.id, rights = Self.rightsToAll(for: operation)] arguments, run in
+            for collection in reached(by: id, arguments.body) {
                 if rights.read { try arguments.caller.demand([.read], to: collection) }
                 if rights.write { try arguments.caller.demand(Rights.Verb.writes, to: collection) }
             }
@@ -32,7 +35,16 @@ struct AdminGuard: Sendable {
         }
     }
 
-    /// The rights that an operation needs to every collection.
+    /// A choice of rescued rows reaches only their collections, if these are declared.
+    private func reached(by operationID: String, _ body: JSONObject) -> [CollectionDeclaration] {
+        guard [Operation.restoreRescued.id, Operation.dropRescued.id].contains(operationID), body.boolean("all") != true
+        else { return guarded }
+        let chosen: Set<String> = Set(
+            body.strings("records").map { String(decoding: $0.utf8.prefix { $0 != UInt8(ascii: "/") }, as: UTF8.self) })
+        return chosen.isSubset(of: names) ? guarded.filter { chosen.contains($0.name) } : guarded
+    }
+
+    /// The rights that an operation needs to each collection that it reaches.
     private static func rightsToAll(for operation: Operation) -> (read: Bool, write: Bool) {
         switch operation.id {
         case Operation.backup.id, Operation.listRescued.id: (true, false)

@@ -21,6 +21,8 @@ struct ManualClusterTests {
         try FileManager.default.copyItem(
             at: Procedure.repository.appendingPathComponent("configs"),
             to: cluster.directory.appendingPathComponent("run"))
+        try "the secret that make run would have made".write(
+            to: cluster.directory.appendingPathComponent("run/local.secret"), atomically: true, encoding: .utf8)
         let node = try adding.start("-config")
         try await cluster.have(["a"], on: [0, 1, 2])
         let info = try adding.run("curl", on: 2)
