@@ -57,7 +57,7 @@ struct Lists: Sendable {
             while !list.isAtEnd {
                 let piece: ByteBuffer
                 do { piece = try await list.nextPiece() } catch {
-                    try await writer.write(Self.lastLine(after: error))
+                    if memory.caller.isThere() { try await writer.write(Self.lastLine(after: error)) }
                     throw error
                 }
                 try await writer.write(piece)
