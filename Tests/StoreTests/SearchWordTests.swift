@@ -1,3 +1,4 @@
+import ACSReplication
 @testable import ACSStore
 import Testing
 
@@ -12,7 +13,7 @@ struct SearchWordTests {
             ("viet", "Việt"), ("οδος", "ΟΔΌΣ"), ("елка", "Ёлка"), ("京", "東京都"), ("%", "100%"), ("aab", "aaab"),
         ])
     func occurs(word: String, text: String) {
-        let found: [Bool] = SearchWord.words(in: word).map { $0.occurs(in: text) }
+        let found: [Bool] = SearchWord.words(in: word).map { SearchWord.allOccur([$0], in: [.string(text)]) }
         #expect(found == [true])
     }
 
@@ -22,7 +23,7 @@ struct SearchWordTests {
             ("l%e", "love"), ("l_ve", "love"), ("lover", "love"), ("a", ""), ("{", "["), ("が", "か"), ("कि", "क"),
         ])
     func differs(word: String, text: String) {
-        let found: [Bool] = SearchWord.words(in: word).map { $0.occurs(in: text) }
+        let found: [Bool] = SearchWord.words(in: word).map { SearchWord.allOccur([$0], in: [.string(text)]) }
         #expect(found == [false])
     }
 

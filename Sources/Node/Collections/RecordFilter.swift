@@ -44,14 +44,6 @@ package struct RecordFilter: Sendable {
         guard let values else { return false }
         return tests.indices.allSatisfy { tests[$0].test.isMet(by: values[tests[$0].place]) }
             && (alternatives.isEmpty || alternatives.contains { $0.test.isMet(by: values[$0.place]) })
-            && snapshot.words.allSatisfy { word in
-                searched.contains { place in
-                    switch values[place] {
-                    case .string(let text): word.occurs(in: text)
-                    case .json(let text): word.occurs(in: text, isSet: true)
-                    default: false
-                    }
-                }
-            }
+            && (snapshot.words.isEmpty || SearchWord.allOccur(snapshot.words, in: searched.map { values[$0] }))
     }
 }

@@ -1,4 +1,4 @@
-internal import ACSReplication
+package import ACSReplication
 internal import Foundation
 
 /// A word to look for in texts. Both are compared as `SearchFolding` has them.
@@ -28,10 +28,23 @@ package struct SearchWord: Hashable, Sendable {
         !scalar.properties.isQuotationMark && !scalar.properties.isTerminalPunctuation && scalar != "¿" && scalar != "¡"
     }
 
-    /// Whether the text has this word, also within another one. With `isSet`, the text is a JSON array of strings.
-    package func occurs(in other: String, isSet: Bool = false) -> Bool {
-        var (word, other): (String, String) = (text, other)
-        return word.withUTF8 { word in other.withUTF8 { Self.occurs(word, in: $0, isSet: isSet) } }
+    /// Whether each word is in one of these strings and sets, also within another word. Each value is folded once.
+    package static func allOccur(_ words: [SearchWord], in values: some Sequence<FieldValue.Content>) -> Bool {
+        var missing: [[UInt8]] = words.map { Array($0.text.utf8) }
+        for value in values where !missing.isEmpty {
+            let bytes: [UInt8]
+            switch value {
+            case .string(let string): bytes = Array(string.utf8)
+            case .json(let set): bytes = text(ofSet: set.utf8)
+            default: continue
+            }
+            bytes.withUnsafeBufferPointer { raw in
+                SearchFolding.withFolded(raw) { folded in
+                    missing.removeAll { word in word.withUnsafeBufferPointer { contains($0, in: folded) } }
+                }
+            }
+        }
+        return missing.isEmpty
     }
 
     /// What the search index gets for these strings. FTS5 would end at a NUL, so that becomes a blank.
