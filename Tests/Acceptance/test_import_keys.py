@@ -72,8 +72,8 @@ def test_a_row_without_an_id_finds_a_record_from_before_the_key(node):
     assert take(node, HEADER + "ann,1,no\n") == {"skipped": 1}
     text = HEADER + "ann,1,no\ncat,1,yes\ndan,1,no\n"
     assert take(node, text, "--update") == {"created": 1, "updated": 1, "skipped": 1}
-    assert take(node, HEADER + "ann,1,no\nbob,1,no\n", "--replace") == {"updated": 1, "deleted": 3, "skipped": 1}
-    assert values(node, "votes") == [["a", "ann", 1, "no"], ["b", "bob", 1, "no"]]
+    assert take(node, HEADER + "ann,1,no\nbob,1,no\n", "--replace") == {"created": 2, "deleted": 5}
+    assert sorted(row[1:] for row in values(node, "votes")) == [["ann", 1, "no"], ["bob", 1, "no"]]
 
 
 def test_only_replace_gives_a_key_to_another_id(node):
@@ -88,6 +88,12 @@ def test_only_replace_gives_a_key_to_another_id(node):
     assert values(node, "votes") == [["b", "bob", 1, "no"], ["z", "ann", 1, "no"]]
     assert take(node, export, "--replace") == {"created": 1, "deleted": 2}
     assert command(node, "export", "--collection", "votes")[0] == export
+
+
+def test_a_replace_that_fails_deletes_nothing(node):
+    take(node, f"id,{HEADER}a,ann,1,yes\nb,bob,1,yes\n")
+    has(refusal(node, f"id,{HEADER}a,bob,1,yes\n", "--replace"), "voter")
+    assert values(node, "votes") == [["a", "ann", 1, "yes"], ["b", "bob", 1, "yes"]]
 
 
 def test_an_export_with_old_duplicates_has_a_way_back(node):

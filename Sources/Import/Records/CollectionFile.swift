@@ -19,11 +19,7 @@ package struct CollectionFile {
     /// The records so far, also those of other collections.
     private(set) var count: Int = 0
     /// `nil` unless the collection has a `key`.
-    private(set) var keys: FileKeys?
-    /// For `--replace` in a collection with a `key`.
-    package var holders: KeyHolders?
-    /// The id of the last record, if it is new and takes its key from one of `KeyHolders.displaced`.
-    private(set) var displacingID: String?
+    private var keys: FileKeys?
 
     private var reader: RecordReader
     private let reading: FileReading
@@ -103,7 +99,6 @@ package struct CollectionFile {
 
     /// The next record as JSON, and as the source has it; `nil` at the end. An array has the parts of a very large record.
     mutating func next() throws -> (json: JSONValue, source: Record)? {
-        displacingID = nil
         while let record = try reader.next() {
             count += 1
             if isOfAnother(record) {
@@ -147,8 +142,8 @@ package struct CollectionFile {
     private mutating func json(of record: Record) throws -> JSONValue? {
         let takesID: Bool = !reading.makesNewIDs && reading.idColumn ?? "id" == "id"
         if let line = exported.unchanged(record, takesID: takesID), let json = exported.restored(line, from: record) {
-            let id: String = try id(in: Record.Field(name: "id", value: record["id"]), of: record)
-            if let columns = keys?.declaration.key { try noteKey(in: line.fields(columns), withID: id, from: record) }
+            _ = try id(in: Record.Field(name: "id", value: record["id"]), of: record)
+            if let columns = keys?.declaration.key { try noteKey(in: line.fields(columns), from: record) }
             return json
         }
         let revealed: Record = exported.revealing(record)
@@ -170,11 +165,11 @@ package struct CollectionFile {
         let lacksID: Bool = key.map { $0.value == .null } ?? (reading.idColumn == nil)
         let ownID: String? = keys != nil && lacksID ? nil : try id(in: key, of: record)
         if let ownID { members.append(("id", .string(ownID))) }
-        var row = JSONObject(members)
+        let row = JSONObject(members)
         try schema.check(.object(row), from: record)
-        if let ownID {
-            try noteKey(in: row, withID: ownID, from: record)
-        } else if try !identifyByKey(&row, from: record) {
+        if ownID != nil {
+            try noteKey(in: row, from: record)
+        } else if try !identifyByKey(row, from: record) {
             return nil
         }
         let json: JSONValue = .object(row)
@@ -185,25 +180,22 @@ package struct CollectionFile {
     }
 
     /// An exported record may lack values of the key.
-    private mutating func noteKey(in row: JSONObject, withID id: String, from record: Record) throws {
+    private mutating func noteKey(in row: JSONObject, from record: Record) throws {
         guard let key = keys?.declaration.derivedID(of: row) else { return }
         _ = try keys?.insert(key, of: row, from: record, hasID: true)
-        if try holders?.holder(of: key, inPlaceOf: id) != nil { displacingID = id }
     }
 
-    /// The row stays without an id, and the node finds its record. Only `--replace` has to know that record here.
+    /// The row stays without an id, and the node finds its record.
     /// Returns `false` for a row that only repeats an earlier one.
-    private mutating func identifyByKey(_ row: inout JSONObject, from record: Record) throws -> Bool {
+    private mutating func identifyByKey(_ row: JSONObject, from record: Record) throws -> Bool {
         guard let key = keys?.declaration.derivedID(of: row) else {
             let names: String = RecordFault.quoteEach(keys?.declaration.key.map(\.name) ?? [])
             throw RecordFault(record, "a record without an id needs each field of the key: \(names)")
         }
         guard try keys?.insert(key, of: row, from: record, hasID: false) == true else { return false }
-        let holder: String? = try holders?.holder(of: key, inPlaceOf: key)
-        guard try ids.insert(holder ?? key) else {
-            throw RecordFault(record, "an earlier record has the id of this key, \(RecordFault.quote(holder ?? key))")
+        guard try ids.insert(key) else {
+            throw RecordFault(record, "an earlier record has the id of this key, \(RecordFault.quote(key))")
         }
-        if let holder { row.append("id", .string(holder)) }
         return true
     }
 

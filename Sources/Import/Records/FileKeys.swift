@@ -23,9 +23,6 @@ struct FileKeys {
         return ["Ignored \(count.counted("record")) with the key and the values of an earlier one, first in \(place)."]
     }
 
-    /// Whether the row with this key has an id of its own; `nil`: no row has the key.
-    func hasOwnID(_ key: String) throws -> Bool? { try rows.texts(at: key, limit: 1).first?.hasPrefix(":") }
-
     /// Notes a row. Throws if an earlier one has its key. Returns `false` instead if both are equal and have no id.
     mutating func insert(_ key: String, of fields: JSONObject, from record: Record, hasID: Bool) throws -> Bool {
         let start: String = hasID ? ":" : "\(hash(of: fields)):"

@@ -32,35 +32,24 @@ extension Importer {
             let notes: [String] = (source.table?.notes ?? []) + records.notes + missing.notes
             notes.map(source.locate).forEach(TerminalProgress.warn)
         }
-        if !isDryRun, let displaced = records.holders?.displaced, displaced.count > 0 {
-            try await delete(from: source.collection) { try displaced.contains($0) }
-        }
         try await run {
-            while let next = try records.next() {
-                missing.note(next.json, from: next.source)
-                // In a dry run, the node still has the displaced record, and would refuse this one.
-                guard isDryRun, let id = records.displacingID else { return next }
-                countCreated(id)
-            }
-            return nil
+            guard let next = try records.next() else { return nil }
+            missing.note(next.json, from: next.source)
+            return next
         }
         guard deletesOthers else { return }
         // A failed command leaves an empty file, but no empty table.
         guard records.ids.count > 0 || source.table != nil else {
             throw RecordFault("the input has no records, and --replace would delete all")
         }
-        try await delete(from: source.collection) { try !records.ids.contains($0) }
+        try await destination.eachPageOfIDs(of: source.collection) { stored in
+            var lacking: ArraySlice<String> = try stored.filter { try !records.ids.contains($0) }[...]
+            try await run(deletes: true) {
+                lacking.popFirst().map { (.string($0), Record(fields: [], line: 0)) }
+            }
+        }
         if tally.created > 0, tally.deleted > 0 {
             records.keyNotes.map(source.locate).forEach(TerminalProgress.warn)
-        }
-    }
-
-    private func delete(from collection: String, where isChosen: (_ id: String) throws -> Bool) async throws {
-        try await destination.eachPageOfIDs(of: collection) { stored in
-            var chosen: ArraySlice<String> = try stored.filter(isChosen)[...]
-            try await run(deletes: true) {
-                chosen.popFirst().map { (.string($0), Record(fields: [], line: 0)) }
-            }
         }
     }
 }

@@ -27,6 +27,7 @@ package final class Importer {
         /// `nil`: the todos.
         let collection: String?
         let updates: Bool
+        let replaces: Bool
         let isDryRun: Bool
         let isForced: Bool
         let tally: LockedBox<Tally>
@@ -44,7 +45,8 @@ package final class Importer {
         func call(_ body: ByteBuffer, isLast: Bool = false) async throws -> JSONObject {
             let answer: JSONObject = try await client.call(
                 collection.map(Operation.importRecords) ?? .importTodos, text: body,
-                headers: [(Operation.Parameter.importRun.name, isLast ? run + " last" : run)])
+                headers: [(Operation.Parameter.importRun.name, isLast ? run + " last" : run)]
+                    + (replaces ? [(Operation.Parameter.importMode.name, "replace")] : []))
             tally.update { tally in
                 tally.hasAnswer = true
                 tally.notAsked.note(answer)
@@ -62,11 +64,13 @@ package final class Importer {
 
     /// `collection`: `nil` for the todos. `isForced`: sets counters although a member is missing.
     package init(
-        _ client: any ImportDestination, into collection: String?, updates: Bool, isDryRun: Bool, isForced: Bool = false
+        _ client: any ImportDestination, into collection: String?, updates: Bool, replaces: Bool = false,
+        isDryRun: Bool, isForced: Bool = false
     ) {
         let tally: Tally = Tally(size: ImportRequestSize(forRecords: collection != nil))
         target = Target(
-            client: client, collection: collection, updates: updates, isDryRun: isDryRun, isForced: isForced,
+            client: client, collection: collection, updates: updates, replaces: replaces, isDryRun: isDryRun,
+            isForced: isForced,
             tally: LockedBox(tally))
     }
 
@@ -121,14 +125,6 @@ package final class Importer {
 
     /// Counts a row that the caller has kept back.
     func countSkipped() { target.tally.update { $0.skipped += 1 } }
-
-    /// The same for a row that a dry run would create.
-    func countCreated(_ id: String) {
-        target.tally.update { tally in
-            tally.created += 1
-            if tally.ids[0].count < 10 { tally.ids[0].append(id) }
-        }
-    }
 
     /// Lets the node log the import. After a failure of the node or the network, it does so by itself a little later.
     package func finish(after error: (any Error)? = nil) async {

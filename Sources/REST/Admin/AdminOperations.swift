@@ -119,7 +119,7 @@ extension Operation {
             note:
                 "A record whose id or key exists stays as it is; with `update` the named fields that differ are written. "
                 + "An unchanged line of an export becomes the record that it was, whatever the declaration is now.",
-            parameters: [.collection, .importRun],
+            parameters: [.collection, .importRun, .importMode],
             body: .closedObject(
                 named: "RecordImport",
                 [

@@ -50,12 +50,21 @@ final class ImportEndpoints: Sendable {
             }
             try Self.demandRights(for: arguments, to: rules.declaration)
             // The other connections of this event loop must not wait for so many checks.
-            let writes: [RecordWrite] = try await Task.detached { [body = arguments.body] in
+            var writes: [RecordWrite] = try await Task.detached { [body = arguments.body] in
                 try Self.writes(body, rules)
             }.value
+            if arguments.text(Operation.Parameter.importMode.name) != nil {
+                for index in writes.indices { writes[index].uniqueKey = nil }
+            }
             let hasCounters: Bool = !writes.isEmpty && !rules.declaration.layout.counters.isEmpty
             let notAsked: [String] = hasCounters ? try await catchUp(for: arguments) : []
-            if arguments.body.boolean("force") != true {
+            if !notAsked.isEmpty, arguments.body.boolean("force") != true {
+                // The totals are compared with those of the record that has the key.
+                for index in writes.indices where writes[index].uniqueKey?.selectsRecord == true {
+                    if let holder = try await writes[index].foreseen(by: rules, on: node)?.record {
+                        writes[index].key = holder.key
+                    }
+                }
                 do { try await node.refuseTotals(in: writes, by: rules, notAsked: notAsked) } catch {
                     caughtUp.update { $0 = nil }
                     throw error

@@ -47,7 +47,7 @@ package struct RecordWrite: Sendable {
     package static let maxTouchedBytes = 16 << 20
 
     /// The record.
-    package internal(set) var key: RowKey
+    package var key: RowKey
     /// What the write does.
     package var action: Action
     /// What the write names.

@@ -3,7 +3,6 @@ internal import ACSCommands
 internal import ACSImport
 internal import ACSNodeConfiguration
 internal import ACSOperations
-internal import ACSREST
 internal import ACSReplication
 internal import ACSStore
 internal import ArgumentParser
@@ -79,14 +78,12 @@ struct ImportCommand: AsyncParsableCommand {
             database?.notes.forEach(TerminalProgress.warn)
             // A missing declaration, a repeated key or the answer no stops the command before it has written any table.
             let declarations: [CollectionDeclaration] = try await client.declarations(of: sources.map(\.collection))
-            var holders: [String: KeyHolders] = [:]
             for (source, declaration) in zip(sources, declarations) {
-                holders[declaration.name] = try await checkKeys(of: source, declaration, client)
-                try await confirm(source, declaration, holders[declaration.name], client)
+                try await checkKeys(of: source, declaration, client)
+                try await confirm(source, declaration, client)
             }
             for (source, declaration) in zip(sources, declarations) {
-                try await importRecords(
-                    from: source, declaration, holders.removeValue(forKey: declaration.name), client)
+                try await importRecords(from: source, declaration, client)
             }
         }
     }
@@ -120,32 +117,27 @@ struct ImportCommand: AsyncParsableCommand {
         try show(importer)
     }
 
-    /// Reads the whole source for a collection with a `key`, and throws at any fault. Only `--replace` gets a result.
+    /// Reads the whole source for a collection with a `key`, and throws at any fault.
     private func checkKeys(of source: RecordSource, _ declaration: CollectionDeclaration, _ client: NodeClient)
-        async throws -> KeyHolders?
+        async throws
     {
-        guard !declaration.key.isEmpty else { return nil }
+        guard !declaration.key.isEmpty else { return }
         do {
             var records: CollectionFile = try await collectionFile(source, into: declaration, client, isLast: false)
             _ = try records.readIDs()
-            guard replaces, var holders = try KeyHolders(for: records) else { return nil }
-            try await client.export(.exportRecords(of: declaration.name)) { try holders.add($0) }
-            return holders
         } catch {
             throw CommandFailure("\(source.locate("\(error)"))\nNothing is changed.")
         }
     }
 
-    private func importRecords(
-        from source: RecordSource, _ declaration: CollectionDeclaration, _ holders: KeyHolders?, _ client: NodeClient
-    )
+    private func importRecords(from source: RecordSource, _ declaration: CollectionDeclaration, _ client: NodeClient)
         async throws
     {
         let importer: Importer = Importer(
-            client, into: declaration.name, updates: mode != .skip, isDryRun: isDryRun, isForced: isForced)
+            client, into: declaration.name, updates: mode != .skip, replaces: replaces, isDryRun: isDryRun,
+            isForced: isForced)
         do {
             var records: CollectionFile = try await collectionFile(source, into: declaration, client, isLast: true)
-            records.holders = holders
             try await importer.send(&records, of: source, deletesOthers: replaces)
         } catch {
             await importer.finish(after: error)
@@ -169,9 +161,7 @@ struct ImportCommand: AsyncParsableCommand {
     }
 
     /// Asks a person at a terminal before `--replace` deletes more than half of a collection. That takes a reading of its own.
-    private func confirm(
-        _ source: RecordSource, _ declaration: CollectionDeclaration, _ holders: KeyHolders?, _ client: NodeClient
-    )
+    private func confirm(_ source: RecordSource, _ declaration: CollectionDeclaration, _ client: NodeClient)
         async throws
     {
         guard replaces, !isDryRun, !isConfirmed, file != "-", isatty(STDIN_FILENO) == 1, isatty(STDERR_FILENO) == 1
@@ -179,7 +169,6 @@ struct ImportCommand: AsyncParsableCommand {
         let ids: ScratchSet
         do {
             var records: CollectionFile = try await collectionFile(source, into: declaration, client, isLast: false)
-            records.holders = holders
             ids = try records.readIDs()
         } catch is RecordFault {
             // The import will stop at the same fault, and delete nothing.
