@@ -290,3 +290,21 @@ def an_author_undoes_a_ban_on_a_node_without_that_field(scene: Scene, a: Host, b
     scene.send(a, "office", "PATCH", POST, {"title": "t2", "banned": True})
     scene.undo_last(c, "ann", POST)
     expect(a, POST, title="t1", banned=True)
+
+
+@breach
+def a_new_node_creates_an_id_whose_last_update_lost_to_a_delete(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    """The update is later than the collected delete, and its node must not retransmit it."""
+    scene.send(a, "office", "PUT", POST, {"author": "ben", "board": "blue", "text": "t1"})
+    cut(scene.world, a)
+    scene.send(a, "ben", "DELETE", POST)
+    scene.send(c, "ben", "PATCH", POST, {"title": "t2"})
+    rejoin(scene.world, a)
+    scene.await_collection(a)
+    stop(scene.world, b)
+    b.wipe()
+    cut(scene.world, b)
+    start(scene.world, b)
+    scene.send(b, "ann", "PUT", POST, {})
+    rejoin(scene.world, b)
+    expect(a, POST, author="ann", title=None, text=None)
