@@ -75,7 +75,8 @@ struct OwnStream: Sendable {
             messages.append(message)
             rest.removeFirst(count)
         }
-        let time = rows.lazy.map(\.header.latestStamp.time).min() ?? .zero
+        // An update may be later than the delete that ends it, so the time of its create counts.
+        let time = rows.lazy.map(\.header.presenceStamp.time).min() ?? .zero
         for message in messages { recent.append(message, time: time) }
         return messages
     }

@@ -14,14 +14,15 @@ struct RecentChanges: Sendable {
 
     init(maxBytes: Int) { self.maxBytes = maxBytes }
 
-    /// Keeps the message with the next number. The oldest ones make room for it. `time`: that of its earliest write.
+    /// Keeps the message with the next number. The oldest ones make room for it. `time`: that of its earliest
+    /// create or delete.
     mutating func append(_ message: [UInt8], time: HybridTime) {
         messages.append((message, time))
         bytes += message.count + Self.entryBytes
         while bytes > maxBytes, !messages.isEmpty { removeFirst() }
     }
 
-    /// Keeps no message with a write up to this time.
+    /// Keeps no message with a row that was created or deleted up to this time.
     mutating func remove(upTo time: HybridTime) {
         guard let last = messages.lastIndex(where: { $0.time <= time }) else { return }
         for _ in 0...last { removeFirst() }
