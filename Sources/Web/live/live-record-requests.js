@@ -60,8 +60,9 @@ export class RecordRequests {
     }
 
     /** The first record of a list, if it has one. */
-    async first(query) {
-        return (await this.#send("GET", `${this.#path()}?${new URLSearchParams({ ...query, limit: 1 })}`)).value[0];
+    async first(query, isWanted = () => true, limit = 1) {
+        const { value } = await this.#send("GET", `${this.#path()}?${new URLSearchParams({ ...query, limit })}`);
+        return value.find(isWanted);
     }
 
     create(values) {
@@ -157,7 +158,8 @@ class ReferenceRequests extends RecordRequests {
         const field = this.#field;
         if (!this.#key) return "id";
         if ([owner, team?.field].includes(field)) return this.#key;
-        const sample = await this.#source.first({ [`${field}:null`]: false, _expand: field }).catch(() => undefined);
+        const query = { [`${field}:null`]: false, _expand: field };
+        const sample = await this.#source.first(query, (record) => record._expand[field], 20).catch(() => undefined);
         const referred = sample?._expand[field];
         const holdsKeys = referred ? valueText(referred[this.#key]) === valueText(sample[field])
             : fields[field].type === "integer";
