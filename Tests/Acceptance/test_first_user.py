@@ -173,3 +173,15 @@ def test_the_log_names_an_unlisted_origin_within_bounds(tmp_path: pathlib.Path) 
     lines = [line for line in node.log.read_text().splitlines() if "node.http.cors.origins" in line]
     origins = [line.partition("http.origin=")[2].split()[0] for line in lines]
     assert origins == ["http://localhost:2", "a%22%09" + "b" * 197, *others[:18]]
+
+
+@pytest.mark.parametrize("key", [{}, {"key": ["author"]}])
+def test_an_author_that_cannot_expand_gets_a_warning(key: dict[str, Any], tmp_path: pathlib.Path) -> None:
+    own = {"owner": "author", "access": {"read": ["public"], "write": ["owner"]}}
+    posts = own | {"fields": {"author": {"type": "string", "references": "profiles"}}}
+    with configured(tmp_path, {"posts": posts, "profiles": own | key}).running() as node:
+        for name in ["profiles", "posts"]:
+            user(node).ask("POST", f"/api/{name}", {})
+        [post] = node.ask("GET", "/api/posts?expand=author")
+        is_warned = "give profiles key: [author]" in node.log.read_text()
+        assert is_warned == (post["_expand"]["author"] is None) == (not key)

@@ -28,6 +28,14 @@ extension Settings {
                     "strangers may create records in another user's name, by sending any \(owner.name); unless this is an "
                         + "inbox, allow \(verbs) to owner in place of public or authenticated")
             }
+            if let field = each.fields.first(where: { $0.column == each.owner }), let name = field.references,
+                let target = collections.first(where: { $0.name == name }), let user = target.owner,
+                target.key != [user], target.access(to: .create).roles.contains(Access.owner)
+            {
+                warn(
+                    ".fields.\(field.name).references",
+                    "expands to null, since users cannot take their name as an id; give \(name) key: [\(user.name)]")
+            }
             if each.team != nil, !named.contains(CollectionDeclaration.Team.role) {
                 warn(".team", "shares no record unless access names team, as in {read: [team]}")
             }
