@@ -196,7 +196,9 @@ def is_of_old_copy(world: World, host: Host, key: Key, at: str) -> bool:
     # The writes of one step share their time, and a backup may have only some of them.
     began = max((write.at for write in log if write.at <= at), default=None)
     lost = {write for write in log if write.at == began} & world.old_copies.writes[key]
-    return any(write.creates and lost & write.seen for write in log)
+    deletes = [write for write in log if write.change.deletes and lost & write.seen]
+    # A node with a new disk may create the id without having seen the record or its delete.
+    return any(write.creates and (lost & write.seen or any(write not in one.seen for one in deletes)) for write in log)
 
 
 def judge_conflicts(world: World, host: Host, caller: str) -> None:

@@ -223,7 +223,7 @@ def elements(life: list[Write], chosen: set[Choice], keeps: bool) -> tuple[list[
 
 def has_old_values(key: Key, found: Record | None, cluster: Ideal, old: Ideal) -> bool:
     """Whether a deleted record has merged with the create of an outsider that had not seen the delete."""
-    sides = [cluster.record(key), old.record(key)]
+    sides = [cluster.stored[key], old.stored[key]]
     if not found or not all(sides):
         return False
     create, old_create = (next(filter(begins, reversed(side.log(key)))) for side in [cluster, old])
