@@ -46,7 +46,7 @@ class Write:
     stored: Record | None
     # The node was evicted, or had not joined.
     is_outside: bool
-    # It is the last write of a record that its node may have swept before it joined.
+    # It is the last write of a record that its side may have swept before an outsider joined.
     may_be_swept: bool = False
 
     @property

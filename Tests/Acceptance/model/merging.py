@@ -80,7 +80,8 @@ def choices(log: list[Write], rescued_until: int) -> Iterator[Choice]:
             yield "meets an unexpired create", write
         if meets_outsider and write.change.deletes:
             yield "ends only what it saw", write
-        if is_concurrent and write.may_be_swept and all(old.is_outside for old in {write, *write.seen}):
+        is_apart = all(old.is_outside for old in {write, *write.seen}) if write.is_outside else meets_outsider
+        if is_concurrent and write.may_be_swept and is_apart:
             yield "is swept", write
         if is_concurrent and write.change.deletes and write.stored and not write.before:
             yield "finds no row", write

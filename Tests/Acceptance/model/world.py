@@ -222,13 +222,14 @@ class World:
         else:
             await_equal(hosts)
         self.tell(f"-- {', '.join(host.name for host in hosts)} agree")
+        has_outsider = any(host.is_outside for host in hosts)
         for host in hosts:
             for key, line in rescued(host).items():
                 if line not in self.outputs["rescued"]:
                     self.tell(f"    {host.name} has rescued {key}: {line}")
                     self.outputs["rescued"].append(line)
                     self.rescued_until[key] = next(self.numbers)
-            for write in [write for key in KEYS for write in host.ideal.log(key)[-1:] if host.is_outside]:
+            for write in [write for key in KEYS for write in host.ideal.log(key)[-1:] if has_outsider]:
                 if write.after and not unexpired(write.after, now(-SWEEP_SECONDS)):
                     write.may_be_swept = True
         merged = Ideal(*(host.ideal for host in hosts))
