@@ -13,6 +13,9 @@ extension Store {
     /// Why the disk takes no writes; `nil`: no fault is known. Read from memory.
     package var diskFault: DiskFault? { writer.queue.diskFault }
 
+    /// As of the last `repair`; `nil`: the disk does not tell its size. Read from memory.
+    package var diskSpace: DiskSpace? { writer.queue.vitals.space.value }
+
     /// Whether the write-ahead log is far larger than usual, since a backup or another program keeps it from being
     /// reused. As of the last `watchDisk`.
     package var isLogOversized: Bool { readers.isLogPinnedByOthers }

@@ -11,6 +11,7 @@ extension Store {
         // A query of records may take seconds, and walks must not wait for it.
         let hasQueries: Bool = !configuration.collections.isEmpty || configuration.expectsCollections
         let opened = try OpenedStore(configuration, readerCount: readerCount + (hasQueries ? 1 : 0))
+        opened.core.measureSpace()
         let (writer, pool): (Writer, ReaderPool)
         do throws(SystemThread.Refused) {
             pool = try ReaderPool(

@@ -18,6 +18,8 @@ package final class Store: Sendable {
 
     /// The path of the file: absolute and without symbolic links.
     package let path: String
+    /// See `DatabaseLock.crashTimes`.
+    package let crashTimes: [Int64]
     private let files: any FileSystem
     let wallClock: @Sendable () -> WallReading
     let rows: IndexedRows
@@ -33,6 +35,7 @@ package final class Store: Sendable {
         (path, nodeID, streamStart) = (opened.path, opened.nodeID, opened.streamStart)
         (committed, rows) = (opened.committed, opened.rows)
         (files, wallClock) = (configuration.files, configuration.wallClock)
+        crashTimes = opened.lock.crashTimes
         queryNotes = QueryNotes(configuration)
         self.writer = writer
         self.readers = readers

@@ -1,3 +1,4 @@
+internal import ACSRuntime
 internal import Glibc
 
 /// Keeps a second node off a database: an exclusive `flock` on `<database>-lock`. The system releases it when the
@@ -6,8 +7,14 @@ internal import Glibc
 /// The lock has a file of its own. SQLite's locks on the database let other programs read it. And if this process
 /// closed another descriptor of a file that SQLite has open, SQLite's locks would be lost (fcntl(2), "Record locking").
 ///
-/// `@unchecked Sendable`: immutable except for `descriptor`, which one thread at a time uses.
+/// Only a crash leaves the file behind. It then gets the `crashTimes`, one a line.
+///
+/// `@unchecked Sendable`: immutable after `init`, except for `descriptor`, which one thread at a time uses.
 final class FileLock: DatabaseLock, @unchecked Sendable {
+    /// These fit into one block of the disk.
+    private static let maxCrashCount: Int = 100
+
+    private(set) var crashTimes: [Int64] = []
     private let database: String
     private let path: String
     private var descriptor: Int32
@@ -16,7 +23,9 @@ final class FileLock: DatabaseLock, @unchecked Sendable {
         self.database = database
         path = database + "-lock"
         descriptor = -1
+        let wasLeft: Bool = access(path, F_OK) == 0
         try renew()
+        if wasLeft { noteCrash() }
     }
 
     deinit { release() }
@@ -36,6 +45,20 @@ final class FileLock: DatabaseLock, @unchecked Sendable {
         if isHeld { unlink(path) }
         close(descriptor)
         descriptor = -1
+    }
+
+    /// A failure loses only the count, and must not stop a start.
+    private func noteCrash() {
+        var status = stat()
+        // Root must not write through a hard link to another file.
+        guard fstat(descriptor, &status) == 0, status.st_nlink == 1 else { return }
+        var bytes = [UInt8](repeating: 0, count: 4_096)
+        let count: Int = bytes.withUnsafeMutableBytes { pread(descriptor, $0.baseAddress, $0.count, 0) }
+        let old = String(decoding: bytes.prefix(max(0, count)), as: UTF8.self)
+        let earlier: [Int64] = old.split(separator: "\n").compactMap { Int64($0) }
+        crashTimes = Array(earlier.suffix(Self.maxCrashCount - 1)) + [WallClock.milliseconds()]
+        let new: String = crashTimes.map { "\($0)\n" }.joined()
+        if pwrite(descriptor, new, new.utf8.count, 0) > 0 { _ = ftruncate(descriptor, off_t(new.utf8.count)) }
     }
 
     /// Whether the locked file is the one at `path`.

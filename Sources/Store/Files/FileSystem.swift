@@ -39,4 +39,12 @@ package protocol DatabaseLock: AnyObject, Sendable {
     func renew() throws(StoreError)
     /// Releases the lock. May be called more than once.
     func release()
+    /// When the latest starts found that the run before had not released the lock, in milliseconds since 1970. A release
+    /// forgets them.
+    var crashTimes: [Int64] { get }
+}
+
+extension DatabaseLock {
+    /// A lock without a file remembers nothing.
+    package var crashTimes: [Int64] { [] }
 }

@@ -20,10 +20,16 @@ struct DiskGauge {
 
     /// `nil` also if `limit` bytes are free.
     static func measure(_ files: WatchedFiles, below limit: Int64 = 1 << 60) -> Int64? {
-        var status: statvfs = .init()
+        guard let free = sizes(files)?.free, free < limit else { return nil }
+        return free + files.system.size(of: files.path) + files.system.size(of: files.path + "-wal")
+    }
+
+    /// The bytes of the disk, up to 2^60. `nil`: it does not tell them, or is simulated.
+    static func sizes(_ files: WatchedFiles) -> (free: Int64, total: Int64)? {
+        var status = statvfs()
         guard files.system.vfsName == nil, statvfs(files.path, &status) == 0, status.f_blocks > 0 else { return nil }
-        let free: Double = Double(status.f_bavail) * Double(status.f_frsize)
-        guard free < Double(limit) else { return nil }
-        return Int64(free) + files.system.size(of: files.path) + files.system.size(of: files.path + "-wal")
+        let blockBytes = Double(status.f_frsize)
+        func bytes(_ blocks: Double) -> Int64 { Int64(min(blocks * blockBytes, 0x1p60)) }
+        return (bytes(Double(status.f_bavail)), bytes(Double(status.f_blocks)))
     }
 }

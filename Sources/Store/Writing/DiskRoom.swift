@@ -36,7 +36,8 @@ struct DiskRoom: Equatable {
     /// and the holes that a partial checkpoint leaves in the file.
     func allowsCheckpoint(ofLog bytes: Int64) -> Bool { fileBytes + bytes + bytes / 8 + (128 << 10) <= capacity }
 
-    private var reserve: Int64 { min(max(capacity / 4, Self.reserveRange.lowerBound), Self.reserveRange.upperBound) }
+    /// What is kept for deletes.
+    var reserve: Int64 { min(max(capacity / 4, Self.reserveRange.lowerBound), Self.reserveRange.upperBound) }
     private var unusedBytes: Int64 { capacity - fileBytes + freePageBytes }
 }
 

@@ -17,8 +17,8 @@ final class WriterCore {
     /// Another program has written, and the rows could not be read since. No request can be carried out.
     private(set) var isUnreadable = false
     private var recovery: FileRecovery
-    /// SQLite's count of changed rows when the disk last failed a write; `nil`: a write has succeeded since.
-    private var changesAtFailure: Int32?
+    /// SQLite's count of changed rows, and the disk space, at the disk's last fault; `nil`: that fault is over.
+    private var atFailure: (changeCount: Int32, level: DiskSpace.Level)?
 
     init(
         _ database: WriterConnection, state: WriterState, _ context: WriterContext, recovery: FileRecovery,
@@ -118,15 +118,32 @@ final class WriterCore {
 
     private func noteFailure(_ error: StoreError) {
         guard let fault = DiskFault(error) else { return }
-        changesAtFailure = database.connection.changeCount
+        let level: DiskSpace.Level = room == nil ? .ample : room?.admitsWrites == true ? .low : .full
+        atFailure = (database.connection.changeCount, level)
         database.vitals.failure.value = fault
     }
 
     /// A transaction that has written nothing says nothing about the disk.
     private func noteSuccess() {
-        guard let count = changesAtFailure, count != database.connection.changeCount else { return }
-        changesAtFailure = nil
+        guard let count = atFailure?.changeCount, count != database.connection.changeCount else { return }
+        atFailure = nil
         database.vitals.failure.value = nil
+    }
+
+    /// Lets the fault `full` begin and end without a write. Call this between transactions.
+    ///
+    /// A write that has failed on an ample disk has met a quota. Only another write shows the end of that.
+    func measureSpace() {
+        let space: DiskSpace? = DiskSpace(of: database.files, database.connection)
+        database.vitals.space.value = space
+        guard let level = space?.level, database.vitals.failure.value != .failing else { return }
+        if level == .full {
+            atFailure = (database.connection.changeCount, level)
+            database.vitals.failure.value = .full
+        } else if let former = atFailure?.level, level < former {
+            atFailure = nil
+            database.vitals.failure.value = nil
+        }
     }
 
     /// Writes the database anew if another program has removed one of its files.

@@ -15,8 +15,10 @@ final class WriterVitals: Sendable {
     let progress = AtomicCount()
     /// Grows when the writer needs the room of the log. A verification then gives up its snapshot.
     let logClaims = AtomicCount()
-    /// The fault that the last write met.
+    /// The fault that the last write met, or that `WriterCore.measureSpace` has found.
     let failure = LockedBox<DiskFault?>(nil)
+    /// See `Store.diskSpace`.
+    let space = LockedBox<DiskSpace?>(nil)
     /// Whether the log was larger than `WriterConnection.maxUsualLogBytes` after the last try to empty it.
     let isLogOversized = AtomicFlag()
     /// The size of the log when the writer last looked.
