@@ -1,4 +1,5 @@
 internal import ACSNodeConfiguration
+internal import ACSRuntime
 package import AutoClusterSyncNode
 
 /// The stop of the process that serves a node's API.
@@ -13,11 +14,15 @@ package protocol ProcessStop: Sendable {
 
 /// The node as its listeners see it: with the signals that stop its process.
 package final class NodeParts: Sendable {
+    /// The parts of a reload, which succeed or fail separately.
+    package enum ReloadStep: Sendable, CaseIterable { case credentials, declarations }
+
     /// All reads and writes go through it.
     package let node: Node
     /// See `Settings.HTTP.isBalanced`.
     let isBalanced: Bool
     private let signals: (any ProcessStop)?
+    private let faultsByStep = LockedBox<[ReloadStep: [String]]>([:])
 
     /// `signals` is `nil` for a node in another program, which has a listener of its own.
     package init(_ node: Node, signals: (any ProcessStop)?) {
@@ -35,6 +40,12 @@ package final class NodeParts: Sendable {
 
     /// That of the node, until it is told to stop.
     package var readiness: NodeReadiness { signals?.isAsked == true ? .stopping : node.readiness }
+
+    /// Why the last reload has failed; empty if it has not.
+    var reloadFaults: [String] { ReloadStep.allCases.flatMap { faultsByStep.value[$0] ?? [] } }
+
+    /// Replaces the result of this step. `faults` is empty after a success.
+    package func noteReload(of step: ReloadStep, faults: [String]) { faultsByStep.update { $0[step] = faults } }
 
     /// Stops the node as SIGTERM does.
     package func stop() { signals?.ask() }

@@ -78,7 +78,7 @@ final class PipedFileTests {
         #expect(tokens.refusal(of: .bearing("abcdefghijklmnop")) == nil)
 
         Self.feed(tokensPath, ["bcdefghijklmnopq"], pause: 0)
-        try await Blocking.run { credentials.reload() }
+        try await Blocking.run { _ = credentials.reload() }
         #expect(tls.value !== first && recorder.warningCount == 1)
         #expect(tokens.refusal(of: .bearing("abcdefghijklmnop")) != nil)
         #expect(tokens.refusal(of: .bearing("bcdefghijklmnopq")) == nil)

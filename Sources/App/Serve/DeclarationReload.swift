@@ -22,10 +22,10 @@ final class DeclarationReload: Sendable {
         roles = LockedBox(node.configuration.http.roles)
     }
 
-    /// Logs the result. Calls must not overlap.
-    func run() async {
+    /// Logs the result, and returns the faults. Calls must not overlap.
+    func run() async -> [String] {
         do {
-            guard let (settings, useRoles) = try await Blocking.run({ [self] in try changes() }) else { return }
+            guard let (settings, useRoles) = try await Blocking.run({ [self] in try changes() }) else { return [] }
             node.logger.info("Applying changed declarations")
             node.logger.noteWarnings(of: settings)
             try await node.declare(Declarations(settings)) {
@@ -34,11 +34,13 @@ final class DeclarationReload: Sendable {
                 publish()
             }
             node.logger.log(.info, "Reloaded", [.reloaded: "collections, views, roles"])
+            return []
         } catch {
-            guard !Task.isCancelled else { return }
+            guard !Task.isCancelled else { return [] }
             node.logger.log(
                 .error, "Could not reload collections, views and roles: the previous ones stay in use",
                 [.reason: "\(error)"])
+            return ["\(error)"]
         }
     }
 

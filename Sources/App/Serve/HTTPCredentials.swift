@@ -58,10 +58,11 @@ struct HTTPCredentials: Sendable {
     }
 
     /// Reads the files again, for later connections and requests. Files of TLS that cannot be used change nothing. A token
-    /// that cannot be read is withdrawn. Blocks.
-    func reload() {
+    /// that cannot be read is withdrawn. Blocks. Returns the faults, which it has logged.
+    @discardableResult
+    func reload() -> [String] {
         var reloaded: [String] = []
-        var hasFailed: Bool = false
+        var faults: [String] = []
         if let tls, let paths = settings.tls {
             do {
                 let loaded = try Self.load(paths, files, logger)
@@ -69,13 +70,13 @@ struct HTTPCredentials: Sendable {
                 certificate.value = (loaded.validity, false)
                 reloaded.append("certificate")
             } catch {
-                hasFailed = true
+                faults.append("\(error)")
                 noteFailure("\(error)")
             }
         }
         // The reload of the keys begins a fetch, which needs the new CAs.
         do { trust.value = try Self.loadTrust(settings, files, logger) } catch {
-            hasFailed = true
+            faults.append("\(error)")
             noteFailure("\(error)")
         }
         for (name, run) in tokens.reloads {
@@ -83,7 +84,7 @@ struct HTTPCredentials: Sendable {
                 try run()
                 reloaded.append(name)
             } catch {
-                hasFailed = true
+                faults.append("\(error)")
                 guard name != "jwt" else {
                     noteFailure("\(error)")
                     continue
@@ -93,8 +94,9 @@ struct HTTPCredentials: Sendable {
                     [.reason: "\(error)"])
             }
         }
-        guard !hasFailed || !reloaded.isEmpty else { return }
+        guard faults.isEmpty || !reloaded.isEmpty else { return faults }
         logger.log(.info, "Reloaded", [.reloaded: reloaded.isEmpty ? "nothing" : reloaded.joined(separator: ", ")])
+        return faults
     }
 
     /// Logs that credentials were not reloaded and stay as they were.

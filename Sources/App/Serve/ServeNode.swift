@@ -57,7 +57,7 @@ func serve(
     do {
         try await run(settings, credentials, parts, signals, tap, logger) { publish in
             ReloadService(
-                credentials: credentials,
+                parts: parts, credentials: credentials,
                 declarations: DeclarationReload(parts.node, tokens: credentials.tokens, read: reread, publish: publish),
                 signals: hangups)
         }

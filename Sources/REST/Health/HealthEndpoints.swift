@@ -95,7 +95,9 @@ extension Schema {
                 .optional(
                     "stalls",
                     array(of: string().example("the sweep of expired records: start node-3"))
-                        .noted("An unreachable majority or a late sweep, each with its remedy.")),
+                        .noted(
+                            "What needs an operator: a failed reload, little disk space, repeated crashes, an unreachable majority or a late sweep."
+                        )),
                 .optional("cut_off", cutOff.noted("Present while the node reaches no other replica.")),
                 .optional(
                     "dial_out_only",

@@ -54,7 +54,7 @@ struct NodeStatus: Sendable, Equatable {
     var heldBackCount: Int?
     /// What the node needs to become synced, one sentence for each.
     var syncWaits: [String] = []
-    /// See `Stall`, one sentence for each.
+    /// See `Trouble` and `Stall`, one sentence for each.
     var stalls: [String] = []
     /// Why the disk takes no writes.
     var diskFault: String?

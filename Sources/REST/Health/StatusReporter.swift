@@ -42,6 +42,8 @@ struct StatusReporter: Sendable {
         let isSettled: Bool? = node.standsAlone ? nil : (isIdle && isRosterStored)
         let waitsAlone = settings.cluster == nil ? figures?.syncWaitsAlone : nil
         let stalls: [Stall] = settings.cluster == nil ? figures?.stallsAlone ?? [] : view?.stalls ?? []
+        let troubles: [Trouble] = Trouble.all(of: parts, showsFaults: isForOperator || hasNoStrangers)
+        let stallTexts: [String] = troubles.map(\.description) + stalls.map(\.description)
         let fingerprint = (view?.summary ?? figures?.summary)?.fingerprint
         return NodeStatus(
             nodeName: settings.nodeName, readiness: readiness,
@@ -51,12 +53,18 @@ struct StatusReporter: Sendable {
             members: view?.members ?? [alone(fingerprint)], todoCount: figures?.todoCount, fingerprint: fingerprint,
             gc: figures.map { GCStatus($0, holdups: view?.holdups ?? $0.holdupsAlone) },
             heldBackCount: figures?.spoiltCount, syncWaits: view?.syncWaits ?? waitsAlone ?? [],
-            stalls: stalls.map(\.description),
+            stalls: stallTexts,
             diskFault: figures?.diskFault?.description, recordCount: figures?.recordCount ?? 0,
             mistypedCounts: figures?.mistypedCounts ?? [:], undeclared: figures?.undeclaredCollections ?? [],
             asideTables: figures?.asideTables ?? [],
             dropped: figures?.outsideChanges.dropped ?? [], backup: node.backupStatus, isolation: await node.isolation,
             collections: collections, waitingEditCount: waitingEditCount, isSettled: isSettled)
+    }
+
+    /// Whether only this host reaches the node, and the node tells no callers apart.
+    private var hasNoStrangers: Bool {
+        let http: Settings.HTTP = settings.http
+        return http.isLoopback && http.jwt == nil && http.roles.isEmpty && http.adminTokens == nil
     }
 
     private static func members(_ core: NodeCore, _ moment: Moment) -> [NodeStatus.Member] {

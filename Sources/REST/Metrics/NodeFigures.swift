@@ -19,6 +19,7 @@ struct NodeFigures: Sendable {
     var database: StoreFigures?
     /// `nil`: the node makes no backups by itself.
     var backup: BackupStatus?
+    var troubles: [Trouble] = []
     var events = EventFigures()
     var isReady = false
     var isSynced = false
@@ -46,6 +47,7 @@ extension NodeFigures {
         figures.replication.holdups = database?.holdupsAlone ?? []
         figures.replication.stalls = node.standsAlone ? database?.stallsAlone ?? [] : []
         figures.backup = node.backupStatus
+        figures.troubles = Trouble.all(of: parts, showsFaults: false)
         figures.isReady = parts.isServing
         figures.isSynced = database?.syncWaitsAlone == []
         if let transport = node.transport {

@@ -30,6 +30,12 @@ enum NodeMetrics {
             "acs_build_info", .gauge, by: ["version", "transport"],
             "Always 1. The labels name the version of this program and the transport of the node: none for a node that stands alone."
         ) { [Sample([BuildInfo.version, $0.transportKind ?? "none"], 1)] },
+        .gauges(
+            "acs_trouble", by: "cause",
+            "1 while the node needs an operator: its last reload has failed (reload), its disk is nearly full (disk_space), or it has crashed 3 times within an hour (restarts). status tells more."
+        ) { figures in
+            Trouble.Cause.allCases.map { cause in (cause.rawValue, figures.troubles.count { $0.cause == cause }) }
+        },
         .counters(
             "prometheus_refused_series_total", by: "cause",
             "Series that are left out of this page. Always 0: every metric is declared, and has a bounded number of series."
@@ -126,7 +132,7 @@ enum NodeMetrics {
         ) { $0.database?.waitingEditCount ?? 0 },
         .gauges(
             "acs_store_disk_fault", by: "cause",
-            "1 while the disk takes no writes. cause is hanging if a call to the disk has not returned for 4 s; full or failing if the last write ended that way."
+            "1 while the disk takes no writes. cause is hanging if a call to the disk has not returned for 4 s; full if only the reserve is left, or the last write found no space; failing if the last write met another fault."
         ) { figures in DiskFault.allCases.map { ($0.rawValue, figures.database?.diskFault == $0 ? 1 : 0) } },
         .counters(
             "acs_store_outside_changes_total", by: "kind",
@@ -150,6 +156,13 @@ enum NodeMetrics {
             "acs_store_recovered_files_total",
             "How often the node has written its database anew, since one of its files was removed."
         ) { $0.database?.outsideChanges.recoveredFiles ?? 0 },
+        .gauge(
+            "acs_store_free_bytes",
+            "Free space on the disk of the database; 0 until the database is open, and if the disk does not tell."
+        ) { figures in
+            let space: DiskSpace? = figures.database?.diskSpace
+            return Int(space?.freeBytes ?? 0)
+        },
         .gauge("acs_store_database_bytes", "Size of the database file.") { Int($0.system.databaseBytes) },
         .gauge("acs_store_log_bytes", "Size of the write-ahead log beside the database file.") {
             Int($0.system.logBytes)

@@ -33,6 +33,7 @@ export function clusterState(info) {
     if (members.some(({ status }) => statusTones[status] === "bad")) return ["bad", count];
     if (aliveCount < members.length) return ["warn", count];
     if (!info.synced) return ["warn", "Not synced"];
+    if (info.stalls) return ["warn", "Needs attention"];
     if (lag >= notableLagSeconds) return ["warn", `${durationText(lag)} behind`];
     if (members.some((member) => member.differs_since)) return ["plain", "Nodes differ"];
     return members.length > 1 ? ["good", count] : ["calm", "Single node"];
@@ -141,6 +142,8 @@ function waits(info) {
     const lagging = info.members.filter((member) => member.lag >= notableLagSeconds);
     const pending = [
         info.unreachable && ["bad", `No other node reaches this node at ${info.unreachable}.`],
+        info.disk_fault && ["bad", `This node takes no writes: ${info.disk_fault}.`],
+        ...(info.stalls ?? []).map((stall) => ["warn", `Waiting: ${stall}.`]),
         !info.synced && ["warn", "The first synchronisation is not finished."],
         ...lagging.map(({ name, lag, obstacle }) => ["warn",
             `Changes of ${name} are missing here for ${durationText(lag)}${obstacle ? `: ${obstacle}` : ""}.`]),
