@@ -57,7 +57,7 @@ extension RootCommand {
             if status == 0 {
                 print(text, terminator: "")
             } else if !text.isEmpty {
-                LineWriter.standardError.write(Terminal.errors.paint(lines: text, .bad))
+                LineWriter.standardError.write(error: Terminal.errors.paint(lines: text, .bad))
             }
             fflush(nil)
             LineWriter.standardError.flush(within: .milliseconds(500))

@@ -19,6 +19,7 @@ final class LineWriter: @unchecked Sendable {
     static let usualBytes = 1 << 20
 
     let isTerminal: Bool
+    let isJournal: Bool
     private let descriptor: Int32
     private let maximumBytes: Int
     private let condition = NSCondition()
@@ -35,6 +36,7 @@ final class LineWriter: @unchecked Sendable {
     init(_ descriptor: Int32, maximumBytes: Int = LineWriter.usualBytes) {
         self.descriptor = descriptor
         isTerminal = isatty(descriptor) == 1
+        isJournal = Journal.reads(descriptor)
         self.maximumBytes = maximumBytes
     }
 
@@ -52,6 +54,9 @@ final class LineWriter: @unchecked Sendable {
             condition.signal()
         }
     }
+
+    /// Like `write`, for the error that ends the process.
+    func write(error lines: String) { write(isJournal ? Journal.marked(lines, as: .error) : lines) }
 
     /// Waits until everything is written, but at most for `limit`.
     func flush(within limit: Duration) {

@@ -19,6 +19,7 @@ struct LogLine {
 
     /// The line for this writer. A person at a terminal gets the time of day, the level, the message and the fields.
     func text(for writer: LineWriter) -> String {
+        if writer.isJournal { return Journal.marked(text, as: level) }
         guard writer.isTerminal else { return text }
         let padding = String(repeating: " ", count: max(0, "warning".count - level.rawValue.count))
         return
