@@ -13,6 +13,8 @@ extension NodeCore {
         case arrived([Arrival], on: Channel)
         /// The transport reports that a peer gets this node's broadcasts from now on.
         case connected
+        /// The transport reports that it cannot reach the address from which a peer broadcasts.
+        case unheard(PeerAddress, publisher: PeerAddress)
         /// Rows that clients have written on this node, after their commit.
         case committed([EncodedRow])
         /// Such rows were dropped, since they had waited for too long. Give this before the later ones.

@@ -159,6 +159,7 @@ package struct NodeCore: Sendable {
             receive(arrivals, moment, &out)
             foundCluster(moment, &out)
         case .arrived(let arrivals, on: .replication):
+            membership.noteArrivals(arrivals)
             let areFresh = changes.isFresh(count: arrivals.count, at: moment.time)
             let effects = replication.receive(
                 arrivals, areFresh: areFresh, summary: moment.summary, at: moment.time)
@@ -166,6 +167,7 @@ package struct NodeCore: Sendable {
             carryOut(effects, moment, &out)
             out += clock.judge(replication, moment)
         case .connected: carryOut(replication.peerConnected(at: moment.time), moment, &out)
+        case .unheard(let peer, let publisher): membership.noteUnheard(peer, publisher: publisher)
         case .committed(let rows): carryOut(replication.committed(rows, at: moment.time), moment, &out)
         case .commitsDropped: replication.commitsDropped(at: moment.time)
         case .wait(let wait, let id): carryOut(replication.begin(wait, id: id, at: moment.time), moment, &out)
@@ -273,6 +275,7 @@ package struct NodeCore: Sendable {
             tellSurroundings(moment, &out)
         }
         replication.dialOutOnly = membership.dialOutOnly
+        if membership.takeLinkReview() { reviewLinks(at: moment.time, &out) }
         carryOut(replication.advance(to: moment.time, summary: moment.summary), moment, &out)
         carryOut(replicationExchanges.expire(&replication, moment, &out), moment, &out)
         out += clock.judge(replication, moment)
@@ -281,6 +284,14 @@ package struct NodeCore: Sendable {
             out.append(.saveMembers(knownMembers))
         }
         foundCluster(moment, &out)
+    }
+
+    private mutating func reviewLinks(at now: EngineInstant, _ out: inout [Effect]) {
+        let replicas: [String] = replication.otherReplicaNames
+        let events: [MembershipEvent] = membership.reviewLinks(
+            replicas: replicas, silent: replication.silentPeers(at: now))
+        for event in events { out.append(.emit(.membership(event))) }
+        replication.knownAbsences = Absence.known(of: replicas, by: membership.linkFaults)
     }
 
     // MARK: - The cluster

@@ -21,6 +21,8 @@ struct MemberRecord: Sendable {
     var isNews = true
     /// It has dialled this node.
     var hasDialled = false
+    /// The list of another member has it alive, so that member has reached it.
+    var isListed: Bool = false
     /// Pings that it left unanswered while unconfirmed.
     var unansweredPings = 0
     var lastSeen: EngineInstant?

@@ -53,6 +53,9 @@ extension MembershipEngine {
                 dialOuts.failed(name, lasted: .zero, at: clock.time)
                 emit(.joinerUnreached(table[slot].member))
             }
+            if table[slot].isListed {
+                linkWatch.noteOutsider(table[slot].address, .throughOthers, name: name, at: clock.time)
+            }
             forget(slot)
         } else {
             // It has had its turn, so it now waits behind all vouched members.
@@ -130,6 +133,7 @@ extension MembershipEngine {
         let record = table.remove(slot)
         suspicions[record.name] = nil
         vivaldi.forget(record.name)
+        if record.status == .left { linkWatch.noteForgotten(record.name, at: record.address) }
         if record.isConfirmed { joiner.memberSettled(record.name) }
         emit(.memberForgotten(record.member))
     }

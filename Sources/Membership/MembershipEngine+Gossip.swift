@@ -13,6 +13,7 @@ extension MembershipEngine {
         case .indirectPing(let body): receiveIndirectPing(body, from: peer)
         case .ack(let body):
             measure(body, from: peer)
+            noteLink(ofAck: body.sequence, from: peer)
             receiveAck(body.sequence)
         case .nack(let sequence): prober.nacked(sequence)
         case .suspect(let body): applySuspect(body, from: peer)
@@ -273,6 +274,7 @@ extension MembershipEngine {
             refuteIfAccused(body, from: peer, source: source)
             return
         }
+        linkWatch.noteGone(body.node)
         if let slot = table.slot(named: body.node), !table[slot].isConfirmed {
             // This node has never reached the member, so its end is not broadcast.
             if body.incarnation >= table[slot].incarnation { forget(slot) }

@@ -190,11 +190,11 @@ extension MembershipEngine {
     /// Reports that a `streamPing` effect was answered.
     package mutating func streamPingAnswered(sequence: UInt32, at now: EngineInstant) -> [Effect] {
         enter(now)
-        if let probe = prober.probe(sequence), case .indirect = probe.stage, let slot = table.slot(named: probe.target)
-        {
-            emit(.onlyStreamReached(table[slot].member))
+        if let probe = prober.probe(sequence), case .indirect = probe.stage, table.slot(named: probe.target) != nil {
+            linkWatch.noteDetour(to: probe.address, sequence: sequence, at: clock.time)
             receiveAck(sequence)
         }
+        linkWatch.noteStreamAnswer(sequence: sequence)
         return takeEffects()
     }
 

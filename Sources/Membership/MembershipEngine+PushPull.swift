@@ -95,6 +95,7 @@ extension MembershipEngine {
         }
         if weDialled {
             prober.noteDialled(peer)
+            linkWatch.noteDial(to: peer, .joined, at: clock.time)
             if let refusal { joiner.report(Self.outcome(refusal), from: peer, at: clock.time, using: &generator) }
         }
         if weDialled || refusal == nil { takeStartDecision() }
@@ -118,6 +119,7 @@ extension MembershipEngine {
     ) -> [Effect] {
         enter(now)
         own.answered(peer, isCopy: false)
+        linkWatch.noteDial(to: peer, outcome, at: clock.time)
         joiner.report(outcome, from: peer, at: clock.time, using: &generator)
         takeStartDecision()
         return takeEffects()
@@ -253,6 +255,9 @@ extension MembershipEngine {
             applyAlive(member, from: listener, source: source, isNews: isNews)
             if isSender, !weDialled, let slot = table.slot(named: member.node) {
                 table[slot].hasDialled = true
+            }
+            if !isSender, table.unconfirmedCount > 0, let slot = table.slot(named: member.node) {
+                table[slot].isListed = true
             }
             // The member answered this node's dial, which is the best proof.
             if weDialled, let slot = table.slot(named: member.node), table[slot].address == peer {

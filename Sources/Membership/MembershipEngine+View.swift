@@ -104,6 +104,7 @@ extension MembershipEngine {
             Occupancy("relays", prober.relayCount, limit: configuration.maxRelays),
             Occupancy("intents", serf.intents.count, limit: Intents.maxCount),
             Occupancy("nodes that may only dial out", dialOuts.count, limit: DialOutWatch.limit),
+            Occupancy("watched links", linkWatch.count, limit: LinkWatch.limit),
             Occupancy("suspicions", suspicions.count, limit: known),
             Occupancy("reported conflicts", own.reportedConflictCount, limit: Self.maxReportedConflicts),
             Occupancy("probes", prober.probeCount, limit: maxProbes(memberCount: known)),

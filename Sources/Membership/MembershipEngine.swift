@@ -95,6 +95,7 @@ package struct MembershipEngine: Sendable {
     var serf: SerfLayer
     var vivaldi: Vivaldi
     var dialOuts: DialOutWatch = DialOutWatch()
+    var linkWatch = LinkWatch()
     /// The effects of the present input.
     private var effects: [Effect] = []
     private var answers = RateWindow(every: .seconds(1))

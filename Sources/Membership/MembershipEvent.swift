@@ -38,8 +38,8 @@ package enum MembershipEvent: Hashable, Sendable {
     case selfRefuted(incarnation: UInt32)
     /// Lifeguard's local health score changed; 0 is healthy.
     case localHealthChanged(Int)
-    /// Datagrams to this member are lost, but a stream reaches it: a firewall or a network fault.
-    case onlyStreamReached(Member)
+    /// A link has a new fault, or is direct again. `own` is this node's address.
+    case linkChanged(MemberLink, own: PeerAddress)
     /// This process was paused for about this long. Its timers are later by that time.
     case pauseNoticed(Duration)
     /// How this node starts. Comes once, after `MembershipEngine.join`.
@@ -56,7 +56,7 @@ package enum MembershipEvent: Hashable, Sendable {
         switch self {
         case .memberJoined, .memberUpdated, .memberFailed, .memberLeft, .memberForgotten: true
         case .memberHeard, .memberSuspected, .memberRefuted, .nameConflict, .copyFound, .otherCluster, .unreachable,
-            .reachable, .lostAddress, .joinerUnreached, .selfRefuted, .localHealthChanged, .onlyStreamReached,
+            .reachable, .lostAddress, .joinerUnreached, .selfRefuted, .localHealthChanged, .linkChanged,
             .pauseNoticed, .startDecided, .startWaits, .leftCluster, .serf:
             false
         }

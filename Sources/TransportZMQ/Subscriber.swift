@@ -67,6 +67,8 @@ final class Subscriber {
             old.connection.close()
         }
         var entry = entries[address] ?? Entry(hello: hello, keys: keys)
+        // A peer that has restarted may publish on another port, which needs a report of its own.
+        if entry.hello.stream != hello.stream { entry.failureCount = 0 }
         (entry.hello, entry.keys) = (hello, keys)
         do throws(TransportError) {
             entry.subscription = try makeSubscription(to: publisher, of: address, stream: hello.stream, with: keys)

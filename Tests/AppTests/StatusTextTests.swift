@@ -35,11 +35,11 @@ struct StatusTextTests {
         let expected = """
             a over udp: ready, not synced, 12.0s behind, 1 todo
 
-            MEMBER  ADDRESS  STATE   RTT    LAG    CLOCK  FINGERPRINT
-            a       a:1      alive   -      0.0ms  -      11111111 this node
-            b       b:1      alive   0.4ms  12.0s  -2.0s  11111111 differs since 2026-01-02T03:04:05Z
-            c\u{fffd}      c:1      failed  -      -      -      -
-            d       -        down    -      -      -      -
+            MEMBER  ADDRESS  STATE   LINK  RTT    LAG    CLOCK  FINGERPRINT
+            a       a:1      alive   -     -      0.0ms  -      11111111 this node
+            b       b:1      alive   -     0.4ms  12.0s  -2.0s  11111111 differs since 2026-01-02T03:04:05Z
+            c\u{fffd}      c:1      failed  -     -      -      -      -
+            d       -        down    -     -      -      -      -
 
             Waiting:
               changes of b, for 12.0s: the peer refuses

@@ -12,9 +12,13 @@ extension MembershipEngine {
         name == local.name ? vivaldi.own : vivaldi.coordinates[name]
     }
 
-    /// For each living member, the median time of the last three probes that it has answered directly.
+    /// For each living member that still answers probes directly, the median time of the last three such answers.
     package var roundTrips: [String: Duration] {
-        table[.live].reduce(into: [:]) { $0[table[$1].name] = vivaldi.roundTrip(to: table[$1].name) }
+        var times: [String: Duration] = table[.live].reduce(into: [:]) {
+            $0[table[$1].name] = vivaldi.roundTrip(to: table[$1].name)
+        }
+        for link in linkFaults where link.state != .publisherOutOfReach { times[link.name] = nil }
+        return times
     }
 
     /// Carries out an order.

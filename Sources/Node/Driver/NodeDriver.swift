@@ -266,6 +266,7 @@ package actor NodeDriver {
     private func reportEvents() async {
         while let events = await transport.events.next() {
             for event in events { log.note(event, at: clock.now) }
+            for case .unheard(let peer, let publisher) in events { await feed(.unheard(peer, publisher: publisher)) }
             if events.contains(where: { if case .connected = $0 { true } else { false } }) { await feed(.connected) }
         }
     }

@@ -14,13 +14,8 @@ struct MembershipLog {
     private var isStrangerNamed = false
     /// The reasons why this node could not reach others, by address or seed. Logged when the node goes on alone.
     private var failures: [String: String] = [:]
-    /// Members that only streams have reached: the recent count of such probes, and the time of the last one.
-    private var streamOnly: [String: (count: Int, at: EngineInstant)] = [:]
 
     private static let maxFailures = 32
-    /// Datagrams to a paused member also fail in a probe or two. More such probes mean that the network loses
-    /// datagrams.
-    private static let streamOnlyLimit = 4
 
     init(logger: Logger, cluster: String) { (self.logger, self.cluster) = (logger, cluster) }
 
@@ -94,14 +89,16 @@ struct MembershipLog {
             logger.log(.debug, "Contradicted what was said of this node", [.incarnation: incarnation])
         case .localHealthChanged(let score):
             logger.log(.debug, "Local health changed", [.count: score])
-        case .onlyStreamReached(let member):
-            let last = streamOnly[member.name]
-            let isRecent = last.map { now - $0.at < .seconds(30) } ?? false
-            streamOnly[member.name] = (isRecent ? (last?.count ?? 0) + 1 : 1, now)
-            guard streamOnly[member.name]?.count ?? 0 >= Self.streamOnlyLimit,
-                repeated.note("stream \(member.name)", at: now) != nil
-            else { return log(.debug, "Only TCP reached a member", member) }
-            log(.warning, "Only TCP reaches a member: datagrams to it are lost", member)
+        case .linkChanged(let link, let own):
+            guard let repeats = repeated.note("link \(link.name) \(link.state.rawValue) \(link.address)", at: now)
+            else { return }
+            guard let advice = link.advice(own: own) else {
+                return logger.log(
+                    .info, "The link to a member is direct again", [.peerName: link.name, .repeats: repeats])
+            }
+            logger.log(
+                .warning, "The link to a member is not direct",
+                [.peerName: link.name, .cause: link.state.rawValue, .reason: advice, .repeats: repeats])
         case .pauseNoticed(let pause):
             guard let repeats = repeated.note("pause", at: now) else { return }
             logger.log(
@@ -189,11 +186,7 @@ struct MembershipLog {
         case .connected(let peer): logger.log(.debug, "Connected", [.peerAddress: peer])
         case .disconnected(let peer): logger.log(.debug, "Disconnected", [.peerAddress: peer])
         case .unheard(let peer, let publisher):
-            guard let repeats = repeated.note("unheard \(peer)", at: now) else { return }
-            logger.log(
-                .warning,
-                "This node cannot reach the address on which a peer publishes its changes, so they arrive late: check its publish_addr, or publish_advertise_addr",
-                [.peerAddress: peer, .publisherAddress: publisher, .repeats: repeats])
+            logger.log(.debug, "Could not subscribe", [.peerAddress: peer, .publisherAddress: publisher])
         case .tooManyNodes(let limit):
             guard let repeats = repeated.note("too many nodes", at: now) else { return }
             logger.log(

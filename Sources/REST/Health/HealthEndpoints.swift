@@ -36,7 +36,8 @@ extension Schema {
             .optional("rtt", number.noted("The round trip of a probe to it, in seconds.").example(.number("0.000412"))),
             .optional(
                 "fingerprint",
-                string().noted("Its fingerprint, as of its last heartbeat.").example("00000000000000000000000000000000")
+                string().noted("Its fingerprint, as of its last heartbeat. Missing unless its link is direct.").example(
+                    "00000000000000000000000000000000")
             ),
             .optional(
                 "differs_since",
@@ -109,6 +110,8 @@ extension Schema {
                 .optional("transport", transport.map { kind.example(.string($0)) } ?? kind),
                 .required("member_count", integer(0...Int64.max).example(.number("1"))),
                 .required("members", array(of: member).noted("All members, this node included.")),
+                .optional(
+                    "links", array(of: LinkStatus.schema).noted("How this node reaches the other members that run.")),
                 .optional(
                     "todo_count",
                     integer(0...Int64.max).noted("Missing until the database is read.").example(.number("42"))),

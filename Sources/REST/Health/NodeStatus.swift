@@ -75,12 +75,14 @@ struct NodeStatus: Sendable, Equatable {
     var waitingEditCount: Int = 0
     /// Whether the roster is stored and the writer is idle; `nil` for a node that stands alone.
     var isSettled: Bool?
+    var links: [LinkStatus] = []
 }
 
 extension NodeStatus {
     var json: JSONValue {
         let mistyped = mistypedCounts.filter { $1 > 0 }.sorted(by: <).map { ($0, JSONValue.integer($1)) }
         let declared: JSONValue? = collections.isEmpty ? nil : .array(collections.map(\.json))
+        let linked: JSONValue? = links.isEmpty ? nil : .array(links.map(\.json))
         let waitingEdits: JSONValue? = waitingEditCount > 0 ? .integer(waitingEditCount) : nil
         let settled: JSONValue? = isSettled.map { JSONValue.boolean($0) }
         return .object(ifAny: [
@@ -98,6 +100,7 @@ extension NodeStatus {
             "transport": transport.map(JSONValue.string),
             "member_count": .integer(members.count),
             "members": .array(members.map(Self.json)),
+            "links": linked,
             "todo_count": todoCount.map(JSONValue.integer),
             "record_count": recordCount > 0 ? .integer(recordCount) : nil,
             "collections": declared,

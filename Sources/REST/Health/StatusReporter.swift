@@ -21,6 +21,7 @@ struct StatusReporter: Sendable {
         var holdups: [Holdup]
         var summary: TreeSummary
         var isRosterStored: Bool
+        var links: [LinkStatus]
     }
 
     /// `isForOperator`: see `CollectionStatus.all`.
@@ -34,12 +35,14 @@ struct StatusReporter: Sendable {
                 syncWaits: core.syncWaits(at: moment),
                 stalls: core.replication.stalls(wallMilliseconds: moment.wallMilliseconds),
                 holdups: core.replication.holdups(at: moment.time), summary: moment.summary,
-                isRosterStored: core.replication.isRosterStored)
+                isRosterStored: core.replication.isRosterStored,
+                links: core.membership.links.map { LinkStatus($0, own: core.membership.local.address) })
         }
         // This is read after the view, so it covers the commit that has made the view's fingerprint.
         let isIdle: Bool = figures?.isIdle ?? false
         let isRosterStored: Bool = view?.isRosterStored ?? false
         let isSettled: Bool? = node.standsAlone ? nil : (isIdle && isRosterStored)
+        let links: [LinkStatus] = view?.links ?? []
         let waitsAlone = settings.cluster == nil ? figures?.syncWaitsAlone : nil
         let stalls: [Stall] = settings.cluster == nil ? figures?.stallsAlone ?? [] : view?.stalls ?? []
         let troubles: [Trouble] = Trouble.all(of: parts, showsFaults: isForOperator || hasNoStrangers)
@@ -58,7 +61,7 @@ struct StatusReporter: Sendable {
             mistypedCounts: figures?.mistypedCounts ?? [:], undeclared: figures?.undeclaredCollections ?? [],
             asideTables: figures?.asideTables ?? [],
             dropped: figures?.outsideChanges.dropped ?? [], backup: node.backupStatus, isolation: await node.isolation,
-            collections: collections, waitingEditCount: waitingEditCount, isSettled: isSettled)
+            collections: collections, waitingEditCount: waitingEditCount, isSettled: isSettled, links: links)
     }
 
     /// Whether only this host reaches the node, and the node tells no callers apart.
@@ -72,6 +75,7 @@ struct StatusReporter: Sendable {
         let statuses = core.replication.peerStatus(wallMilliseconds: moment.wallMilliseconds, at: moment.time)
         let peers = Dictionary(statuses.map { ($0.nodeID, $0) }) { first, _ in first }
         let (now, roundTrips) = (core.membership.ownTime(at: moment.time), core.membership.roundTrips)
+        let faulty: Set<String> = Set(core.membership.linkFaults.map(\.name))
         return core.membership.members.filter(\.isConfirmed).map { member in
             var shown = NodeStatus.Member(
                 name: member.name, address: "\(member.address)", status: member.status, http: member.tags.http)
@@ -85,11 +89,13 @@ struct StatusReporter: Sendable {
             guard let peer = member.nodeID.flatMap({ peers[$0] }) else { return shown }
             shown.lag = peer.lag
             shown.clockOffset = peer.clockOffsetMilliseconds.map { .milliseconds($0) }
+            shown.obstacle = peer.obstacleText
+            // The last heartbeat over a faulty link may be of any age.
+            guard !faulty.contains(member.name) else { return shown }
             shown.fingerprint = peer.summary?.fingerprint
             shown.differsSinceMilliseconds = core.replication.difference(
                 of: peer.nodeID, from: moment.summary, at: moment.time
             ).map(ago)
-            shown.obstacle = peer.obstacleText
             return shown
         }
     }

@@ -16,6 +16,7 @@ struct MembershipFigures: Sendable {
     var localHealth = 0
     /// By the names of living members.
     var roundTrips: [String: Duration] = [:]
+    var links: [MemberLink] = []
     /// The names of living members whose `NodeID` is known.
     var names: [NodeID: String] = [:]
     /// Living replicas that declare their collections differently.
@@ -47,7 +48,7 @@ extension MembershipFigures {
         self.init(
             stats: engine.stats, malformedMessages: core.malformedMembershipMessages,
             members: Dictionary(uniqueKeysWithValues: counts), unconfirmedMembers: engine.unconfirmedCount,
-            localHealth: engine.localHealth, roundTrips: engine.roundTrips,
+            localHealth: engine.localHealth, roundTrips: engine.roundTrips, links: engine.links,
             names: Dictionary(names) { first, _ in first },
             otherDeclarations: engine.livingMembers.count {
                 $0.nodeID != nil && $0.tags.values[MemberTags.Key.declaration] != declaration

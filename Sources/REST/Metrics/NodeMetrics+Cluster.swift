@@ -203,6 +203,12 @@ extension NodeMetrics {
             "How much this node doubts its own network: Lifeguard's multiplier, 0 when healthy."
         ) { $0.membership.localHealth },
         .metric(
+            "acs_membership_link", .gauge, by: ["peer", "state", "address"],
+            "1 for each other member that runs. The state is direct, only_tcp, publisher_out_of_reach, through_others or other_transport. The address is the one to open."
+        ) { figures in
+            figures.membership.links.map { Sample([$0.name, $0.state.rawValue, "\($0.address)"], 1.0) }
+        },
+        .metric(
             "acs_membership_rtt_seconds", .gauge, by: ["peer"],
             "Round trip to a living member: the median of the last three probes that it has answered directly."
         ) { figures in

@@ -1,3 +1,5 @@
+package import Transport
+
 /// What a node can tell of the replicas that it misses.
 extension ReplicationEngine {
     /// Whether this node is open, and has no contact with any of the other replicas that it knows or expects.
@@ -9,8 +11,17 @@ extension ReplicationEngine {
     /// Whether other nodes should get this node's writes.
     package var hasOtherReplicas: Bool { !table.isEmpty || !knowsCluster || !otherReplicas.isEmpty }
 
+    /// The names of the other replicas, present or not.
+    package var otherReplicaNames: [String] { otherReplicas.map(\.name) }
+
+    /// The peers whose heartbeats have been missing for long. There are none in a large cluster, where that is usual.
+    package func silentPeers(at now: EngineInstant) -> Set<NodeID> {
+        Set(peers.map(\.nodeID).filter { isSilent($0, at: now) })
+    }
+
     /// Why the replica with this name is no peer, as far as this node can tell.
     package func absence(of name: String) -> Absence {
+        if let known = knownAbsences[name] { return known }
         if dialOutOnly.contains(name) || gc.keeper.local.map({ dialOutOnly.contains($0.name) }) == true {
             return .oneWay
         }
@@ -24,8 +35,10 @@ package enum Absence: Hashable, Sendable, CaseIterable {
     case down
     /// No replica is in reach, so the fault may well be this node's.
     case cutOff
-    /// The replica or this node can only dial out.
+    /// The replica or this node can only dial out, or only other members reach the replica.
     case oneWay
+    /// Another transport answers at its address, or at a seed that may be this replica.
+    case otherTransport
 
     /// The advice for the operator. `names`: those of the absent replicas.
     package func remedy(for names: String) -> String {
@@ -33,6 +46,7 @@ package enum Absence: Hashable, Sendable, CaseIterable {
         case .down: "start \(names), or run 'auto-cluster-sync evict' for each that is gone for good"
         case .cutOff: "check this node's network. If it works, " + Absence.down.remedy(for: names)
         case .oneWay: "let \(names) and this node reach each other"
+        case .otherTransport: "run \(names) and this node with the same node.transport.kind"
         }
     }
 }

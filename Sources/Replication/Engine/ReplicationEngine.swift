@@ -47,6 +47,8 @@ package struct ReplicationEngine: Sendable {
     package internal(set) var unshared: UnsharedWrites = UnsharedWrites()
     /// See `MembershipEngine.dialOutOnly`. It changes only the advice for the operator.
     package var dialOutOnly: [String] = []
+    /// What the link states tell of absent replicas, by name. It too changes only the advice.
+    package var knownAbsences: [String: Absence] = [:]
     /// How far the rows have the writes of other programs.
     package var edits: EditBarrier
 

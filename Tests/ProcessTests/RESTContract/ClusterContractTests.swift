@@ -17,7 +17,7 @@ extension RESTContract {
                 #expect(
                     info.kinds == [
                         "node_name": .text, "ready": .boolean, "synced": .boolean, "cluster_mode": .boolean,
-                        "settled": .boolean,
+                        "settled": .boolean, "links": .array,
                         "transport": .text, "member_count": .number, "members": .array, "todo_count": .number,
                         "collection": .object, "fingerprint": .text, "held_back": .number,
                     ])

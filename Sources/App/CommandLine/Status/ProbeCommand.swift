@@ -16,7 +16,9 @@ struct ProbeCommand: AsyncParsableCommand {
 
     @Flag(
         name: CommandLineNames.both("synced"),
-        help: "Demand that the node is synced too. Wait for this before you stop the next node.")
+        help:
+            "Demand that the node is synced too, and name its faulty links. Wait for this before you stop the next node."
+    )
     var synced = false
     @OptionGroup var node: NodeOptions
     @OptionGroup var result: ResultOptions
@@ -26,8 +28,15 @@ struct ProbeCommand: AsyncParsableCommand {
             let answer = try await client.call(.healthReady, nil)
             guard synced else { return try result.show("The node is ready.", .object(answer)) }
             let info = try await client.call(.healthInfo(transport: nil), nil)
-            if let fault = Self.fault(in: info) { throw CommandFailure("\(node.url) \(Terminal.output.paint(fault))") }
-            try result.show("The node is ready and synced.", ["ready": .boolean(true), "synced": .boolean(true)])
+            let links = LinksText(info: info)
+            let advice: [String] = links.advice.map { Terminal.output.paint($0) }
+            if let fault = Self.fault(in: info) {
+                let cause: String = "\(node.url) \(Terminal.output.paint(fault))"
+                throw CommandFailure(([cause] + advice).joined(separator: "\n"))
+            }
+            let faults: JSONValue? = advice.isEmpty ? nil : .array(links.faults.map { JSONValue.object($0) })
+            let value: JSONValue = .object(ifAny: ["ready": .boolean(true), "synced": .boolean(true), "links": faults])
+            try result.show(lines: ["The node is ready and synced."] + advice, value)
         }
     }
 

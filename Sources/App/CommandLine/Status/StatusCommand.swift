@@ -11,7 +11,8 @@ struct StatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration.ofOperator(
         "status", "Shows the members, their fingerprints and lag, and what waits.",
         """
-        RTT is the round trip to a member. LAG is the age of its oldest change that the node lacks. CLOCK is how far its \
+        LINK is how the node reaches a member. \
+        RTT is the round trip to it. LAG is the age of its oldest change that the node lacks. CLOCK is how far its \
         clock is ahead. Equal fingerprints prove equal data. They differ while writes are under way.
         """, failure: "the node does not answer")
 

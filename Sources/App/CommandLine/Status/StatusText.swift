@@ -15,7 +15,7 @@ struct StatusText {
     let terminal: Terminal
 
     var lines: [String] {
-        var table = TextTable("MEMBER", "ADDRESS", "STATE", "RTT", "LAG", "CLOCK", "FINGERPRINT")
+        var table = TextTable("MEMBER", "ADDRESS", "STATE", "LINK", "RTT", "LAG", "CLOCK", "FINGERPRINT")
         for member in members { table.add(row(member)) }
         let waiting = waiting.map { "  " + terminal.paint($0) }
         let head: [String] =
@@ -25,26 +25,28 @@ struct StatusText {
         return head + notes + ["", waiting.isEmpty ? "Nothing waits." : terminal.paint("Waiting:", .strong)] + waiting
     }
 
+    private var links: LinksText { LinksText(info: info) }
+
     /// After a restart, a node knows a member that is down only from its roster.
     private var members: [JSONObject] {
         let met = info.objects("members")
         let callers: [String] = info.strings("dial_out_only")
         let absent = Set(info.object("collection").strings("roster")).subtracting(met.map(Self.name))
-        return
-            (met
-            + absent.map {
-                JSONObject([("name", .string($0)), ("status", callers.contains($0) ? "dials out" : "down")])
-            })
-            .sorted { Self.name($0) < Self.name($1) }
+        let unmet: [JSONObject] = absent.map { name in
+            let state: String = callers.contains(name) ? "dials out" : links.state(of: name) == nil ? "down" : "runs"
+            return JSONObject([("name", .string(name)), ("status", .string(state))])
+        }
+        return (met + unmet).sorted { Self.name($0) < Self.name($1) }
     }
 
     private var heading: String {
         let lag: Double = members.compactMap { $0.number("lag") }.max() ?? 0
         let behind: Cell? = lag < Self.notableSeconds ? nil : Cell("\(Self.time(lag)) behind", .warning)
+        let faulty: Cell? = links.faults.isEmpty ? nil : Cell(links.faults.count.counted("faulty link"), .bad)
         let facts: [Cell?] = [
             info.string("activity").map { Cell("not ready: \($0)", .bad) } ?? Cell("ready", .good),
             info.boolean("synced") == true ? Cell("synced", .good) : Cell("not synced", .warning),
-            behind,
+            behind, faulty,
             info.integer("todo_count").map { Cell($0.counted("todo")) },
             info.integer("record_count").map { Cell($0.counted("record")) },
         ]
@@ -56,12 +58,14 @@ struct StatusText {
     private func row(_ member: JSONObject) -> [Cell] {
         let state = member.string("status")
         let styles: [String?: Terminal.Style] = ["alive": .good, "suspect": .warning, "failed": .bad, "down": .bad]
+        let link: String? = links.state(of: Self.name(member))
+        let linkCell = Cell(link, link == nil || link == "direct" ? .plain : .bad)
         let times = ["rtt", "lag", "clock_offset"].map(member.number).map { seconds in
             Cell(seconds.map(Self.time), abs(seconds ?? 0) < Self.notableSeconds ? .plain : .warning)
         }
         return [
             Cell(Self.name(member)), Cell(member.string("addr").flatMap { $0.isEmpty ? nil : $0 }),
-            Cell(state, styles[state] ?? .faint),
+            Cell(state, styles[state] ?? .faint), linkCell,
         ] + times + [fingerprint(member)]
     }
 
@@ -75,7 +79,7 @@ struct StatusText {
     }
 
     private var isolation: [String] {
-        var lines: [String] = []
+        var lines: [String] = links.advice
         let cutOff: JSONObject = info.object("cut_off")
         if let since = cutOff.string("since"), let count = cutOff.integer("unshared_writes") {
             let isBound: Bool = cutOff.boolean("at_least") == true
@@ -95,8 +99,9 @@ struct StatusText {
     /// What differs from this node's declarations of collections: other nodes, stored values, and tables.
     private var declarations: [String] {
         let own = members.first { $0["name"] == info["node_name"] }?["declaration"]
-        // Serf agents have no fingerprint, and neither have members that are down.
-        let others = members.filter { $0["fingerprint"] != nil && $0["declaration"] != own }.map(Self.name)
+        // Serf agents have no fingerprint or lag, and neither have members that are down.
+        let replicas: [JSONObject] = members.filter { $0["fingerprint"] != nil || $0["lag"] != nil }
+        let others = replicas.filter { $0["declaration"] != own }.map(Self.name)
         let mistyped = info.object("mistyped")
         let lines =
             (others.isEmpty ? [] : ["Other declarations of collections: \(others.joined(separator: ", "))"])

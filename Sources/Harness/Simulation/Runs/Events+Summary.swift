@@ -23,7 +23,7 @@ extension MembershipEvent {
         case .joinerUnreached(let member): "\(member.name) has dialled, and does not answer at \(member.address)"
         case .selfRefuted(let incarnation): "refutes, incarnation \(incarnation)"
         case .localHealthChanged(let score): "local health \(score)"
-        case .onlyStreamReached(let member): "only a stream reaches \(member.name)"
+        case .linkChanged(let link, _): "the link to \(link.name) is \(link.state.rawValue)"
         case .pauseNoticed(let time): "noticed a pause of \(time)"
         case .startDecided(let decision): "start decided: \(decision)"
         case .startWaits: "waits for others, since it has no data"

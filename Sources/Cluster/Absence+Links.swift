@@ -1,0 +1,14 @@
+internal import ACSMembership
+internal import ACSReplication
+
+extension Absence {
+    /// What faulty links tell of the replicas, by name. An unnamed seed with another transport may be any of them.
+    static func known(of replicas: [String], by faults: [MemberLink]) -> [String: Absence] {
+        var known: [String: Absence] = [:]
+        if faults.contains(where: { !$0.isNamed }) { for name in replicas { known[name] = .otherTransport } }
+        for link in faults {
+            known[link.name] = link.state == .otherTransport ? Absence.otherTransport : Absence.oneWay
+        }
+        return known
+    }
+}
