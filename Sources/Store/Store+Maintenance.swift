@@ -59,8 +59,8 @@ extension Store {
     }
 
     /// The database as it is now, with all acknowledged writes. The log cannot be reused while the snapshot lives. Use
-    /// one snapshot at a time. `doubt` goes into its label.
-    package func snapshot(doubt: String? = nil) async throws(StoreError) -> Snapshot {
+    /// one snapshot at a time. `doubt` and `declarations` go into its label.
+    package func snapshot(doubt: String? = nil, declarations: String? = nil) async throws(StoreError) -> Snapshot {
         // Further edits may be committed during each round.
         for _ in 0..<3 { try await takeWaitingEdits() }
         return try await chore { [self] (core) throws(StoreError) in
@@ -69,7 +69,7 @@ extension Store {
             try core.takeAllEdits()
             let label = BackupLabel(
                 fingerprint: summary.fingerprint, madeAtMilliseconds: core.context.wallReading.shownMilliseconds,
-                doubt: doubt)
+                doubt: doubt, declarations: declarations)
             return try Snapshot(
                 of: core.database.files, label: label, keepsEdits: core.state.tableWork.hasUnadmittedEdits)
         }

@@ -82,7 +82,8 @@ def test_a_database_is_declared_and_imported() -> None:
             again = [json.loads(line) for line in command(node, "import", file, "--replace", "--json")[0].splitlines()]
             same([each["skipped"] for each in again], [2, 2, 2, 0], "the equal records of a second import")
             has(command(node, "import", file, "--collection", "orders")[0], "Created 0 records, skipped 2")
-            has(command(None, "declare", node.database, status=1)[1], "export --from")
+            has(command(None, "declare", node.database, status=1)[1], "only a backup carries declarations")
+            has(command(node, "import", node.database, status=1)[1], "export --from")
         with node_with("collections: {order_lines: {fields: {sku: string}}}") as (node, _):
             has(command(node, "import", file, status=1)[1], "declares no collection 'members_2'")
             same(values(node, "order_lines"), [], "the records after a refusal")

@@ -1,3 +1,4 @@
+internal import ACSNodeConfiguration
 package import ACSReplication
 internal import ACSRuntime
 package import ACSStore
@@ -15,6 +16,8 @@ extension Node {
 
     /// Saves the database, with every write that this node has acknowledged. Writes go on meanwhile. The file appears only
     /// after it was verified, and replaces no other one. The disk of the database needs room for a second copy meanwhile.
+    ///
+    /// The backup carries the declarations of collections and views, also those given in code.
     ///
     /// - Throws: ``NodeError/Code/storage`` if the file exists or cannot be written, or the copy is damaged.
     @discardableResult
@@ -62,7 +65,9 @@ extension Node {
         _ body: @escaping @Sendable (BackupFile, BackupLabel) throws -> Value
     ) async throws -> Value {
         try await turns.backups.run {
-            let snapshot: Snapshot = try await openedStore.snapshot(doubt: await doubt)
+            let present: Declarations = declarations
+            let file = CollectionsFile(collections: present.collections, views: present.views)
+            let snapshot: Snapshot = try await openedStore.snapshot(doubt: await doubt, declarations: file.text)
             return try await Blocking.run {
                 try snapshot.withBackup(isCancelled: isCancelled) {
                     try body(try BackupFile($0, isTemporary: true), snapshot.label)

@@ -44,7 +44,7 @@ package struct CollectionDeclaration: Sendable, Equatable {
             [("read", readers.json), ("write", writers.json)]
             + Verb.writes.compactMap { verb in verbWriters[verb].map { (verb.rawValue, $0.json) } }
         let members: [(String, JSONValue?)] = [
-            ("fields", .object(JSONObject(fields.map { ($0.name, $0.json) }))),
+            ("fields", .object(JSONObject(fields.map { ($0.name, JSONValue.object(JSONObject($0.members))) }))),
             ("indexes", .array(layout.indexes.map { .array($0.map { .string($0.name) }) })),
             ("ttl", timeToLive?.json), ("write_concern", writeConcern.map { .string($0.text) }),
             ("history", layout.history.map { TimeToLive.milliseconds($0.milliseconds).json }),
@@ -111,7 +111,8 @@ package struct FieldDeclaration: Sendable, Equatable {
     /// The type as a declaration names it.
     package var typeName: String { !column.isTyped ? "any" : column.kind == .plain ? "\(type)" : column.kind.rawValue }
 
-    fileprivate var json: JSONValue {
+    /// The field with the keys of the configuration.
+    var members: [(String, JSONValue)] {
         let stored = String(decoding: column.storedName, as: UTF8.self)
         let members: [(String, JSONValue?)] = [
             ("type", .string(typeName)), ("required", .boolean(isRequired)), ("default", defaultValue),
@@ -122,7 +123,7 @@ package struct FieldDeclaration: Sendable, Equatable {
             ("stored_as", stored == name ? nil : .string(stored)),
             ("write", writers?.json), ("references", references.map(JSONValue.string)),
         ]
-        return .object(JSONObject(members.compactMap { name, value in value.map { (name, $0) } }))
+        return members.compactMap { name, value in value.map { (name, $0) } }
     }
 }
 

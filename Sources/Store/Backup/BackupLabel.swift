@@ -7,19 +7,30 @@ package struct BackupLabel: Hashable, Sendable {
     package let madeAtMilliseconds: Int64
     /// Why the backup may lack writes of other nodes, as a clause; `nil`: the node knew of no reason.
     package let doubt: String?
+    /// The node's collections and views, as the text of a `collections_file`; `nil`: release 0.5.0 or an earlier one has
+    /// made the backup.
+    package internal(set) var declarations: String?
+
+    private var checksum: Int64 { declarations.map { RowChecksum.of([UInt8]($0.utf8)) } ?? 0 }
 
     /// `nil`: the file is no backup.
     static func read(_ connection: borrowing Connection) throws(StoreError) -> Self? {
         guard try connection.integer("SELECT count(*) FROM sqlite_schema WHERE name = 'acs_backup'") > 0 else {
             return nil
         }
-        // Backups of version 0.2 and earlier have two columns.
-        let hasDoubt = try connection.texts("SELECT name FROM pragma_table_info('acs_backup')").contains("doubt")
+        // Earlier releases wrote fewer columns.
+        let found: [String] = try connection.texts("SELECT name FROM pragma_table_info('acs_backup')")
+        let later: [String] = ["doubt", "declarations", "checksum"].map { found.contains($0) ? $0 : "NULL" }
         let row = try Statement(
-            "SELECT fingerprint, made_at, \(hasDoubt ? "doubt" : "NULL") FROM acs_backup", on: connection)
+            "SELECT fingerprint, made_at, \(later.joined(separator: ", ")) FROM acs_backup", on: connection)
         guard try row.step() else { return nil }
-        return Self(
-            fingerprint: row.text(0), madeAtMilliseconds: row.integer(1), doubt: row.isNull(2) ? nil : row.text(2))
+        let label = Self(
+            fingerprint: row.text(0), madeAtMilliseconds: row.integer(1), doubt: row.isNull(2) ? nil : row.text(2),
+            declarations: row.isNull(3) ? nil : row.text(3))
+        guard label.checksum == row.integer(4) else {
+            throw .corrupt(path: "the backup", reason: "the declarations differ from those that the node had")
+        }
+        return label
     }
 
     /// A file stops being a backup when a node writes to it.
@@ -31,8 +42,11 @@ package struct BackupLabel: Hashable, Sendable {
     /// The column `is_settled` tells a backup without late edits from one of 0.4.0.
     func write(_ connection: borrowing Connection) throws(StoreError) {
         try connection.execute(
-            "CREATE TABLE acs_backup (fingerprint TEXT NOT NULL, made_at INTEGER NOT NULL, doubt TEXT, is_settled)")
-        let insert = try Statement("INSERT INTO acs_backup VALUES (?1, ?2, ?3, 1)", on: connection)
-        try insert.run(fingerprint, madeAtMilliseconds, doubt)
+            """
+            CREATE TABLE acs_backup (fingerprint TEXT NOT NULL, made_at INTEGER NOT NULL, doubt TEXT, is_settled,
+              declarations TEXT, checksum INTEGER)
+            """)
+        let insert = try Statement("INSERT INTO acs_backup VALUES (?1, ?2, ?3, 1, ?4, ?5)", on: connection)
+        try insert.run(fingerprint, madeAtMilliseconds, doubt, declarations, checksum)
     }
 }

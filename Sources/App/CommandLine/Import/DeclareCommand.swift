@@ -16,6 +16,8 @@ struct DeclareCommand: ParsableCommand {
         strings that hold no ids.
 
         What this command accepts, 'import' takes whole with the same options. Each guess is named on the standard error.
+
+        Of a backup, it prints the declarations that its node had, and names the roles and settings that they need.
         """, failure: "the file has a fault")
 
     @Argument(help: "The file; - is the standard input.", completion: .file()) var file = "-"
@@ -46,6 +48,12 @@ struct DeclareCommand: ParsableCommand {
     static func proposal(for path: String, collection: String?, options: ReadingOptions) throws
         -> (yaml: String, notes: [String])
     {
+        if let carried = try CarriedDeclarations(path) {
+            guard collection == nil else {
+                throw ValidationError("--collection does not apply to a backup, whose declarations belong together")
+            }
+            return (carried.yaml, carried.notes)
+        }
         let reading: FileReading = options.reading
         var (sources, otherNotes): ([RecordSource], [String]) = ([], [])
         var references: DatabaseReferences = DatabaseReferences()

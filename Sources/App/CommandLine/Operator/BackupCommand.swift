@@ -10,7 +10,7 @@ struct BackupCommand: AsyncParsableCommand {
         "backup", "Saves the database of a running node.",
         """
         Writes go on meanwhile. The backup is an SQLite file with every write that the node has acknowledged, and \
-        with the node's fingerprint. The file appears only after it was verified.
+        with the node's fingerprint and declarations. The file appears only after it was verified.
         """, failure: "no backup was made", more: CopyWarning.help)
 
     @Argument(help: "The new backup. It must not exist.", completion: .file()) var file: String
@@ -20,6 +20,7 @@ struct BackupCommand: AsyncParsableCommand {
     func run() async throws {
         let backup = try await fetch()
         try result.show("Saved \(file): \(backup.text)", backup.json(file: file))
+        backup.warnOfUndeclared()
         try backup.warning?.raise()
     }
 

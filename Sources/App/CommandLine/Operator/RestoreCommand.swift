@@ -10,6 +10,8 @@ struct RestoreCommand: ParsableCommand {
         The database gets a new node id. Its node joins the cluster of the backup, and gets all later changes: data \
         that was deleted since stays deleted. To go back in time, use --new-cluster for ONE node, and start the \
         others with empty databases. To get deleted data back into a running cluster, see 'export --from'.
+
+        The node also needs its collections and views, which 'declare BACKUP' prints.
         """, failure: "no database was made")
 
     @Argument(help: "A file that 'backup' has made. It stays as it is.", completion: .file()) var file: String
@@ -26,12 +28,14 @@ struct RestoreCommand: ParsableCommand {
         try (newCluster ? IdentityChange.newCluster : .adopt).apply(to: target.draftPath)
         try FileOwner.inherit(target.draftPath)
         try target.finish()
-        let next =
+        var next: String =
             newCluster
             ? "It founds a new cluster, with another fingerprint. Give all nodes a new cluster.name.\n"
                 + "Start this node first, then the others with empty databases."
             : "Its node gets all later changes from the cluster."
+        if let advice = backup.advice(file: file) { next += "\n" + advice }
         try result.show("Restored \(to) from a backup of \(backup.text)\n\(next)", backup.json(file: to))
+        backup.warnOfUndeclared()
         backup.warning?.show()
     }
 }

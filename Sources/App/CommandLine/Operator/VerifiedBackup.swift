@@ -7,6 +7,7 @@ internal import ACSStore
 struct VerifiedBackup {
     private let label: BackupLabel
     private let rows: FileCheck.Rows
+    private let collections: FileCollections
 
     /// Reads the whole file. Throws for any fault. `name` stands for the file in the error.
     init(_ path: String, name: String) throws {
@@ -18,6 +19,20 @@ struct VerifiedBackup {
             throw CommandFailure("\(name) is a database, but no backup: see 'auto-cluster-sync check' and 'adopt'")
         }
         (self.label, self.rows) = (label, rows)
+        collections = try FileCollections(path)
+    }
+
+    /// Where the declarations are; `nil`: the backup needs none.
+    func advice(file: String) -> String? {
+        guard !collections.isEmpty else { return nil }
+        let command: String = "'auto-cluster-sync declare \(file)'"
+        return label.declarations == nil
+            ? "The node needs its former declarations, which this backup lacks: \(command) tells what is missing."
+            : "The node needs its declarations: \(command) prints them for collections_file."
+    }
+
+    func warnOfUndeclared() {
+        if let text = collections.warning { TerminalProgress.warn(text) }
     }
 
     var warning: CopyWarning? { CopyWarning("backup", doubt: label.doubt) }

@@ -15,6 +15,7 @@ struct VerifyCommand: ParsableCommand {
     func run() throws {
         let backup = try VerifiedBackup(file, name: file)
         try result.show("\(file) is whole: \(backup.text)", backup.json(file: file))
+        backup.warnOfUndeclared()
         backup.warning?.show()
     }
 }
