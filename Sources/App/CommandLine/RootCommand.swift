@@ -70,6 +70,13 @@ extension RootCommand {
     ///
     /// - Parameter arguments: without the program's name; `nil`: the arguments of the process.
     static func run(_ arguments: [String]?) async -> Exit {
+        // Swift finds no arguments after a library has called `setenv` while it was loaded. That is no bare start.
+        guard arguments != nil || !CommandLine.arguments.isEmpty else {
+            return Exit(
+                status: Exit.usageStatus,
+                text: "Error: The program cannot read its arguments. A library in LD_PRELOAD or /etc/ld.so.preload can "
+                    + "cause that; start without it.\n")
+        }
         let arguments = TodoWord.marked(
             commandFirst(CommandLineNames.normalized(arguments ?? Array(CommandLine.arguments.dropFirst()))))
         if let only = arguments.first, arguments.count == 1, ["--help", "help"].contains(only) {

@@ -1,6 +1,7 @@
 internal import ACSCommands
 internal import ACSNodeConfiguration
 internal import ACSRuntime
+internal import ACSStore
 internal import ArgumentParser
 internal import Glibc
 internal import Keys
@@ -42,9 +43,20 @@ struct ServeCommand: AsyncParsableCommand {
         // Without this, SIGHUP would end the process. A signal that arrives early waits in the sequence.
         let hangups: UnixSignalsSequence = await UnixSignalsSequence(trapping: .sighup)
         let (flags, transports): ([String: String], TransportRegistry) = (options.values, .current)
-        try await serve(try Settings.resolve(flags, transports: transports), signals, hangups: hangups) {
+        let settings: Settings = try Settings.resolve(flags, transports: transports)
+        if options.config == nil { try Self.refuseCollections(in: settings.database.path) }
+        try await serve(settings, signals, hangups: hangups) {
             try Settings.resolve(flags, transports: transports, isReload: true)
         }
+    }
+
+    /// Only a configuration declares collections. A start without it would also lack its tokens and its addresses.
+    private static func refuseCollections(in path: String) throws {
+        // The store names the fault of a file that cannot be read.
+        guard let first = (try? FileCollections(path))?.tables.first else { return }
+        throw ValidationError(
+            "The database \(path) has declared collections, such as \(first.name). Name its configuration with "
+                + "-config FILE, or another database with -db. Nothing was changed.")
     }
 }
 
