@@ -15,6 +15,7 @@ struct DeclarationCheck {
 
     /// `former`: the declarations before a reload; `nil` at a start. The file does not keep them.
     func run(_ collections: [CollectionDeclaration], after former: [CollectionDeclaration]?) async {
+        await checkHistories()
         for new in collections {
             let old: CollectionDeclaration? = former?.first { $0.name == new.name }
             if old?.layout.fields != new.layout.fields { checkTypes(of: new) }
@@ -25,6 +26,18 @@ struct DeclarationCheck {
             guard former != nil else { continue }
             if let team = new.team?.column, old?.layout.team != team.storedName { await checkValues(of: team, in: new) }
             if let owner = new.owner, old?.layout.owner != owner.storedName { await checkValues(of: owner, in: new) }
+        }
+    }
+
+    private func checkHistories() async {
+        let ends: [String: Int64] = (try? await store.endsOfHistories()) ?? [:]
+        for (name, end) in ends.sorted(by: <) {
+            let advice: String =
+                "Declare it again before the last version goes at \(Timestamp.format(end)). A declaration without history "
+                + "removes all versions at once"
+            logger.log(
+                .warning, "A collection is no longer declared, and its history ages out",
+                [.collection: name, .advice: advice])
         }
     }
 

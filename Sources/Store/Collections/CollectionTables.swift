@@ -313,7 +313,7 @@ struct CollectionTables {
                 creates += try connection.dropTriggers(of: layout, withView: withViews)
             } else {
                 let objects: [ForeignSchema.Object] = try retire(each.name, connection)
-                if savesRoom, layout != nil {
+                if savesRoom || layout == nil {
                     try ForeignSchema.keep(objects, of: each.name, connection)
                 } else {
                     theirs += objects

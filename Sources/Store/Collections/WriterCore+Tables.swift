@@ -5,7 +5,8 @@ internal import ACSRuntime
 extension WriterCore {
     /// Makes the tables of the declared collections, and drops those of others. Call this once, before any work.
     func declareCollections() throws(StoreError) {
-        let hasTables = try database.connection.integer("SELECT 1 FROM acs_tables") == 1
+        let hasTables =
+            try database.connection.integer("SELECT 1 FROM acs_tables UNION SELECT 1 FROM acs_histories") == 1
         guard hasTables || !state.tables.declared.isEmpty else { return }
         try declare(state.tables.declared)
         database.checkpoint()

@@ -54,6 +54,8 @@ struct HistoryTables {
     private var tables: [String: Table] = [:]
     /// For each collection, the latest `caught_up` among the notes.
     private var caughtUp: [String: Int64] = [:]
+    /// The earliest time at which `reconcile` drops the history of a collection that is not declared.
+    private(set) var nextEnd: Int64 = .max
 
     /// The quoted name of the table. `collection` is a valid name.
     static func table(of collection: String) -> String { "\"acs_history:\(collection)\"" }
@@ -65,15 +67,27 @@ struct HistoryTables {
     /// `nil`: the record's collection keeps no history.
     func limits(of key: RowKey) -> HistoryLimits? { tables.isEmpty ? nil : tables[key.collection]?.limits }
 
-    /// Makes the tables of the declared histories, and drops the others. Returns the collections of those.
+    /// Makes the tables of the declared histories. That of an undeclared collection goes on until it has aged out, since a
+    /// gap would make an undo wrong. Drops the others, and returns their collections.
     mutating func reconcile(with declared: [CollectionLayout], at now: Int64, _ connection: borrowing Connection)
         throws(StoreError) -> [String]
     {
         let found: [String] = try connection.texts(
             "SELECT substr(name, 13) FROM sqlite_schema WHERE type = 'table' AND name GLOB 'acs_history:*'")
+        let stored: [String: HistoryRetention] = try HistoryRetention.read(connection)
+        var wanted: [String: HistoryRetention] = [:]
+        for layout in declared { wanted[layout.name] = layout.history.map { HistoryRetention(limits: $0) } }
         var dropped: [String] = []
-        for name in found where RowKey.isCollectionName(name.utf8) {
-            guard !declared.contains(where: { $0.name == name && $0.history != nil }) else { continue }
+        for name in found where RowKey.isCollectionName(name.utf8) && wanted[name] == nil {
+            if !declared.contains(where: { $0.name == name }) {
+                let last: HistoryRetention
+                if let known = stored[name] { last = known } else { last = try .assumed(for: name, connection) }
+                let end: Int64 = last.end ?? now + last.limits.milliseconds
+                if now < end {
+                    wanted[name] = HistoryRetention(limits: last.limits, end: end)
+                    continue
+                }
+            }
             dropped.append(name)
             try connection.execute(
                 """
@@ -81,10 +95,10 @@ struct HistoryTables {
                 DELETE FROM acs_histories WHERE name = '\(name)'
                 """)
         }
+        if wanted != stored { try HistoryRetention.write(wanted, connection) }
         var kept: [String: Table] = [:]
-        for layout in declared {
-            guard let limits = layout.history else { continue }
-            let (name, table): (String, String) = (layout.name, Self.table(of: layout.name))
+        for (name, retention) in wanted.sorted(by: { $0.key < $1.key }) {
+            let table: String = Self.table(of: name)
             try connection.execute(
                 """
                 CREATE TABLE IF NOT EXISTS \(table) (place INTEGER PRIMARY KEY, id TEXT NOT NULL, at INTEGER NOT NULL,
@@ -95,10 +109,11 @@ struct HistoryTables {
                 INSERT OR IGNORE INTO \(Self.notes(of: name)) VALUES (0, \(now), 0, 0, NULL);
                 INSERT OR \(found.contains(name) ? "IGNORE" : "REPLACE") INTO acs_histories VALUES ('\(name)', \(now))
                 """)
-            kept[name] = try Table(name, limits, on: connection)
+            kept[name] = try Table(name, retention.limits, on: connection)
         }
         try connection.execute("UPDATE acs_histories SET complete_since = \(now) WHERE complete_since ISNULL")
         tables = kept
+        nextEnd = wanted.values.compactMap(\.end).min() ?? .max
         caughtUp = [:]
         return dropped
     }

@@ -64,6 +64,13 @@ extension Store {
     /// The conflicts that have appeared here since the start. Read from memory.
     package var conflictCount: Int { rows.shared.conflicts.value }
 
+    /// For each collection that has a history but no declaration, the time at which that history is dropped.
+    package func endsOfHistories() async throws(StoreError) -> [String: Int64] {
+        try await readers.read(.list) { (reader) throws(StoreError) in
+            try HistoryRetention.read(reader.connection).compactMapValues { $0.end }
+        }
+    }
+
     /// Up to `limit` versions, the latest first, and the cursor of the next ones.
     package func versions(of key: RowKey, _ limits: HistoryLimits, before cursor: Int64?, limit: Int, maxBytes: Int)
         async throws(StoreError) -> (versions: [RecordVersion], next: Int64?)

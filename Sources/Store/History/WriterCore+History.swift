@@ -2,11 +2,14 @@ internal import ACSReplication
 internal import ACSRuntime
 
 extension WriterCore {
-    /// Removes the versions that are beyond the limits of their history.
+    /// Removes the versions that are beyond the limits of their history, and then the histories that have ended.
     func trimHistory() throws(StoreError) {
         let now: Int64 = context.wallReading.milliseconds
         let isHeld: Bool = now < news.shared.historyHeldUntil.value
-        guard try !state.history.excess(at: now, isHeld: isHeld, database.connection).isEmpty else { return }
+        guard try !state.history.excess(at: now, isHeld: isHeld, database.connection).isEmpty else {
+            guard now >= state.history.nextEnd else { return }
+            return try transact { (transaction) throws(StoreError) in try transaction.reconcileCollections() }
+        }
         try transact { (transaction) throws(StoreError) in
             let history: HistoryTables = transaction.state.history
             try history.trim(try history.excess(at: now, isHeld: isHeld, database.connection), database.connection)
