@@ -40,9 +40,10 @@ def write(file, text):
 @pytest.fixture
 def project(tmp_path):
     """Its build has fetched the packages `linked` and `unused`."""
-    for folder in ["configs", "deploy", "scripts"]:
+    for folder in ["configs", "deploy", "docs", "scripts"]:
         shutil.copytree(ROOT / folder, tmp_path / folder)
-    shutil.copy(ROOT / "LICENSE", tmp_path)
+    for file in ["LICENSE", "README.md"]:
+        shutil.copy(ROOT / file, tmp_path)
     write(tmp_path / "scripts/run-tests", SUITE)
     (tmp_path / "scripts/run-tests").chmod(0o755)
     build, package = tmp_path / ".build/linux/release", tmp_path / ".build/checkouts/linked"
