@@ -16,6 +16,41 @@ tests:
         eval_time: 5m
         exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
 
+  - name: NodeRestarting
+    interval: 1m
+    input_series:
+      - { series: 'acs_trouble{instance="bad", cause="restarts"}', values: 0x5 1 stale 1 stale }
+      - { series: 'acs_trouble{instance="mended", cause="restarts"}', values: 1 0x8 }
+      - { series: 'acs_trouble{instance="misspelt", cause="reload"}', values: 1x9 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="NodeRestarting", alertstate="firing"})
+        eval_time: 9m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+
+  - name: NodeRestarting
+    interval: 1m
+    input_series:
+      - { series: 'process_start_time_seconds{instance="bad"}', values: 0+60x5 stale }
+      - { series: 'process_start_time_seconds{instance="planned"}', values: 0 60 60 180x3 }
+      - { series: 'process_start_time_seconds{instance="other"}', values: 0+60x6 }
+      - { series: 'acs_build_info{instance="bad"}', values: 1x5 stale }
+      - { series: 'acs_build_info{instance="planned"}', values: 1x6 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="NodeRestarting", alertstate="firing"})
+        eval_time: 6m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+
+  - name: ReloadFailed
+    interval: 1m
+    input_series:
+      - { series: 'acs_trouble{instance="bad", cause="reload"}', values: 0 1x8 }
+      - { series: 'acs_trouble{instance="corrected", cause="reload"}', values: 0x3 1 1 0x3 }
+      - { series: 'acs_trouble{instance="crashed", cause="restarts"}', values: 1x9 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="ReloadFailed", alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+
   - name: MemberFailed
     interval: 1m
     input_series:
@@ -94,33 +129,29 @@ tests:
         eval_time: 5m
         exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
 
-  - name: DiskFull
+  - name: DiskSpaceLow
     interval: 1m
     input_series:
-      - { series: 'http_requests_total{instance="bad", status="507"}', values: 0x7 1x2 }
-      - { series: 'http_requests_total{instance="mended", status="507"}', values: 0 5x9 }
-      - { series: 'http_requests_total{instance="busy", status="201"}', values: 0+9x9 }
-      - { series: 'http_requests_total{instance="bad", job="other", status="507"}', values: 0+9x9 }
-      - { series: 'acs_build_info{instance="bad"}', values: 1x9 }
-      - { series: 'acs_build_info{instance="mended"}', values: 1x9 }
-      - { series: 'acs_build_info{instance="busy"}', values: 1x9 }
+      - { series: 'acs_trouble{instance="bad", cause="disk_space"}', values: 1x9 }
+      - { series: 'acs_trouble{instance="backup", cause="disk_space"}', values: 0x3 1 1 0x3 }
+      - { series: 'acs_trouble{instance="small", cause="disk_space"}', values: 0x9 }
+      - { series: 'acs_store_free_bytes{instance="bad"}', values: 500000000x9 }
+      - { series: 'acs_store_free_bytes{instance="backup"}', values: 500000000x9 }
+      - { series: 'acs_store_free_bytes{instance="small"}', values: 500000000x9 }
     promql_expr_test:
-      - expr: count by (instance) (ALERTS{alertname="DiskFull", alertstate="firing"})
-        eval_time: 9m
+      - expr: count by (instance) (ALERTS{alertname="DiskSpaceLow", alertstate="firing"})
+        eval_time: 5m
         exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
 
   - name: DiskFull
     interval: 1m
     input_series:
-      - { series: 'http_requests_total{instance="bad", operation="put-items-record", status="507"}', values: _x8 1x2 }
-      - { series: 'http_requests_total{instance="sound", operation="put-items-record", status="507"}', values: _x8 0x2 }
-      - { series: 'http_requests_total{instance="found", operation="put-items-record", status="507"}', values: _x8 5x2 }
-      - { series: 'acs_build_info{instance="bad"}', values: 1x9 }
-      - { series: 'acs_build_info{instance="sound"}', values: 1x9 }
-      - { series: 'acs_build_info{instance="found"}', values: _x8 1x2 }
+      - { series: 'acs_store_disk_fault{instance="bad", cause="full"}', values: 0 1x29 }
+      - { series: 'acs_store_disk_fault{instance="mended", cause="full"}', values: 1x25 0x4 }
+      - { series: 'acs_store_disk_fault{instance="slow", cause="hanging"}', values: 1x30 }
     promql_expr_test:
       - expr: count by (instance) (ALERTS{alertname="DiskFull", alertstate="firing"})
-        eval_time: 9m
+        eval_time: 30m
         exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
 
   - name: DiskHangs

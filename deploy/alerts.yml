@@ -11,6 +11,26 @@ groups:
           summary: "{{ $labels.instance }} does not answer."
           description: Start the node. The other nodes go on without it.
 
+      # Scrapes of such a node often fail. The second part counts all starts, also those after a supervisor's SIGTERM.
+      # Other programs have metrics named process_* and http_* too. Only nodes have acs_build_info.
+      - alert: NodeRestarting
+        expr: |
+          max by (job, instance) (max_over_time(acs_trouble{cause="restarts"}[5m])) > 0
+          or max by (job, instance) (changes(process_start_time_seconds[15m])) >= 5
+          and on (job, instance) max_over_time(acs_build_info[15m])
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} keeps restarting."
+          description: Read the logs of the node, its supervisor and the kernel. Look for a lack of memory.
+
+      - alert: ReloadFailed
+        expr: acs_trouble{cause="reload"} > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} could not reload its files, and may fail at its next start."
+          description: "`auto-cluster-sync status` or the log names the cause. Correct the file, and reload again."
+
       - alert: MemberFailed
         expr: max by (job) (acs_membership_members{state="failed"}) > 0
         for: 2m
@@ -65,20 +85,22 @@ groups:
           summary: "{{ $labels.instance }} lacks changes that are {{ $value | humanizeDuration }} old."
           description: Check the network, and the disk of the node.
 
-      # Other programs have metrics named http_* too. Only nodes have acs_build_info. The series of a collection's
-      # operation begins with its first answer, which `increase` does not count.
+      # A backup takes disk space for a short time.
+      - alert: DiskSpaceLow
+        expr: acs_store_free_bytes and on (job, instance) acs_trouble{cause="disk_space"} > 0
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: "The disk of {{ $labels.instance }} has only {{ $value | humanize1024 }}B left."
+          description: Free some disk space, or enlarge the disk, before the node refuses writes.
+
+      # A disk at its limit takes a write now and then.
       - alert: DiskFull
-        expr: |
-          sum by (job, instance) (increase(http_requests_total{status="507"}[5m])) > 0
-          and on (job, instance) acs_build_info
-          or sum by (job, instance) (
-            http_requests_total{status="507"} unless http_requests_total{status="507"} offset 5m
-          ) > 0
-          and on (job, instance) acs_build_info offset 5m
+        expr: max_over_time(acs_store_disk_fault{cause="full"}[2m]) > 0
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} refuses writes, since its disk is full."
-          description: Make room. The node needs no restart.
+          description: Free some disk space. The node needs no restart.
 
       # A slow disk hangs again and again, and answers in between.
       - alert: DiskHangs

@@ -151,6 +151,9 @@ struct MetricsTests {
         for line in ["scheme: https", "credentials_file: token", "ca_file: node.pem"] {
             #expect(example.split(separator: "\n").contains { $0.hasSuffix(" \(line)") })
         }
+        #expect(example.contains("rule_files: [alerts.yml]"))
+        let rules = try String(contentsOfFile: Promtool.file("deploy/alerts.yml"), encoding: .utf8)
+        _ = try files.write(rules, to: "alerts.yml")
         let path = try files.write(example, to: "prometheus.yml")
         #expect(try Promtool.complaints(["check", "config", path]) != "", "the file of the token is missing")
         _ = try files.write("a-token-of-a-client\n", to: "token")
