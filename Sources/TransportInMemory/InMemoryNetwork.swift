@@ -59,7 +59,7 @@ public struct InMemoryConfiguration: Sendable {
     public var cluster = ClusterName.standard
     /// Stands for the cluster key; it is only compared.
     public var key: [UInt8]?
-    /// The largest message of `send` and `broadcast`, in bytes. Default 1,399, as over UDP.
+    /// The largest message of `send` and `broadcast`, in bytes. Default 1,399.
     public var maxMessageBytes = 1_399
     /// The largest message in an exchange. Default 1 MiB.
     public var maxExchangeMessageBytes = 1024 * 1024

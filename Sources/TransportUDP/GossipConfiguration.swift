@@ -2,7 +2,7 @@ import Transport
 
 /// Settings of the epidemic broadcast and its queues. The defaults suit a local network.
 package struct GossipConfiguration: Hashable, Sendable {
-    /// The room in a packet before sealing: 1,400 bytes, minus the cluster's label and, with a key,
+    /// The room in a packet before sealing: 1,200 bytes, minus the cluster's label and, with a key,
     /// `PacketSeal.overheadBytes`.
     package var packetContentBytes = PacketCodec.maxPacketBytes
     /// Up to this many peers a broadcast goes to all of them at once. Default 30: one packet for each peer costs less
@@ -26,8 +26,8 @@ package struct GossipConfiguration: Hashable, Sendable {
     /// The most packets that one peer gets in a row before pacing starts. Default 64: they fit into the receive buffer
     /// of a system that allows only the default of 208 KiB.
     package var burstPackets = 64
-    /// The time between packets for one peer after the burst. Default 20 µs: 50 packets per millisecond, 70 MB/s, more
-    /// than half of a gigabit link, and some 300,000 messages of 200 bytes per second. One receiving core can take this
+    /// The time between packets for one peer after the burst. Default 20 µs: 50 packets per millisecond, 60 MB/s, about
+    /// half of a gigabit link, and some 250,000 messages of 200 bytes per second. One receiving core can take this
     /// from several senders at once.
     package var packetInterval: Duration = .microseconds(20)
     /// The pause before held-back packets are tried again. Default 0.5 ms, so that they are sent 25 at a time.
@@ -60,7 +60,7 @@ package struct GossipConfiguration: Hashable, Sendable {
         for (key, value) in [("maxMembershipBytes", maxMembershipBytes), ("maxReplicationBytes", maxReplicationBytes)]
         where value < 64 * 1024 { faults.append("gossip.\(key) is \(value), it must be at least 65536") }
         if !(256...PacketCodec.maxPacketBytes).contains(packetContentBytes) {
-            faults.append("gossip.packetContentBytes is \(packetContentBytes), it must be between 256 and 1400")
+            faults.append("gossip.packetContentBytes is \(packetContentBytes), it must be between 256 and 1200")
         }
         for (key, value) in [
             ("gossipInterval", gossipInterval), ("packetInterval", packetInterval), ("pacingPause", pacingPause),

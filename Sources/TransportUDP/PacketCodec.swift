@@ -13,9 +13,9 @@ package import Transport
 /// fewer length bytes than announced is dropped as a whole. Compounds and compressed messages may contain each other.
 /// A `ClusterLabel` may precede the packet.
 package enum PacketCodec {
-    /// The largest packet that is sent, sealing included. It fits into an Ethernet frame with its IP and UDP headers,
-    /// and equals memberlist's UDPBufferSize.
-    package static let maxPacketBytes = 1_400
+    /// The largest packet that is sent, sealing included. With its headers it fits into the least MTU of IPv6, 1,280
+    /// bytes, which many VPNs have. Arriving packets may be larger.
+    package static let maxPacketBytes = 1_200
     /// The most parts in one compound, whose count is one byte.
     package static let maxParts = 255
     /// The bytes in front of a compound's lengths.

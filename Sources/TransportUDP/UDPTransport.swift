@@ -9,7 +9,7 @@ package final class UDPTransport: Transport {
     package let kind = "udp"
     /// See `Transport`. Holds for UDP and TCP.
     package let boundAddress: PeerAddress
-    /// See `Transport`. 1,399 in clear and 1,358 with a key, minus the cluster's label.
+    /// See `Transport`. 1,199 in clear and 1,158 with a key, minus the cluster's label.
     package let maxMessageBytes: Int
     /// See `Transport`. 1 MiB.
     package let maxExchangeMessageBytes = ExchangeSession.maxMessageBytes

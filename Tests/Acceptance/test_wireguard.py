@@ -37,7 +37,7 @@ SEND_LARGEST_PACKET: str = """
 import socket
 with socket.socket(type=socket.SOCK_DGRAM) as sender:
     sender.setsockopt(socket.IPPROTO_IP, 10, 2)
-    sender.sendto(bytes(1400), ("10.8.0.3", 9))
+    sender.sendto(bytes(1200), ("10.8.0.3", 9))
 """
 
 
@@ -139,7 +139,7 @@ def check() -> None:
 
     before = counter("shop3", "Udp", "NoPorts")
     run("ip", "netns", "exec", "shop2", sys.executable, "-c", SEND_LARGEST_PACKET)
-    eventually("a packet of 1,400 bytes reaches the other shop", lambda: counter("shop3", "Udp", "NoPorts") > before)
+    eventually("a packet of 1,200 bytes reaches the other shop", lambda: counter("shop3", "Udp", "NoPorts") > before)
     for host in [*HOSTS, *(f"{shop}-router" for shop in SHOPS)]:
         require(counter(host, "Ip", "FragCreates") == 0, f"{host} has fragmented a packet")
 

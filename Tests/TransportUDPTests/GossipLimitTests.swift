@@ -60,12 +60,12 @@ struct GossipLimitTests {
     @Test("Messages that cannot be sent are dropped and counted")
     func unfit() {
         var gossip = gossip(peers: 1)
-        #expect(gossip.maxMessageBytes == 1_399)
-        gossip.send([UInt8](repeating: 8, count: 1_400), on: .membership, to: peer(0))
-        gossip.send([UInt8](repeating: 8, count: 1_399), on: .replication, to: peer(0))
+        #expect(gossip.maxMessageBytes == 1_199)
+        gossip.send([UInt8](repeating: 8, count: 1_200), on: .membership, to: peer(0))
+        gossip.send([UInt8](repeating: 8, count: 1_199), on: .replication, to: peer(0))
         for first in [7, 9, 10, 12, 14, 0xd0, 244] as [UInt8] { gossip.send([first], on: .membership, to: peer(0)) }
         gossip.send([], on: .membership, to: peer(0))
-        #expect(drain(&gossip).map(\.content.count) == [1_400])
+        #expect(drain(&gossip).map(\.content.count) == [1_200])
         #expect(gossip.takeDrops() == [.tooLarge: 1, .unsupported: 8])
         #expect(gossip.takeDrops() == [:])
     }
@@ -73,7 +73,7 @@ struct GossipLimitTests {
     @Test("One peer gets 64 packets at once, then 50 per millisecond; other peers do not wait")
     func pacing() {
         var gossip = gossip(peers: 2)
-        let message = [UInt8](repeating: 1, count: 1_300)
+        let message = [UInt8](repeating: 1, count: 1_100)
         for _ in 0..<250 { gossip.send(message, on: .replication, to: peer(0)) }
         #expect(drain(&gossip).count == 64)
         #expect(gossip.nextDeadline == .zero + .microseconds(500))
@@ -129,12 +129,12 @@ struct GossipLimitTests {
             now = max(now, deadline)
             for packet in drain(&gossip, at: now) {
                 packets += 1
-                #expect(packet.content.count <= 1_400)
+                #expect(packet.content.count <= 1_200)
                 parts += PacketCodec.decode(packet.content[...]).parts.count
             }
         }
         #expect(gossip.takeDrops() == [:])
         #expect(parts >= 20_000 * 12, "each is sent as often as its limit says")
-        #expect(parts / packets >= 12, "13 parts of 103 bytes fit into a packet")
+        #expect(parts / packets >= 10, "11 parts of 103 bytes fit into a packet")
     }
 }

@@ -47,7 +47,7 @@ struct GossipTests {
         #expect(gossip.waiting(on: .replication).messages == 3)
         for _ in 0..<10_000 {
             gossip.broadcast(
-                [UInt8](repeating: 5, count: 1_300), on: .replication, options: BroadcastOptions(isRepeated: false))
+                [UInt8](repeating: 5, count: 1_100), on: .replication, options: BroadcastOptions(isRepeated: false))
         }
         let waiting = gossip.waiting(on: .replication)
         #expect(waiting.bytes <= gossip.configuration.maxBytes(for: .replication) && waiting.messages % 3 == 0)

@@ -53,6 +53,22 @@ struct HostileTests {
         }
     }
 
+    @Test("A node takes the 1,400 bytes of a released one, and sends at most 1,200")
+    func packetSizes() async throws {
+        let key = try ClusterKey(Self.keyBytes)
+        try await withTransports([key]) { nodes in
+            let (node, socket) = (nodes[0], try RawSocket())
+            let message = [UInt8](repeating: 8, count: 1_400 - PacketSeal.overheadBytes)
+            let packet = PacketSeal(key, of: .standard).seal(message, nonce: .init(start: 1, count: 1, random: 1))
+            socket.send(packet, to: node.boundAddress)
+            try await eventually("it arrives") {
+                node.arrivals(on: .membership).takeNow().contains { $0.message == message }
+            }
+            node.send(Array(message.prefix(node.maxMessageBytes)), on: .replication, to: socket.address)
+            #expect(try await socket.next().count == 1_200)
+        }
+    }
+
     @Test("A captured packet does not show the message, and cannot be opened after a change")
     func capture() async throws {
         let key = try ClusterKey(Self.keyBytes)
