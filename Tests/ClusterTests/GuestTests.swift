@@ -58,7 +58,7 @@ struct GuestTests {
         let refused = Row.created(key: key, text: "", atMilliseconds: 0, stamp: .least)
         merge.refused = Array(repeating: refused.header, count: 600)
         hosting.note(merge)
-        #expect(hosting.hasOverflowed)
+        #expect(hosting.hasUntoldRefusals)
         #expect(hosting.takeRefusals().joined().count < 520 * Row.maxKeyBytes)
     }
 

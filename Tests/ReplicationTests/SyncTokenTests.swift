@@ -158,6 +158,41 @@ struct SyncTokenTests {
         #expect(ends(node.engine.advanceWaits(at: milliseconds(5_000))) == [end])
     }
 
+    enum Flaw: CaseIterable { case none, laterWrite, unstored, skipped, otherNode, moved }
+
+    @Test("a walk confirms only earlier writes that this peer has stored", arguments: Flaw.allCases)
+    func confirmingWalk(flaw: Flaw) {
+        var node = engine(node: 1, peers: [2])
+        node.knows([2])
+        _ = node.committed([row("a")], at: .zero)
+        _ = node.engine.begin(.replicas([.all], upTo: flaw == .laterWrite ? 2 : 1), id: 1, at: .zero)
+        let (walk, now) = (ReplicationEngine.Effect.walk(node.peers[0]), milliseconds(1_000))
+        #expect(!node.engine.advanceWaits(at: .zero).contains(walk))
+        #expect(node.engine.advanceWaits(at: now).contains(walk))
+        _ = node.committed([row("b")], at: now)
+        let donor = StreamID(origin: NodeID(flaw == .otherNode ? 3 : 2), start: 1)
+        node.walkAccepted(by: NodeID(2), [.init(stream: donor, head: 0)], at: now)
+        if flaw == .moved { _ = node.setPeers([ReplicationPeer(nodeID: NodeID(2), address: address(2))], at: now) }
+        var outcome = WalkOutcome()
+        (outcome.hasPeerAll, outcome.hasSkipped) = (flaw != .unstored, flaw == .skipped)
+        _ = node.walkFinished(with: NodeID(2), outcome, at: now)
+        let end = flaw == .none ? Wait.End(.met, replicaCount: 2) : Wait.End(.timedOut)
+        #expect(ends(node.engine.advanceWaits(at: milliseconds(5_000))) == [end])
+    }
+
+    @Test("a donor tells no head of a stream after it has passed a row over", arguments: [0, 1])
+    func passedOverHead(count: Int) {
+        var (origin, donor) = (engine(node: 1, peers: [2]), engine(node: 2, peers: [1, 3]))
+        for case .broadcast(let message, _) in origin.committed([row("a")], at: .zero) {
+            let arrival = Arrival(message: message, sender: address(1), delivery: .unicast)
+            for case .merge(let merge, _) in donor.receive([arrival], at: .zero) {
+                _ = donor.merged(merge, MergeOutcome(isNews: [count == 0], passedOverCount: count), at: .zero)
+            }
+        }
+        let heads = donor.engine.storedHeads(for: NodeID(3), at: .zero)
+        #expect(heads.contains(origin.ownHead) == (count == 0))
+    }
+
     @Test("a token of an unknown node is void once all replicas run", arguments: [true, false])
     func unknownWriter(isWhole: Bool) {
         var node = engine(node: 1, peers: [2])

@@ -67,7 +67,8 @@ enum WalkMessageSamples {
             .digests([BucketDigests(bucket: 65_535, entries: [.init(keyHash: 1, rowHash: .max)])]),
             .rows((0..<20).map { EncodedRow(random.row(key: ByteString("k\($0)"))) }), .rows([]),
             .wants([BucketWant(bucket: 2, keyHashes: [1, 2, 3])]), .finish, .done(isSynced: true),
-            .done(isSynced: false), .done(.init(isSynced: true, hasAll: false)), .accepted(wallMilliseconds: .max),
+            .done(isSynced: false), .done(.init(isSynced: true, hasAll: false)),
+            .done(.init(isSynced: true, hasAll: true, hasSkipped: true)), .accepted(wallMilliseconds: .max),
             .digests(
                 BucketDigests(bucket: 9, entries: (0..<9).map { .init(keyHash: 9 << 48 | $0 / 2, rowHash: $0) })
                     .parts(of: 3)),

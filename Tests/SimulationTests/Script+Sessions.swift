@@ -25,7 +25,9 @@ extension Script {
                 guard world.end(of: .token(token), on: 0)?.cause == .met else { return false }
                 token = world.token(afterWriteOn: 0, adding: token)
             }
-            return token.heads.count == 1 && [1, 2].allSatisfy { world.end(of: .token(token), on: $0)?.cause == .met }
+            guard token.heads.count == 1, world.end(of: .token(token), on: 1)?.cause == .met else { return false }
+            world.kill(0)
+            return world.end(of: .token(token), on: 2)?.cause == .met
         },
         Script(.catchUp, nodes: 3, "a node catches up with the running replicas, and names the other one") { world in
             world.found(0..<3)

@@ -9,6 +9,7 @@ struct Script: Sendable, CustomStringConvertible {
     let mechanism: Mechanism
     let nodeCount: Int
     let store: StoreKind
+    let transport: TransportKind
     /// The promise that `play` tries.
     let promise: String
     /// Returns whether the promise was kept.
@@ -17,16 +18,18 @@ struct Script: Sendable, CustomStringConvertible {
     var description: String { "\(mechanism): \(promise)" }
 
     init(
-        _ mechanism: Mechanism, nodes: Int, store: StoreKind = .memory, _ promise: String,
+        _ mechanism: Mechanism, nodes: Int, store: StoreKind = .memory, transport: TransportKind = .udp,
+        _ promise: String,
         play: @escaping @Sendable (World) -> Bool
     ) {
         (self.mechanism, nodeCount, self.store, self.promise, self.play) = (mechanism, nodes, store, promise, play)
+        self.transport = transport
     }
 
     func world(isOff: Bool, seed: UInt64) -> World {
         var options = WorldOptions()
         (options.nodeCount, options.without) = (nodeCount, isOff ? [mechanism] : [])
-        options.store = store
+        (options.store, options.transport) = (store, transport)
         options.replication.gcInterval = .seconds(1)
         // Otherwise the checkers would expect every write everywhere within 2 s.
         options.faults.duplication = 0.01
@@ -35,6 +38,7 @@ struct Script: Sendable, CustomStringConvertible {
 
     static let all: [Script] =
         bridges + duplicates + foundings + oldFiles + outsideWrites + edits + records + creates + sessions + deployments
+        + halfOpenLinks
 
     private static let records: [Script] = [
         Script(.recordGate, nodes: 3, "a replica of an old release stays synced until its upgrade") { world in

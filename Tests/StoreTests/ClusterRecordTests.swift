@@ -70,6 +70,18 @@ struct ClusterRecordTests {
         await store.close()
     }
 
+    @Test("An answer for a walk tells of a row that was deleted before it was read")
+    func skippedRow() async throws {
+        let store = try open()
+        _ = try await store.created("a")
+        let keyHash = store.cluster.hasher.keyHash(RowKey(.todo, "a"))
+        let place = RowPlace(keyHash: keyHash, reference: 1)
+        #expect(try await !store.rows(at: [place], limit: .all).hasSkipped)
+        #expect(try await store.delete(.externID("a")))
+        #expect(try await store.rows(at: [place], limit: .all).hasSkipped)
+        await store.close()
+    }
+
     @Test("A file without rows gets a new identity at each start, until nodes have agreed on one")
     func emptyIsYoung() async throws {
         var store = try open()

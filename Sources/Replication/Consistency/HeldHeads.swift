@@ -9,12 +9,16 @@ struct HeldHeads: Sendable {
     static let limit: Int = 4_096
     private static let maxOffersPerPeer: Int = 64
 
+    /// Rows may have left the store at this time, so an earlier walk proves no head.
+    let since: EngineInstant
     private var held: [StreamID: UInt64] = [:]
     private var offers: [NodeID: [StreamID: (head: UInt64, at: EngineInstant)]] = [:]
     /// The start of each node that has made its offers.
     private var starts: [NodeID: UInt64] = [:]
     /// For each node, the start that was compared. Its database had all writes of its earlier starts.
     private var compared: [NodeID: UInt64] = [:]
+
+    init(since: EngineInstant = .zero) { self.since = since }
 
     var count: Int { max(held.count, compared.count) }
 

@@ -34,6 +34,9 @@ extension ReplicationEngine {
         var asksForCopies: Bool = false
         let isCatchingUp: Bool = waits.entries.contains { $0.wait == .caughtUp }
         let caughtUp: EngineInstant? = isCatchingUp ? caughtUpUntil(with: replicas, at: now) : nil
+        let isRepetition: Bool = waits.nextAsk.map { $0 <= now } ?? false
+        // The nodes whose word is missing, each with the oldest wait for it.
+        var awaited: [NodeID: EngineInstant] = [:]
         var keptCount: Int = 0
         for index in waits.entries.indices {
             let entry: Waits.Entry = waits.entries[index]
@@ -47,6 +50,9 @@ extension ReplicationEngine {
                 for head in missing where now - entry.began >= Self.streamPatience || !isArriving(head.stream) {
                     lacking[head.stream] = min(lacking[head.stream] ?? .max, head.head)
                 }
+                for head in missing where isRepetition && awaited[head.stream.origin] == nil {
+                    awaited[head.stream.origin] = entry.began
+                }
             case .replicas(let concerns, let head):
                 // The head is 0 if the first request of a start changes nothing.
                 let confirmed: Int =
@@ -55,6 +61,12 @@ extension ReplicationEngine {
                 let isMet = concerns.allSatisfy { $0.isMet(by: count, of: replicaCount) }
                 end = isMet || isOverdue ? .init(isMet ? .met : .timedOut, replicaCount: count) : nil
                 if end == nil { unconfirmed = max(unconfirmed, head) }
+                if end == nil, isRepetition {
+                    for (node, stored) in zip(replicas, waits.confirmedHeads)
+                    where stored < head && awaited[node] == nil {
+                        awaited[node] = entry.began
+                    }
+                }
                 asksForCopies = asksForCopies || end == nil || count > 1
             case .caughtUp:
                 let isMet: Bool = caughtUp.map { $0 >= entry.began } == true && edits.covers(entry.began)
@@ -68,7 +80,7 @@ extension ReplicationEngine {
             }
         }
         waits.entries.removeLast(waits.entries.count - keptCount)
-        let isRepetition: Bool = waits.nextAsk.map { $0 <= now } ?? false
+        if keptCount == 0 { waits.relayed = [:] }
         let isDue: Bool = isRepetition || waits.nextAsk == nil
         if isDue || waits.entries.isEmpty { waits.nextAsk = waits.entries.isEmpty ? nil : now + Waits.askInterval }
         if asksForCopies, own.head + Waits.lookahead / 2 > waits.askedHead {
@@ -79,8 +91,9 @@ extension ReplicationEngine {
             effects += ask(late, for: [Head(stream: own.id, head: waits.askedHead)])
         }
         if isCatchingUp { effects += catchUp(with: replicas, at: now) }
-        guard !lacking.isEmpty, uses(.tokenWalks) else { return effects }
-        return effects + seek(lacking, asks: isDue, holding)
+        if !lacking.isEmpty, uses(.tokenWalks) { effects += seek(lacking, asks: isDue, holding) }
+        if !awaited.isEmpty { effects += walk(withOverdue: awaited, at: now) }
+        return effects
     }
 
     /// A peer asks how far this node holds some streams.
@@ -89,26 +102,35 @@ extension ReplicationEngine {
         heldHeads.noteRunning(question.sender)
         let holding = Holding(unmerged: merges.firstUnmerged, now: now)
         var answer: [Head] = []
+        var detours: [Effect] = []
         for wanted in question.heads {
             let head = held(wanted.stream, holding)
             if head >= wanted.head {
                 answer.append(Head(stream: wanted.stream, head: head))
             } else if wanted.stream.origin == peer.nodeID {
+                if head > 0, let debt = waits.debts[peer.nodeID], debt.wanted == wanted, debt.told == head {
+                    detours = confirmAgain(Head(stream: wanted.stream, head: head))
+                }
                 waits.debts[peer.nodeID] = Waits.Debt(wanted: wanted)
             }
         }
-        return answer.isEmpty ? [] : [tell(peer, answer)]
+        return answer.isEmpty ? detours : [tell(peer, answer)]
     }
 
     /// A peer holds these heads.
     mutating func receive(answer: ReplicationMessage.Heads, at now: EngineInstant) {
-        guard table.has(answer.sender.origin) else { return }
+        guard table.has(answer.sender.origin) else {
+            guard !waits.entries.isEmpty, gc.others.ids.contains(answer.sender.origin) else { return }
+            for told in answer.heads where told.stream == own.id {
+                waits.relayed[answer.sender.origin] = min(told.head, own.head)
+            }
+            return
+        }
         let holding = Holding(unmerged: merges.firstUnmerged, now: now)
         for told in answer.heads {
             if told.stream == own.id {
-                let node: NodeID = answer.sender.origin
                 unshared.noteStored(upTo: told.head, at: now)
-                waits.confirmed[node] = max(waits.confirmed[node] ?? 0, min(told.head, own.head))
+                waits.confirm(upTo: min(told.head, own.head), by: answer.sender.origin)
             } else {
                 heldHeads.note(told, from: answer.sender, held: held(told.stream, holding), at: now)
             }
@@ -140,7 +162,7 @@ extension ReplicationEngine {
     mutating func noteGivenUp(at now: EngineInstant) {
         guard isReady else { return }
         for index in waits.entries.indices { waits.entries[index].isGivenUp = true }
-        heldHeads = HeldHeads()
+        heldHeads = HeldHeads(since: now)
         streams.noteAllLost()
         for peer in peers { noteGap(peer.nodeID, at: now) }
     }
@@ -148,13 +170,13 @@ extension ReplicationEngine {
     // MARK: Heads
 
     /// What `held` needs besides the engine, found once for many streams.
-    private struct Holding {
+    struct Holding {
         let unmerged: [StreamID: UInt64]
         let now: EngineInstant
     }
 
     /// The number up to which all writes of the stream are in the store.
-    private func held(_ stream: StreamID, _ holding: Holding) -> UInt64 {
+    func held(_ stream: StreamID, _ holding: Holding) -> UInt64 {
         guard isReady else { return 0 }
         if stream == own.id { return own.head }
         if stream == own.id.wholeStore { return holding.now.nanoseconds }
@@ -164,8 +186,13 @@ extension ReplicationEngine {
     }
 
     private func storedHead(of origin: NodeID, _ unmerged: [StreamID: UInt64]) -> Head? {
-        if let since = waits.passedOverAt, table.state(origin).standing.coveredUntil ?? .zero <= since { return nil }
-        return streams.storedHead(of: origin, firstUnmerged: unmerged)
+        mayLackRows(of: origin) ? nil : streams.storedHead(of: origin, firstUnmerged: unmerged)
+    }
+
+    /// Whether the origin's stream may have counted a row that the store has passed over.
+    func mayLackRows(of origin: NodeID) -> Bool {
+        guard let since = waits.passedOverAt else { return false }
+        return table.state(origin).standing.coveredUntil ?? .zero <= since
     }
 
     /// Whether the node is no replica any more. A renamed cluster has new ids, and its roster has forgotten the old ones. But
@@ -215,7 +242,7 @@ extension ReplicationEngine {
         return nodes.compactMap { table[$0] }.filter(\.versions.carriesRecords).map { .send(message, to: $0.address) }
     }
 
-    private func tell(_ peer: ReplicationPeer, _ heads: [Head]) -> Effect {
+    func tell(_ peer: ReplicationPeer, _ heads: [ReplicationMessage.StreamHead]) -> Effect {
         .send(ReplicationMessage.encode(.init(sender: own.id, heads: heads), as: .answer), to: peer.address)
     }
 }

@@ -25,6 +25,8 @@ struct Waits: Sendable {
     var entries: [Entry] = []
     /// How far each peer has stored this node's stream.
     var confirmed: [NodeID: UInt64] = [:]
+    /// The same for replicas that are no peers. Their failure would go unnoticed, so this lapses when nothing waits.
+    var relayed: [NodeID: UInt64] = [:]
     /// See `listConfirmedHeads`. It is stored only to reuse its memory.
     private(set) var confirmedHeads: [UInt64] = []
     /// For each peer, the furthest `WalkUnderWay.reach` of the walks that this node has led.
@@ -40,8 +42,10 @@ struct Waits: Sendable {
     /// Looks the replicas up in `confirmed`, once for all waits.
     mutating func listConfirmedHeads(of replicas: [NodeID]) {
         confirmedHeads.removeAll(keepingCapacity: true)
-        for node in replicas { confirmedHeads.append(confirmed[node] ?? 0) }
+        for node in replicas { confirmedHeads.append(confirmed[node] ?? relayed[node] ?? 0) }
     }
+
+    mutating func confirm(upTo head: UInt64, by node: NodeID) { confirmed[node] = max(confirmed[node] ?? 0, head) }
 
     mutating func forget(_ node: NodeID) { (confirmed[node], walkedAt[node], debts[node]) = (nil, nil, nil) }
 }

@@ -93,7 +93,7 @@ package struct ReplicationConfiguration: Hashable, Sendable {
     package enum Switch: String, Sendable {
         case floorDoubt, witnesses, copyWatch, toldHeads, firstPeer, emptyStart, bulkLoad, resume, loneLoad
         case tokenWait, tokenWalks, catchUp, confirmations, sweep, sweepProof, sweepClock
-        case knownCluster, wholeLoad, earlierStarts, commonVersion, fragments
+        case knownCluster, wholeLoad, earlierStarts, commonVersion, fragments, confirmingWalks, relayedConfirmations
     }
 
     /// The defaults.

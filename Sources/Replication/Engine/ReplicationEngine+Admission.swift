@@ -86,7 +86,7 @@ extension ReplicationEngine {
         guard versions.hasGC, peer.versions.hasGC else { return nil }
         let purpose = walks[peer.nodeID]?.purpose ?? .repair
         // These walks prove something of one replica, and its address may have changed hands.
-        let isNamed: Bool = purpose != .repair || [.sweep, .token].contains(walks[peer.nodeID]?.reason)
+        let isNamed: Bool = purpose != .repair || [.sweep, .token, .confirmation].contains(walks[peer.nodeID]?.reason)
         // A walk for any reason counts for the sweep and the catch-ups that began before it.
         let isAwaited: Bool = sweep.upTo != nil || waits.entries.contains { $0.wait == .caughtUp }
         return WalkErrand(

@@ -48,7 +48,9 @@ extension ReplicationEngine {
         case .heartbeat(let heartbeat): return receive(heartbeat, isFresh: isFresh, summary, at: now)
         case .pull(let pull): return receive(pull, from: arrival.sender, at: now)
         case .question(let heads): return receive(question: heads, at: now)
-        case .answer(let heads): receive(answer: heads, at: now)
+        case .answer(let heads):
+            receive(answer: heads, at: now)
+            return relay(heads, from: arrival.sender)
         case .changes(let changes) where awaitsDonor(summary): discard(changes, at: now)
         case .changes(let changes):
             let needsRelay = arrival.delivery == .broadcast(reachedEveryone: false)

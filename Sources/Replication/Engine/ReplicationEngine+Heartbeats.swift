@@ -55,7 +55,8 @@ extension ReplicationEngine {
             isSynced: isSynced, isBlank: readiness.isBlank,
             missesNodes: !proof.holds && versions.hasGC && missesNodes,
             isVersionCommon: versions.carriesRecords && gc.state.commonVersion >= versions.upperBound,
-            witness: hearsAll(at: now) ? membersSum : nil, cluster: own.unfounded, others: others,
+            witness: hearsAll(at: now) ? membersSum : nil, cluster: own.unfounded,
+            others: others.filter { !mayLackRows(of: $0.stream.origin) },
             mark: gc.state.mark)
     }
 
@@ -103,6 +104,7 @@ extension ReplicationEngine {
             $0.report.note(heartbeat, own: summary, isUpToDate: isUpToDate, at: now)
             if isEqualNow { $0.standing.noteCovered(until: now) }
         }
+        if isEqualNow { effects += confirm(heartbeat.others, through: node, at: now) }
         if isOfMembers(heartbeat.witness) { hear(witness: node) }
         let state = table.state(node)
         // When two nodes differ, the one with the lower id walks first. The other one

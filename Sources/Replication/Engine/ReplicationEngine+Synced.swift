@@ -42,7 +42,7 @@ extension ReplicationEngine {
     /// This node may lack rows: its store has found damage, or has joined a cluster with a history of its own.
     package mutating func voidProof(at now: EngineInstant) {
         proof.void(at: now)
-        heldHeads = HeldHeads()
+        heldHeads = HeldHeads(since: now)
     }
 
     /// Gives the proof if this node has compared itself with every node that it can know of.

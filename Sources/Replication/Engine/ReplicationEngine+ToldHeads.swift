@@ -43,9 +43,12 @@ extension ReplicationEngine {
     }
 
     /// Whether changes up to the told head are missing here. A stream that is not followed counts only if its origin is
-    /// a peer. A followed one also counts if its origin has failed for this node but not for the teller.
+    /// a peer or a replica. It may have failed for this node but not for the teller.
     private func isMissing(_ told: ReplicationMessage.StreamHead) -> Bool {
-        guard let followed = streams[told.stream.origin] else { return table.has(told.stream.origin) }
+        guard let followed = streams[told.stream.origin] else {
+            return table.has(told.stream.origin)
+                || (!isLarge && gc.others.ids.contains(told.stream.origin) && heldHeads[told.stream] < told.head)
+        }
         return followed.start < told.stream.start
             || (followed.start == told.stream.start && max(followed.window.head, followed.coveredEnd) < told.head)
     }

@@ -7,10 +7,11 @@ extension ReplicationEngine {
     package mutating func storedHeads(for node: NodeID, at now: EngineInstant) -> [ReplicationMessage.StreamHead] {
         let own = [ReplicationMessage.StreamHead(stream: own.id, head: own.head)]
         let unmerged = merges.firstUnmerged
-        guard table.count > configuration.maxHeads, table.state(node).report.isReady else {
-            return own + streams.storedHeads(of: peers.lazy.map(\.nodeID), firstUnmerged: unmerged)
-        }
-        return own + streams.movedHeads(configuration, firstUnmerged: unmerged, using: &generator, at: now)
+        let others: [ReplicationMessage.StreamHead] =
+            table.count > configuration.maxHeads && table.state(node).report.isReady
+            ? streams.movedHeads(configuration, firstUnmerged: unmerged, using: &generator, at: now)
+            : streams.storedHeads(of: peers.lazy.map(\.nodeID), firstUnmerged: unmerged)
+        return own + others.filter { !mayLackRows(of: $0.stream.origin) }
     }
 
     /// The peer has accepted the walk that `.walk` asked for. `heads`: how far its answer goes in each stream.
@@ -71,6 +72,7 @@ extension ReplicationEngine {
             if unshared.isComplete, unshared.count == 0 { effects += endHandOver(.safe) }
         }
         noteGap(node, at: now)
+        if let start, start.origin == node { effects += confirm(by: walk, outcome, with: start, at: now) }
         if outcome.isComplete, let start, start.origin == node {
             heldHeads.noteWalk(with: start, since: walk.began)
             if uses(.earlierStarts) { heldHeads.holdStarts(before: start) }
@@ -151,11 +153,13 @@ extension ReplicationEngine {
     /// Begins the walks of a request that may begin now, and returns their peers.
     mutating func begin(_ request: WalkRequest, at now: EngineInstant) -> [ReplicationPeer] {
         var request: WalkRequest = request
-        if [.comparison, .round, .sweep].contains(request.reason) {
+        if [.comparison, .round, .sweep, .confirmation].contains(request.reason) {
             request.candidates.removeAll { isLoading($0.nodeID, at: now) }
         }
         let begun = walks.begin(request, streams, at: now)
-        for peer in begun { walks.update(peer.nodeID) { [edits] in $0.edits = edits } }
+        for peer in begun {
+            walks.update(peer.nodeID) { [edits, head = own.head] in ($0.edits, $0.ownHead) = (edits, head) }
+        }
         if request.reason != .copy { stats.startedWalks += begun.count }
         return begun
     }

@@ -159,11 +159,16 @@ package struct ReplicationEngine: Sendable {
     ) -> [Effect] {
         if heardAt == .zero, !newPeers.isEmpty { heardAt = now }
         let uncompared = proof.holds ? [] : peers.filter { !proof.covers(table.state($0.nodeID).standing) }
-        let confirming: [ReplicationPeer] = peers.filter { waits.confirmed[$0.nodeID] != nil }
+        let confirming: [ReplicationPeer] = peers.filter {
+            waits.confirmed[$0.nodeID] != nil || walks.isWalking($0.nodeID)
+        }
         let change = table.replace(with: newPeers, own: own.id.origin, at: now)
         listReplicas()
         // Another disk may have that id at the new address, if a database was copied.
-        for peer in confirming where table[peer.nodeID]?.address != peer.address { waits.confirmed[peer.nodeID] = nil }
+        for peer in confirming where table[peer.nodeID]?.address != peer.address {
+            waits.confirmed[peer.nodeID] = nil
+            walks.update(peer.nodeID) { $0.ownHead = nil }
+        }
         table.isInRush = isInRush
         var effects: [Effect] = change.copies.map { .emit(.sameNode($0)) }
         for copy in change.copies where copy.nodeID == own.id.origin { copies.suspect(copy.address) }

@@ -24,6 +24,8 @@ enum WalkReason: Hashable, Sendable, CaseIterable {
     case sweep
     /// A request waits for all that the peer has.
     case catchUp
+    /// A token or a write concern waits for messages of the peer that do not come.
+    case confirmation
 
     /// Whether a walk has done its job, or is a miss. `outcome` is `nil` after a failure.
     func isServed(by outcome: WalkOutcome?) -> Bool {
@@ -34,6 +36,7 @@ enum WalkReason: Hashable, Sendable, CaseIterable {
         case .handOver: return outcome.isHandedOver
         case .round: return outcome.isProof
         case .token: return outcome.isComplete
+        case .confirmation: return outcome.isComplete && outcome.isHandedOver
         case .sweep, .catchUp: return outcome.isComplete && outcome.peerEditLagMilliseconds == 0
         // Only the peer's next heartbeat tells.
         case .mark: return false
@@ -76,6 +79,7 @@ extension WalkReason {
             WalkRule(maxWalks: 2, stagger: .milliseconds(250), backoff: .milliseconds(200) ... .seconds(2))
         case .sweep: WalkRule(maxWalks: limit, isBackground: true, backoff: .seconds(2) ... .seconds(2))
         case .catchUp: WalkRule(maxWalks: 4, pause: .milliseconds(20), backoff: .milliseconds(100) ... .seconds(1))
+        case .confirmation: WalkRule(maxWalks: 4, backoff: .milliseconds(200) ... .seconds(5))
         case .round: WalkRule(maxWalks: 4, backoff: .seconds(2) ... .seconds(2))
         // The peer's disk may be full, and every node would walk with it.
         case .mark: WalkRule(backoff: .milliseconds(100) ... .seconds(64))

@@ -19,6 +19,8 @@ struct WalkUnderWay: Hashable, Sendable {
     var hasForked = false
     /// As of the beginning. The walk may miss edits that were taken over later.
     var edits: EditBarrier?
+    /// This node's head at the beginning; `nil`: the peer has gone or moved, so its confirmation has lapsed.
+    var ownHead: UInt64?
 
     init(of followed: FollowedStream?, for request: WalkRequest, at now: EngineInstant) {
         (reason, rule, purpose) = (request.reason, request.rule, request.purpose)

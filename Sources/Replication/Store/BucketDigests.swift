@@ -20,6 +20,8 @@ package struct BucketDigests: Hashable, Sendable {
     package var entries: [Entry]
     /// The key hashes for which `entries` is complete. A large bucket goes in several parts.
     package var span: ClosedRange<UInt64>
+    /// As in `RowBatch`. It is not sent.
+    package var hasSkipped: Bool = false
 
     /// `span`: `nil` for the whole bucket.
     package init(bucket: UInt16, entries: [Entry], span: ClosedRange<UInt64>? = nil) {

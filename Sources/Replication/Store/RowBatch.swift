@@ -6,6 +6,8 @@ package struct RowBatch: Hashable, Sendable {
     package var rest: [RowPlace]
     /// How many of the requested buckets the batch covers.
     package var bucketCount: Int
+    /// A row was left out, since it had just been deleted, or changed by another program.
+    package var hasSkipped: Bool = false
 
     /// Creates a batch, by default an empty one.
     package init(rows: [EncodedRow] = [], rest: [RowPlace] = [], bucketCount: Int = 0) {

@@ -15,8 +15,8 @@ struct WalkHosting: Sendable {
     /// The initiator's floor before it read any row.
     private(set) var peerFloor = Floor()
     private var refused: (rows: [EncodedRow], bytes: Int) = ([], 0)
-    /// Refusals were left out, so the guest needs another walk.
-    private(set) var hasOverflowed = false
+    /// The initiator does not learn of some refusals, so it needs another walk.
+    private(set) var hasUntoldRefusals = false
 
     /// Whether the donor lacks the initiator's floor.
     var isBehind: Bool { !own.floor.includes(peerFloor) }
@@ -63,9 +63,14 @@ struct WalkHosting: Sendable {
 
     /// Keeps the key and the stamp of presence of each refused row, in the form of a tombstone.
     mutating func note(_ merge: MergeOutcome) {
-        guard terms?.isGuest == true else { return }
+        guard let terms else { return }
+        guard terms.isGuest else {
+            // The floor may have risen during the walk.
+            if merge.refused.contains(where: { !$0.isDeleted }) { hasUntoldRefusals = true }
+            return
+        }
         for row in merge.refused {
-            guard refused.bytes < Self.maxRefusedBytes else { return hasOverflowed = true }
+            guard refused.bytes < Self.maxRefusedBytes else { return hasUntoldRefusals = true }
             let name = EncodedRow(naming: row)
             refused.rows.append(name)
             refused.bytes += name.bytes.count

@@ -117,6 +117,7 @@ package struct WalkInitiator: Walk {
         case (.loadingDigests, .digests(let digests)):
             guard !digests.isEmpty, nextDiffering + digests.count <= differing.count else { throw .malformed }
             nextDiffering += digests.count
+            if digests.contains(where: \.hasSkipped) { outcome.hasSkipped = true }
             unsent = digests.flatMap { $0.parts(of: Self.maxBatchEntries) }[...]
             return sendDigests()
         case (.loadingWanted(let wants), .rows(let batch)):
@@ -207,6 +208,7 @@ package struct WalkInitiator: Walk {
         (outcome.isPeerSynced, outcome.hasPeerAll) = (done.isSynced, done.hasAll)
         (outcome.isPeerBehind, outcome.hasPeerRoster) = (done.isBehind, done.hasRoster)
         outcome.peerEditLagMilliseconds = done.editLagMilliseconds
+        if done.hasSkipped { outcome.hasSkipped = true }
         outcome.isBehind = visit.isGuest
         if !visit.hasTerms { outcome.refusedCount = 0 }
         return enter()
@@ -258,6 +260,7 @@ package struct WalkInitiator: Walk {
     /// `wants`: what is still to be read after this batch.
     private mutating func sendWanted(_ batch: RowBatch, _ wants: ArraySlice<BucketWant>) -> WalkTurn {
         outcome.sentCount += batch.rows.count
+        if batch.hasSkipped { outcome.hasSkipped = true }
         let messages = WalkMessage.rowMessages(batch.rows)
         guard batch.rest.isEmpty, wants.isEmpty else {
             var turn = batch.rest.isEmpty ? loadWanted(wants) : WalkTurn(then: .ask(.rest(batch.rest, limit)))

@@ -31,7 +31,8 @@ package import Transport
 ///
 /// In version 4 a donor may compress `rows`: see `WalkMessage+Compression`.
 ///
-/// If the terms ask for edits and some still wait, `done` has bit 4, and ends with their lag: u32 in ms.
+/// If the terms ask for edits and some still wait, `done` has bit 4, and ends with their lag: u32 in ms. Bit 5 says that
+/// the donor has left a row out. Releases up to 0.5.0 neither set nor read it.
 ///
 /// Each message has the first version with its layout. `refusal`, and `open` up to its highest version, have this layout in
 /// every version. A node opens in version 2 if the peer's tags name that version.
@@ -104,6 +105,8 @@ package enum WalkMessage: Hashable, Sendable {
         package var isBehind = false
         /// The donor has stored the initiator's roster.
         package var hasRoster = false
+        /// See `WalkOutcome.hasSkipped`.
+        package var hasSkipped: Bool = false
         /// See `EditBarrier.lagMilliseconds`, as of the arrival of `open`. It is 0 unless the terms ask for edits.
         package var editLagMilliseconds: UInt32 = 0
     }
@@ -201,7 +204,8 @@ package enum WalkMessage: Hashable, Sendable {
         case .done(let done):
             let hasLag: Bool = done.editLagMilliseconds > 0
             var bytes: [UInt8] = Self.header(7)
-            bytes.append(UInt8(bits: done.isSynced, !done.hasAll, done.isBehind, done.hasRoster, hasLag))
+            bytes.append(
+                UInt8(bits: done.isSynced, !done.hasAll, done.isBehind, done.hasRoster, hasLag, done.hasSkipped))
             if hasLag { bytes.append(bigEndian: done.editLagMilliseconds) }
             return bytes
         case .accepted(let wallMilliseconds, let heads):

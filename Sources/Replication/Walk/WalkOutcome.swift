@@ -35,6 +35,8 @@ package struct WalkOutcome: Hashable, Sendable {
     package var passedOverCount = 0
     /// Merges that the store of this side could not carry out.
     package var failedMergeCount = 0
+    /// This side, or the donor, has left a row of its own out: see `RowBatch.hasSkipped`. Such a walk confirms no write.
+    package var hasSkipped: Bool = false
     /// How often this side has sent and then waited for the other one. The driver counts it.
     package var roundTrips = 0
 

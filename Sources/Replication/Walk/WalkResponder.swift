@@ -203,6 +203,7 @@ package struct WalkResponder: Walk {
     /// `theirs`: what is still to be compared after this batch.
     private mutating func send(_ batch: RowBatch, _ theirs: ArraySlice<BucketDigests>) -> WalkTurn {
         outcome.sentCount += batch.rows.count
+        if batch.hasSkipped { outcome.hasSkipped = true }
         let messages = WalkMessage.rowMessages(batch.rows)
         guard batch.rest.isEmpty, theirs.isEmpty else {
             var turn = batch.rest.isEmpty ? compare(theirs) : WalkTurn(then: .ask(.rest(batch.rest, limit)))
@@ -241,8 +242,8 @@ package struct WalkResponder: Walk {
     private mutating func finish(after messages: [[UInt8]]) -> WalkTurn {
         state = .over
         let done = WalkMessage.Done(
-            isSynced: isSynced, hasAll: outcome.isWhole && !hosting.hasOverflowed, isBehind: hosting.isBehind,
-            hasRoster: hosting.hasRoster, editLagMilliseconds: editLagMilliseconds)
+            isSynced: isSynced, hasAll: outcome.isWhole && !hosting.hasUntoldRefusals, isBehind: hosting.isBehind,
+            hasRoster: hosting.hasRoster, hasSkipped: outcome.hasSkipped, editLagMilliseconds: editLagMilliseconds)
         outcome.isBehind = hosting.isBehind
         if !hosting.hasTerms { outcome.refusedCount = 0 }
         return WalkTurn(sending: messages + [WalkMessage.done(done).encoded()], then: .finished(outcome))

@@ -23,8 +23,9 @@ extension Reader {
             var answer: [BucketDigests] = []
             var budget = WalkBudget(limit)
             for bucket in buckets where answer.isEmpty || !budget.isSpent {
-                let entries = try rows(bucket, &budget, hasher, holdsRows: false).map(\.entry)
-                answer.append(BucketDigests(bucket: bucket.number, entries: entries))
+                var digests = BucketDigests(bucket: bucket.number, entries: [])
+                digests.entries = try rows(bucket, &budget, hasher, &digests.hasSkipped, holdsRows: false).map(\.entry)
+                answer.append(digests)
             }
             return answer
         }
@@ -38,7 +39,7 @@ extension Reader {
             var comparison = Comparison(ours: RowBatch(), wanted: [])
             var budget = WalkBudget(limit)
             for (their, bucket) in zip(theirs, buckets) where comparison.ours.bucketCount == 0 || !budget.isSpent {
-                let ours = try rows(bucket, in: their.span, &budget, hasher)
+                let ours = try rows(bucket, in: their.span, &budget, hasher, &comparison.ours.hasSkipped)
                 let theirEntries = Set(their.entries)
                 let ourEntries = Set(ours.map(\.entry))
                 add(ours, to: &comparison.ours, &budget) { !theirEntries.contains($0.entry) }
@@ -58,7 +59,8 @@ extension Reader {
             var budget = WalkBudget(limit)
             for (want, bucket) in zip(wants, buckets) where batch.bucketCount == 0 || !budget.isSpent {
                 let keyHashes = Set(want.keyHashes)
-                add(try rows(bucket, &budget, hasher), to: &batch, &budget) { keyHashes.contains($0.entry.keyHash) }
+                let ours: [Digested] = try rows(bucket, &budget, hasher, &batch.hasSkipped)
+                add(ours, to: &batch, &budget) { keyHashes.contains($0.entry.keyHash) }
             }
             return batch
         }
@@ -71,7 +73,10 @@ extension Reader {
             for (index, place) in places.enumerated() {
                 guard let row = try lookup.verifiedRow(RowReference(rawValue: place.reference)),
                     hasher.keyHash(row.key) == place.keyHash
-                else { continue }
+                else {
+                    batch.hasSkipped = true
+                    continue
+                }
                 guard budget.hold(row.bytes.count) || batch.rows.isEmpty else {
                     batch.rest = Array(places[index...])
                     break
@@ -109,15 +114,19 @@ extension Reader {
     /// Sorted by the hash of the key. All rows are read, and held as far as there is room.
     private func rows(
         _ bucket: Bucket, in span: ClosedRange<UInt64>? = nil, _ budget: inout WalkBudget, _ hasher: RowHasher,
-        holdsRows: Bool = true
+        _ hasSkipped: inout Bool, holdsRows: Bool = true
     ) throws(StoreError) -> [Digested] {
         var rows: [Digested] = []
         rows.reserveCapacity(bucket.references.count)
         for reference in bucket.references {
-            guard let row = try lookup.verifiedRow(reference) else { continue }
+            guard let row = try lookup.verifiedRow(reference) else {
+                hasSkipped = true
+                continue
+            }
             let digest = hasher.digest(row)
             budget.noteRead(row.bytes.count)
             // By now the id of a tombstone may belong to another key.
+            if digest.bucket != bucket.number { hasSkipped = true }
             guard digest.bucket == bucket.number, span?.contains(digest.keyHash) ?? true else { continue }
             rows.append(
                 Digested(

@@ -66,6 +66,7 @@ struct Chaos {
         [
             Fault(name: "one-way cut", perMinute: faults.oneWayCuts, strike: oneWayCut),
             Fault(name: "bridge", perMinute: faults.bridgeCuts, strike: bridge),
+            Fault(name: "half-open links", perMinute: faults.halfOpenLinks, strike: openHalf),
             Fault(name: "split", perMinute: faults.splits, strike: split),
             Fault(name: "crash", perMinute: faults.crashes) { world in
                 world.crashSoon(world.pick(0..<world.nodes.count))
@@ -132,11 +133,11 @@ struct Chaos {
         cut(pairs, for: world.generator.duration(in: range), in: world)
     }
 
-    func cut(_ pairs: [(Int, Int)], for time: Duration, in world: World) {
-        for (from, to) in pairs { world.network.cut(from, to) }
+    func cut(_ pairs: [(Int, Int)], for time: Duration, isHalf: Bool = false, in world: World) {
+        for (from, to) in pairs { world.network.cut(from, to, isHalf: isHalf) }
         world.say("cut for \(time.inSeconds) s: \(pairs.map { "\($0.0)-\($0.1)" }.joined(separator: " "))")
         world.perform(in: time) { world in
-            for (from, to) in pairs { world.network.mend(from, to, at: world.now) }
+            for (from, to) in pairs { world.network.mend(from, to, isHalf: isHalf, at: world.now) }
         }
     }
 
@@ -148,6 +149,15 @@ struct Chaos {
     private func bridge(_ world: World) {
         let (from, to) = pair(world)
         cut([(from, to), (to, from)], in: world)
+    }
+
+    private func openHalf(_ world: World) {
+        let share: Double = world.chance(0.5) ? 1 : 0.5
+        var pairs: [(Int, Int)] = []
+        for from in world.nodes.indices {
+            for to in world.nodes.indices where from != to && world.chance(share) { pairs.append((from, to)) }
+        }
+        cut(pairs, for: world.generator.duration(in: faults.cutTime), isHalf: true, in: world)
     }
 
     private func split(_ world: World) {

@@ -20,6 +20,8 @@ package struct Faults: Hashable, Sendable {
     package var oneWayCuts = 0.0
     /// Two nodes cannot reach each other, but both reach a third.
     package var bridgeCuts = 0.0
+    /// Some paths drop datagrams and published frames, and pass exchanges.
+    package var halfOpenLinks: Double = 0
     /// The cluster is cut into two parts.
     package var splits = 0.0
     /// Probability for each run that the cluster begins in two parts which have never met.
@@ -190,7 +192,7 @@ package struct Faults: Hashable, Sendable {
         "loss": \.loss, "duplication": \.duplication, "corruption": \.corruption, "tails": \.tailRate,
         "one-way-cuts": \.oneWayCuts, "bridge-cuts": \.bridgeCuts, "splits": \.splits, "crashes": \.crashes,
         "power-losses": \.powerLosses, "join-storms": \.joinStorms, "leaves": \.leaves, "departures": \.departures,
-        "pauses": \.pauses,
+        "pauses": \.pauses, "half-open-links": \.halfOpenLinks,
         "donor-deaths": \.donorDeaths, "clock-jumps": \.clockJumps, "clock-freezes": \.clockFreezes,
         "wrong-clocks": \.wrongClocks, "any-clock": \.anyClock,
         "bad-disks": \.badDisks, "bit-flips": \.bitFlips, "text-flips": \.textFlips, "slow-disks": \.slowDisks,

@@ -22,6 +22,8 @@ struct Network: Sendable {
     private struct Path: Sendable {
         /// Number of cuts that block it now.
         var cuts = 0
+        /// How many of the cuts drop only datagrams and published frames, as a firewall with one open TCP port does.
+        var halfCuts: Int = 0
         /// Whether the receiver has the key that the sender seals with. For the checkers, a lacking key is a cut.
         var isReadable = true
         /// When the last cut ended.
@@ -49,7 +51,11 @@ struct Network: Sendable {
         connections = hasConnections ? Array(repeating: Connection(), count: count * count) : []
     }
 
-    func passes(_ from: Int, _ to: Int) -> Bool { from == to || paths[place(from, to)].cuts == 0 }
+    func passes(_ from: Int, _ to: Int) -> Bool {
+        from == to || paths[place(from, to)].cuts == paths[place(from, to)].halfCuts
+    }
+
+    func isHalfOpen(_ from: Int, _ to: Int) -> Bool { paths[place(from, to)].halfCuts > 0 }
 
     /// Whether both directions are open, as a connection needs.
     func connects(_ from: Int, _ to: Int) -> Bool { passes(from, to) && passes(to, from) }
@@ -72,14 +78,16 @@ struct Network: Sendable {
         cutCount == 0 && (lastMend.map { $0 <= instant } ?? true)
     }
 
-    mutating func cut(_ from: Int, _ to: Int) {
+    mutating func cut(_ from: Int, _ to: Int, isHalf: Bool = false) {
+        if isHalf { paths[place(from, to)].halfCuts += 1 }
         paths[place(from, to)].cuts += 1
         cutCount += 1
     }
 
-    mutating func mend(_ from: Int, _ to: Int, at now: EngineInstant) {
+    mutating func mend(_ from: Int, _ to: Int, isHalf: Bool = false, at now: EngineInstant) {
         let place = place(from, to)
-        guard paths[place].cuts > 0 else { return }
+        guard isHalf ? paths[place].halfCuts > 0 : paths[place].cuts > paths[place].halfCuts else { return }
+        if isHalf { paths[place].halfCuts -= 1 }
         paths[place].cuts -= 1
         cutCount -= 1
         lastMend = now
@@ -89,7 +97,9 @@ struct Network: Sendable {
     mutating func mendAll(at now: EngineInstant) {
         guard cutCount > 0 else { return }
         (cutCount, lastMend) = (0, now)
-        for place in paths.indices where paths[place].cuts > 0 { (paths[place].cuts, paths[place].mendedAt) = (0, now) }
+        for place in paths.indices where paths[place].cuts > 0 {
+            (paths[place].cuts, paths[place].halfCuts, paths[place].mendedAt) = (0, 0, now)
+        }
     }
 
     func isReadable(_ from: Int, _ to: Int) -> Bool { paths[place(from, to)].isReadable }

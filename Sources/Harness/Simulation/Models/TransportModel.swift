@@ -31,6 +31,8 @@ protocol TransportModel: Sendable {
 struct ModelPacket: Sendable {
     var destination: PeerAddress
     var content: [UInt8]
+    /// It goes by ZeroMQ's publisher, which has a port of its own.
+    var isPublished: Bool = false
 }
 
 /// Raw UDP, with the gossip and the packet layout of the plugin.
@@ -147,6 +149,6 @@ struct StreamModel: TransportModel {
     }
 
     private mutating func publish(_ frame: [UInt8]) {
-        for peer in peers { outgoing.append(ModelPacket(destination: peer.address, content: frame)) }
+        for peer in peers { outgoing.append(ModelPacket(destination: peer.address, content: frame, isPublished: true)) }
     }
 }

@@ -12,6 +12,7 @@ extension World {
         stats.packetBytes += packet.content.count
         trace.note(UInt64(from), UInt64(to), now.nanoseconds)
         trace.note(packet.content)
+        if network.isHalfOpen(from, to), options.transport == .udp || packet.isPublished { return }
         switch options.transport {
         case .udp: transmitDatagram(packet.content, from, to)
         case .zmq: transmitFrame(packet.content, from, to)

@@ -1,0 +1,57 @@
+import ACSReplication
+@testable import ACSSimulation
+import Transport
+
+extension Script {
+    static let halfOpenLinks: [Script] = TransportKind.allCases.flatMap { kind -> [Script] in
+        [
+            Script(.confirmingWalks, nodes: 3, transport: kind, "\(kind) confirms with one open TCP port") { world in
+                world.found(0..<3)
+                world.openOnlyTCP()
+                // First before the silence is noticed, and then after it.
+                return (0..<3).allSatisfy { writer in
+                    defer { world.run(seconds: 10) }
+                    return world.end(of: .token(world.token(afterWriteOn: writer)), on: (writer + 1) % 3)?.cause == .met
+                        && world.writeToAll(on: writer) == Wait.End(.met, replicaCount: 3)
+                        && world.haveAll("written-\(world.writeCount)")
+                }
+            },
+            Script(.confirmingWalks, nodes: 3, transport: kind, "\(kind) counts no full disk behind a firewall") {
+                world in
+                world.found(0..<3)
+                world.openOnlyTCP()
+                world.nodes[2].fillDisk(true)
+                return world.writeToAll(on: 0) == Wait.End(.timedOut, replicaCount: 2)
+            },
+            Script(.relayedConfirmations, nodes: 3, transport: kind, "\(kind) confirms through a third node") { world in
+                world.found(0..<3)
+                func isConfirmed() -> Bool {
+                    world.run(seconds: 15)
+                    return [0, 2].allSatisfy { writer in
+                        world.writeToAll(on: writer) == Wait.End(.met, replicaCount: 3)
+                            && world.haveAll("written-\(world.writeCount)")
+                    }
+                }
+                for (from, to) in [(0, 2), (2, 0)] {
+                    world.network.cut(from, to)
+                    guard isConfirmed() else { return false }
+                }
+                world.kill(2)
+                world.start(2)
+                return isConfirmed()
+            },
+        ]
+    }
+}
+
+extension World {
+    fileprivate func openOnlyTCP() {
+        for from in nodes.indices {
+            for to in nodes.indices where from != to { network.cut(from, to, isHalf: true) }
+        }
+    }
+
+    fileprivate func writeToAll(on index: Int) -> Wait.End? {
+        end(of: .replicas([.all], upTo: token(afterWriteOn: index).heads[0].head), on: index)
+    }
+}
