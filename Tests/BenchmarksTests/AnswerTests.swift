@@ -16,7 +16,7 @@ struct AnswerTests {
 
     private static let leads: [(Rounds, BenchmarkReport.Goal, String)] = [
         (firstHigher, .more, "a, 2.0x"), (firstHigher, .less, "b, 2.0x"), (even, .more, "about equal"),
-        (noisy, .more, "about equal (noisy)"),
+        (noisy, .more, "unclear"),
         // The machine drifts by more than the difference, but each round has the same ratio.
         ([[11, 22, 44], [10, 20, 40]], .more, "a, 1.10x"),
         // The medians differ by a tenth, and the rounds by more.

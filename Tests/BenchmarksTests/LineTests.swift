@@ -42,6 +42,15 @@ struct LineTests {
         #expect(line.take(at: 0)?.destination == 2)
     }
 
+    @Test("A short count of idle bytes names no winner", arguments: [(10.0, "unclear"), (60.0, "a, 2.0x")])
+    func idleVerdict(seconds: Double, verdict: String) {
+        var plan = LinePlan()
+        plan.idleSeconds = seconds
+        let findings: [LineFindings] = [500.0, 1_000].map { LineFindings(idleRate: $0, wanIdleRate: $0) }
+        let rows: [TransportsAnswer.Row] = findings.sections(plan).flatMap(\.rows).filter { $0.unit == "bytes/s" }
+        #expect(rows.map { $0.lead.text(["a", "b"]) } == [verdict, verdict])
+    }
+
     @Test("The advice follows from the figures and the congestion control", arguments: ["cubic", "bbr"])
     func advice(congestion: String) throws {
         var plan = LinePlan()

@@ -32,7 +32,7 @@ struct BenchCompareCommand: AsyncParsableCommand {
         let machine = Machine(directory: directory, version: BuildInfo.version)
         // Nodes start in another directory, so the path must not be relative.
         let path = URL(fileURLWithPath: program).path
-        let transports = TransportRegistry.current.kinds
+        let transports = try BenchTransportsCommand.candidates(TransportRegistry.current.plugins)
         try await output.report("compare") { [rounds, lives] progress in
             let fleet = try Fleet(in: directory)
             let other = try Fleet(executable: path, in: directory)

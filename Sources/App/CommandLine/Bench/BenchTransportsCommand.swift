@@ -128,7 +128,7 @@ struct BenchTransportsCommand: AsyncParsableCommand {
     }
 
     /// The transports on loopback. Those with a key share one key.
-    private static func candidates(_ plugins: [TransportPlugin]) throws -> [TransportCandidate] {
+    static func candidates(_ plugins: [TransportPlugin]) throws -> [TransportCandidate] {
         let key = try ClusterKey.random()
         return plugins.map { plugin in
             TransportCandidate(kind: plugin.kind) { hasKey in

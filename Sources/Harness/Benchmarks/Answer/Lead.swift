@@ -24,15 +24,17 @@ struct Measured: Sendable {
 enum Lead: Equatable, Sendable {
     /// Fewer than two transports have a figure.
     case unknown
-    /// No difference exceeds the spread of the rounds. `isNoisy`: the figures differ widely all the same.
-    case equal(isNoisy: Bool)
+    /// The figures are close, and no difference exceeds the spread of the rounds.
+    case equal
+    /// The figures differ widely but the rounds disagree, or the run is too short for this measure.
+    case unclear
     /// The indices of the best transports, the very best first, and its factor over the best of the others.
     case ahead([Int], factor: Double)
 
     /// A smaller difference does not repeat from run to run, even if all rounds of one run agree.
     private static let leastFactor = 1.05
     /// A difference from this factor on is worth a change of the transport.
-    private static let largeFactor = 1.25
+    static let largeFactor = 1.25
     /// The 97.5th percentiles of Student's t distribution, for 1 to 10 degrees of freedom.
     private static let criticalValues = [12.71, 4.30, 3.18, 2.78, 2.57, 2.45, 2.36, 2.31, 2.26, 2.23]
 
@@ -54,7 +56,7 @@ enum Lead: Equatable, Sendable {
         if let beaten {
             self = .ahead(ranked[..<beaten].map(\.index), factor: factor(best.figure, over: ranked[beaten].figure))
         } else {
-            self = .equal(isNoisy: factor(best.figure, over: worst.figure) >= Self.largeFactor)
+            self = factor(best.figure, over: worst.figure) >= Self.largeFactor ? .unclear : .equal
         }
     }
 
@@ -74,7 +76,8 @@ enum Lead: Equatable, Sendable {
     func text(_ transports: [String]) -> String {
         switch self {
         case .unknown: "-"
-        case .equal(let isNoisy): isNoisy ? "about equal (noisy)" : "about equal"
+        case .equal: "about equal"
+        case .unclear: "unclear"
         case .ahead(let best, let factor): "\(best.map { transports[$0] }.listed()), \(factor.asFactor)"
         }
     }

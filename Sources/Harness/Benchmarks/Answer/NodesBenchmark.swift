@@ -16,6 +16,8 @@ struct NodesBenchmark: Sendable {
 
     let plan: TransportsPlan
     let transports: [String]
+    /// The cluster key of each transport that takes one.
+    let keys: [String: String]
     let fleet: Fleet
 
     /// Blocks. The nodes have ended when it returns.
@@ -25,7 +27,8 @@ struct NodesBenchmark: Sendable {
         var found = [Found](repeating: Found(), count: transports.count)
         for transport in transports {
             progress("real nodes: \(transport) starts")
-            let cluster = try TestedCluster.start(named: transport, in: fleet, transport: transport, key: "").cluster
+            let key: String = keys[transport] ?? ""
+            let cluster = try TestedCluster.start(named: transport, in: fleet, transport: transport, key: key).cluster
             clusters.append(cluster)
             // Commits are slower while SQLite's log still grows.
             _ = try cluster.burst(of: plan.burstCount, after: 0)

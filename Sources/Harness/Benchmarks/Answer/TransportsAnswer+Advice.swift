@@ -33,7 +33,7 @@ extension TransportsAnswer {
         let strengths = strengths(in: measures)
         guard leads.contains(where: \.isLarge), let first = strengths.first else {
             let choice = transports.contains(standard) ? "keep \(standard), the default" : "take any of them"
-            if leads.contains(.equal(isNoisy: true)) {
+            if leads.contains(.unclear) {
                 return
                     "The rounds \(place.lowercased()) disagree too much to show a winner, so \(choice), or measure again."
             }

@@ -26,13 +26,16 @@ package struct TransportsAnswer: Encodable, Sendable {
         let unit: String
         /// One for each transport.
         let measured: [Measured]
+        private let isConclusive: Bool
 
-        init(_ measure: Measure, _ name: String, unit: String, _ measured: [Measured]) {
+        /// Without `isConclusive` the row names no winner.
+        init(_ measure: Measure, _ name: String, unit: String, isConclusive: Bool = true, _ measured: [Measured]) {
             (self.measure, self.name, self.unit, self.measured) = (measure, name, unit, measured)
+            self.isConclusive = isConclusive
         }
 
         var figures: [Double?] { measured.map(\.figure) }
-        var lead: Lead { Lead(measured, goal: measure.goal) }
+        var lead: Lead { isConclusive || measured.count < 2 ? Lead(measured, goal: measure.goal) : .unclear }
     }
 
     /// Rows under one heading.
@@ -42,14 +45,14 @@ package struct TransportsAnswer: Encodable, Sendable {
     }
 
     private static let loopbackMethod: String = """
-        Real nodes are three processes for each transport, without a key, which sync every commit to the disk. A write \
+        Real nodes are three processes for each transport, with a key, which sync every commit to the disk. A write \
         is timed from its POST until a GET finds it on both other nodes; the client polls without a pause. A burst goes \
         to one node over 64 connections, and ends when all three have it. Its CPU time is that of all three nodes. A \
         first burst warms the nodes up, and does not count. The transport alone has all its endpoints in one process. \
         All traffic is on the loopback interface, which has no delay and no loss. The transports take turns in each \
         round. Percentiles cover all rounds, and the other figures are medians of the rounds. A transport is better if \
         it leads by at least 5 %, and the ratios of the rounds confirm that (paired t-test, 95 % confidence). Otherwise \
-        the transports are about equal. Noisy means that their figures differ by 25 % or more, but the rounds disagree.
+        the transports are about equal. Unclear means that their figures differ by 25 % or more, but the rounds disagree.
         """
 
     /// The kinds, in the order of the columns.

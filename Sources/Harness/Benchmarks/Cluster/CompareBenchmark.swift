@@ -1,4 +1,4 @@
-internal import ACSWorkloads
+package import ACSWorkloads
 internal import ACSReports
 internal import ACSRuntime
 
@@ -17,13 +17,19 @@ package struct CompareBenchmark: Sendable {
     /// The nodes of this program, and those of the other one.
     private let fleets: [Fleet]
     private let transports: [String]
+    /// The cluster key by transport, the same for both programs.
+    private let keys: [String: String]
     private let rounds: Int
     private let lives: Int
 
-    /// `transports`: their names in the configuration; both programs must have them. `rounds`: number of bursts for each
+    /// `transports`: both programs must have them. `rounds`: number of bursts for each
     /// load and program. `lives`: number of clusters that each program runs from their start to a failure; may be 0.
-    package init(_ fleet: Fleet, with other: Fleet, transports: [String], rounds: Int, lives: Int) {
-        (fleets, self.transports, self.rounds, self.lives) = ([fleet, other], transports, rounds, lives)
+    package init(_ fleet: Fleet, with other: Fleet, transports: [TransportCandidate], rounds: Int, lives: Int) async {
+        fleets = [fleet, other]
+        self.transports = transports.map(\.kind)
+        keys = await transports.nodeKeys()
+        self.rounds = rounds
+        self.lives = lives
     }
 
     /// Takes about three minutes with 60 rounds. All its processes have ended when it returns, also after a cancellation.
@@ -66,6 +72,7 @@ package struct CompareBenchmark: Sendable {
         var options = ClusterBenchmark.Options(transports: [transport])
         // Nodes exchange their member lists 7, 15 and 31 s after the start. The idle phase must not end near these times.
         options.idleSeconds = 20
+        options.key = keys[transport] ?? ""
         let life = LifeBenchmark(options: options, transport: transport, burstCount: 5, deathCount: 10)
         var figures: [[[Scene: Double]]] = [[], []]
         for first in stride(from: 0, to: lives, by: Self.livesAtOnce) {
@@ -124,7 +131,8 @@ package struct CompareBenchmark: Sendable {
         var clusters: [TestedCluster] = []
         defer { for cluster in clusters { cluster.stop() } }
         for fleet in fleets {
-            let start = try TestedCluster.start(named: transport, in: fleet, transport: transport, key: "")
+            let start = try TestedCluster.start(
+                named: transport, in: fleet, transport: transport, key: keys[transport] ?? "")
             clusters.append(start.cluster)
         }
         let samples = try PairedSamples(rounds: rounds * Self.writesPerRound, isTime: true) {

@@ -42,11 +42,14 @@ extension [LineFindings] {
         let records: String =
             plan.file?.split(separator: "/").last.map(String.init)
             ?? "\(Double(LinePlan.sampleRecordCount).grouped) records"
+        let isSettled: Bool = plan.idleSeconds >= LinePlan.settlingSeconds
         let lineRows: [Row] = [
             Row(.firstSync, "first sync of \(records)", unit: "s", map { Measured($0.syncSeconds) }),
             Row(.firstSyncBytes, "first sync, bytes", unit: "MB", map { Measured($0.syncBytes.map { $0 / 1e6 }) }),
-            Row(.idle, "idle", unit: "bytes/s", map { Measured([$0.idleRate]) }),
-            Row(.wanIdle, "idle with cluster.profile: wan", unit: "bytes/s", map { Measured([$0.wanIdleRate]) }),
+            Row(.idle, "idle", unit: "bytes/s", isConclusive: isSettled, map { Measured([$0.idleRate]) }),
+            Row(
+                .wanIdle, "idle with cluster.profile: wan", unit: "bytes/s", isConclusive: isSettled,
+                map { Measured([$0.wanIdleRate]) }),
         ]
         return [
             .init(title: "Writes of records, three nodes", rows: writeRows),

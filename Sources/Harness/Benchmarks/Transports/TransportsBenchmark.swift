@@ -23,8 +23,9 @@ package struct TransportsBenchmark: Sendable {
     /// on. `standard`: the kind that a node takes by default.
     package func report(on machine: Machine, fleet: Fleet, standard: String) async throws -> BenchmarkReport {
         let kinds = candidates.map(\.kind)
+        let benchmark = NodesBenchmark(plan: plan, transports: kinds, keys: await candidates.nodeKeys(), fleet: fleet)
         let nodes = try await Fleet.ending([fleet]) {
-            try await Blocking.run { try NodesBenchmark(plan: plan, transports: kinds, fleet: fleet).run(progress) }
+            try await Blocking.run { try benchmark.run(progress) }
         }
         let findings = try await measure()
         var report = TransportsReport(plan: plan, contestants: contestants, findings: findings).report(on: machine)
