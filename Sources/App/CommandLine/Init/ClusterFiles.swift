@@ -20,6 +20,10 @@ struct ClusterFiles {
     let port: UInt16
     /// A checked duration.
     let backupInterval: String
+    /// The roles that get a file of tokens.
+    var roles: [String] = []
+    /// Whether the declarations are valid only with `node.http.jwt`.
+    var needsJWT: Bool = false
     /// Each backup is a full copy on the disk of the database.
     private static let keptBackupCount: Int = 6
 
@@ -45,10 +49,13 @@ struct ClusterFiles {
     /// it removes what it has made.
     func write(declaration: String?, transports: TransportRegistry) throws -> Settings {
         let key: String = try ClusterKey.random().base64
-        let shared: [(name: String, text: String)] = [
+        var shared: [(name: String, text: String)] = [
             ("collections.yaml", declaration ?? Self.noDeclaration), ("tokens", Self.newToken()),
             ("admin-tokens", Self.newToken()), ("start", Self.startScript),
         ]
+        shared += roles.map { (name: "\($0).tokens", text: Self.newToken()) }
+        if needsJWT { shared.append(("jwt-secret", Self.newToken())) }
+        let id: String = String(Self.newToken().prefix(16))
         var made: [String] = []
         do {
             if access(directory, F_OK) != 0 { try Self.create(directory, noting: &made) }
@@ -58,6 +65,10 @@ struct ClusterFiles {
                 if host != nil { try Self.create(folder, noting: &made) }
                 for (name, text) in [("config.yaml", configuration(of: host, key: key))] + shared {
                     try Self.create(folder + name, text, mode: name == "start" ? 0o700 : 0o600, noting: &made)
+                }
+                if let host, !isLocal {
+                    let script: InstallScript = InstallScript(host: host, id: id)
+                    try Self.create(folder + "install", script.text, mode: 0o700, noting: &made)
                 }
                 return try Settings.resolve(["config": folder + "config.yaml"], transports: transports)
             }
@@ -73,7 +84,7 @@ struct ClusterFiles {
         let bound: String = isLocal ? host ?? "127.0.0.1" : "::"
         func address(_ host: String, _ port: UInt16) -> String { "\"\(HostAndPort(host: host, port: port))\"" }
         var lines: [String] = [
-            "# Start the node in this folder: relative paths begin there. docs/configuration.md explains every setting.",
+            "# The files that the node reads lie beside this one. docs/configuration.md explains every setting.",
             "collections_file: collections.yaml", "node:", "  name: \"\(host ?? name)\"", "  transport:",
             "    kind: \(transport.kind)",
         ]
@@ -86,8 +97,23 @@ struct ClusterFiles {
         }
         lines += [
             "  http:", "    host: \"\(bound)\"", "    port: \(port)", "    tokens_file: tokens",
-            "    admin_tokens_file: admin-tokens", "    # tls: {cert: node.pem, key: node.key}", "  database:",
-            "    path: todos.db", "  backup:", "    directory: backups", "    interval: \(backupInterval)",
+            "    admin_tokens_file: admin-tokens", "    # tls: {cert: node.pem, key: node.key}",
+        ]
+        if !roles.isEmpty {
+            lines.append("    roles:")
+            lines += roles.map { "      \"\($0)\": {tokens_file: \"\($0).tokens\"}" }
+        }
+        if needsJWT { lines.append("    jwt: {secret_file: jwt-secret, roles_claim: roles}") }
+        if !isLocal, hosts.count > 1 {
+            lines += [
+                "    drain: 10 # A stopping node serves for these seconds, while a balancer turns away.",
+                "    # balanced: true # Behind a balancer. Refuses /todos/{id}, which differs between nodes.",
+            ]
+        }
+        lines += [
+            "  database:", "    path: todos.db", "  backup:",
+            "    # The package's service sets this variable to /var/backups/auto-cluster-sync.",
+            "    directory: ${AUTO_CLUSTER_SYNC_BACKUPS:-backups}", "    interval: \(backupInterval)",
             "    keep: \(Self.keptBackupCount)",
         ]
         if host != nil {
@@ -125,7 +151,7 @@ struct ClusterFiles {
 
     private static let startScript: String = """
         #!/bin/sh
-        # Starts the node in the background. Its log is node.log, and this stops it: kill $(cat node.pid)
+        # Starts the node without systemd. Its log is node.log, and this stops it: kill $(cat node.pid)
         set -eu
         cd "$(dirname "$0")"
         umask 077

@@ -2,6 +2,7 @@ internal import ACSAPIValues
 internal import ACSCommands
 internal import ACSImport
 internal import ACSNodeConfiguration
+internal import ACSReplication
 internal import ACSRuntime
 internal import ArgumentParser
 internal import Foundation
@@ -13,10 +14,12 @@ struct InitCommand: ParsableCommand {
     static let configuration = CommandConfiguration.ofOperator(
         "init", "Writes the files of a new cluster, and prints the commands that remain.",
         """
-        Each host gets a folder with its configuration, the cluster's key, tokens, the declaration, and a script that \
-        starts the node. Only you can read them. Nothing is overwritten, started or copied to a host.
+        Each host gets a folder with its configuration, the cluster's key, tokens, the declaration, and two scripts: \
+        'install' runs the node with the Debian package, and 'start' without it. Only you can read them. Nothing is \
+        overwritten, started or copied to a host.
 
-        With --from it takes the options of 'declare', and repeats them in the printed import.
+        With --from it takes the options of 'declare', and repeats them in the printed import. From a backup it takes \
+        the declarations, and the printed commands restore the data.
 
         Example: auto-cluster-sync init shop --hosts a,b,c --from shop.db
         """, failure: "nothing was written")
@@ -33,7 +36,8 @@ struct InitCommand: ParsableCommand {
     var transport: String?
     @Option(
         name: CommandLineNames.both("from"),
-        help: ArgumentHelp("Declare the collections of this table, JSON file or SQLite database.", valueName: "file"),
+        help: ArgumentHelp(
+            "Declare the collections of this table, JSON file, SQLite database or backup.", valueName: "file"),
         completion: .file())
     var source: String?
     @Option(
@@ -85,6 +89,10 @@ struct InitCommand: ParsableCommand {
         guard let plugin = transports.plugin(named: transport ?? transports.standard.kind) else {
             throw ValidationError("--transport: expected one of \(transports.kinds.joined(separator: ", "))")
         }
+        let carried: CarriedDeclarations? = try source.flatMap { try CarriedDeclarations($0) }
+        if carried != nil, let option = collection == nil ? options.arguments.first : "--collection" {
+            throw ValidationError("\(option) does not apply to a backup, which is restored whole")
+        }
         let proposal: (yaml: String, notes: [String])? = try source.map {
             try DeclareCommand.proposal(for: $0, collection: collection, options: options)
         }
@@ -92,15 +100,22 @@ struct InitCommand: ParsableCommand {
             try source.flatMap { try InputFile($0).nextPiece() }?.readableBytesView.starts(
                 with: "SQLite format 3\0".utf8)
             ?? false
-        let cluster: ClusterFiles = ClusterFiles(
+        var cluster: ClusterFiles = ClusterFiles(
             directory: directory, hosts: hostList, transport: plugin, port: port, backupInterval: backupInterval)
+        if let carried {
+            // A role with another name can only come from a JWT.
+            cluster.roles = carried.roles.filter { RowKey.isFieldName($0.utf8) }
+            cluster.needsJWT = carried.needsJWT || cluster.roles != carried.roles
+        }
         let settings: Settings = try cluster.write(declaration: proposal?.yaml, transports: transports)
         for note in proposal?.notes ?? [] { TerminalProgress.warn(Terminal.errors.paint(note)) }
-        let names: [String] = settings.collections.map(\.name)
+        // The printed example has the ordinary token, which opens no collection with `access`.
+        let names: [String] = carried == nil ? settings.collections.map(\.name) : []
         // The tables of a database name their collections.
         let target: [String] = (isDatabase ? collection : names.first).map { ["--collection", $0] } ?? []
         let steps: InitSteps = InitSteps(
-            cluster: cluster, source: source, collections: names, importArguments: target + options.arguments)
+            cluster: cluster, source: source, isBackup: carried != nil, collections: names,
+            importArguments: target + options.arguments)
         let lines: [String] = steps.lines
         let commands: [JSONValue] = lines.filter { !$0.isEmpty && !$0.hasPrefix("#") }.map(JSONValue.string)
         try result.show(

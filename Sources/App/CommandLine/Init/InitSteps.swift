@@ -6,8 +6,9 @@ internal import TransportKit
 /// What remains after `init`, as a shell script: each line is a command or a comment.
 struct InitSteps {
     let cluster: ClusterFiles
-    /// The file to import.
+    /// The file to import or to restore.
     let source: String?
+    let isBackup: Bool
     /// The names of the declared collections.
     let collections: [String]
     /// The options with which `source` was declared.
@@ -18,27 +19,43 @@ struct InitSteps {
     private var starts: [String] {
         let nodes: [String?] = cluster.hosts.isEmpty ? [nil] : cluster.hosts
         let wrote: String = "# Wrote the files of \(nodes.count.counted("node")) into \(cluster.directory)."
-        guard !cluster.isLocal else { return [wrote, ""] + nodes.map { Self.word(cluster.folder(of: $0) + "start") } }
-        let (name, port): (String, UInt16) = (cluster.name, ClusterFiles.clusterPort)
+        let backup: String? = isBackup ? source.map(Self.word) : nil
+        guard !cluster.isLocal else {
+            var lines: [String] = [wrote] + secrets + [""]
+            if let backup { lines.append("auto-cluster-sync restore \(backup) \(file("todos.db")) --new-cluster") }
+            return lines + nodes.map { Self.word(cluster.folder(of: $0) + "start") }
+        }
+        let port: UInt16 = ClusterFiles.clusterPort
         let ports: String =
             cluster.publishes
             ? "TCP ports \(port) and \(ClusterFiles.publishPort)"
             : "port \(port), over \(cluster.transport.kind.uppercased()) and TCP"
-        return [
+        let notes: [String] = [
             wrote + " They hold the cluster's key and tokens.",
-            "# Each host needs auto-cluster-sync in its PATH, and must reach the others at \(ports).",
-            "# The API at port \(cluster.port) has no TLS, so tokens travel in clear. Unless you trust the network, first set",
-            "# node.http.tls in each config.yaml, and use https below: see docs/security.md#tls.", "",
+            "# The hosts must reach each other at \(ports).",
+            "# The API at port \(cluster.port) has no TLS, so tokens travel in clear. Unless you trust the network, first",
+            "# turn it on: docs/deploy.md#tls.",
+            "# These commands need the Debian package in this directory or on the hosts, and ssh with root or sudo.",
+            "# For other hosts, see docs/deploy.md#without-the-package.",
         ]
-            + cluster.hosts.map { host in
-                "tar -cf - -C \(Self.word(cluster.folder(of: host))) . | "
-                    + "ssh \(host) 'mkdir -m 700 \(name) && tar -xof - -C \(name) && \(name)/start'"
-            }
+        let installs: [String] = cluster.hosts.map { host in
+            let command: String = Self.word(cluster.folder(of: host) + "install") + " auto-cluster-sync_*.deb"
+            guard let backup, host == cluster.hosts.first else { return command }
+            return "\(command) --restore \(backup)"
+        }
+        return notes + secrets + [""] + installs
+    }
+
+    private var secrets: [String] {
+        guard isBackup else { return [] }
+        let tokens: String = "# A backup has no secrets, so all tokens are new. Put in the old ones if you have them."
+        let jwt: String = "# Set node.http.jwt in each config.yaml as it was. Until then, your users' JWTs get 401."
+        return cluster.needsJWT ? [tokens, jwt] : [tokens]
     }
 
     private var load: [String] {
         let wait: String = "until auto-cluster-sync probe --synced \(options("tokens")); do sleep 1; done"
-        guard let source else { return [wait] }
+        guard let source, !isBackup else { return [wait] }
         let words: String = ([Self.word(source)] + importArguments.map(Self.quoted)).joined(separator: " ")
         return [
             wait, "auto-cluster-sync import \(words) \(options("admin-tokens"))",
@@ -52,7 +69,9 @@ struct InitSteps {
         return [
             "# To look at the result:", "#   auto-cluster-sync status \(options("tokens"))",
             "#   curl --oauth2-bearer \"$(cat \(file("tokens")))\" \(list)",
-            "# No node starts again after a reboot: docs/deploy.md#a-new-cluster shows how to run them under systemd.",
+            cluster.isLocal
+                ? "# No node starts again after a reboot. For production, use --hosts: docs/deploy.md#a-new-cluster."
+                : "# On each host, root's commands need no options. The manual is in /usr/share/doc/auto-cluster-sync.",
         ]
     }
 
