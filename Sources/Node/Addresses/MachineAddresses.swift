@@ -1,19 +1,19 @@
 internal import ACSRuntime
 internal import Glibc
 internal import NIOCore
-internal import Transport
+package import Transport
 
 /// Finds the addresses at which this machine can be reached.
 package enum MachineAddresses {
     /// The address from which the system would send to `target`, with `port`; `nil` if there is no route.
-    static func source(towards target: PeerAddress, port: UInt16) -> PeerAddress? {
+    package static func source(towards target: PeerAddress, port: UInt16) -> PeerAddress? {
         guard let host = SourceAddress.towards(target.hostBytes, port: target.port) else { return nil }
         return PeerAddress(hostBytes: host[...], port: port).flatMap { $0.isUnspecified ? nil : $0 }
     }
 
     /// All addresses that lead to a node bound at `bound`, IPv4 first; `nil` if the system cannot list them, for
     /// example without descriptors. Link-local IPv6 addresses are left out, since other machines cannot use them.
-    static func all(bound: PeerAddress) -> [PeerAddress]? {
+    package static func all(bound: PeerAddress) -> [PeerAddress]? {
         guard bound.isUnspecified else { return [bound] }
         guard let devices = try? System.enumerateDevices(), !devices.isEmpty else { return nil }
         let texts = devices.compactMap { $0.address?.ipAddress }

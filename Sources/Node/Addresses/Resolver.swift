@@ -1,11 +1,12 @@
 internal import ACSRuntime
 internal import Glibc
-internal import Transport
+package import Transport
 
 /// Asks the system's name service, which may block for a long time. Each host has a thread of its own meanwhile, so
 /// only requests for the same host wait for it.
-actor Resolver {
-    static let shared = Resolver()
+package actor Resolver {
+    /// The resolver of this process.
+    package static let shared = Resolver()
 
     /// The most requests that wait for one host. Further ones get no answer.
     private static let maxWaiting = 256
@@ -14,7 +15,7 @@ actor Resolver {
 
     /// All addresses of `host:port`, IPv4 first; empty if the name is unknown or the service does not answer. Returns
     /// early when the calling task is cancelled.
-    func addresses(of text: String) async -> [PeerAddress] {
+    package func addresses(of text: String) async -> [PeerAddress] {
         if let address = PeerAddress(text) { return [address] }
         guard let (host, port) = PeerAddress.split(text) else { return [] }
         let answer = BatchQueue<[PeerAddress]>(maxCount: 1)

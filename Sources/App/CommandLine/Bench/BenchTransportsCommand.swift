@@ -9,10 +9,10 @@ internal import Keys
 internal import Transport
 internal import TransportKit
 
-/// Tells which transport is faster on this machine.
+/// Tells which transport is faster.
 struct BenchTransportsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "transports", abstract: "Tells which transport is faster on this machine, and by how much.",
+        commandName: "transports", abstract: "Tells which transport is faster, on this machine or between two hosts.",
         discussion: """
             Measures three real nodes of each transport on free ports of 127.0.0.1, and then each transport alone. \
             Takes about 40 s, and half of that with --quick.
@@ -23,11 +23,19 @@ struct BenchTransportsCommand: AsyncParsableCommand {
             With --rtt or --loss, as in '--rtt 80ms --loss 1%', it measures writes, a first sync and idle bytes on such a \
             network. That takes about two minutes. It delays and drops real packets in network namespaces of its own, \
             and needs root, or user namespaces and /dev/net/tun.
+
+            To measure between two hosts, run '--listen 10.0.0.1:7950' on one, with its own address. It prints the ports \
+            to open, and the command for the other host. That takes less than a minute.
             """,
         helpNames: CommandLineNames.help)
 
     @Flag(help: "Also shows all tables, the baselines and the method.") var details = false
     @Flag(help: "Fewer and shorter rounds.") var quick = false
+    @Option(help: ArgumentHelp("Serves one run of another host at this address.", valueName: "host:port"))
+    var listen: String?
+    @Option(help: ArgumentHelp("Measures the link to the host that listens there.", valueName: "host:port"))
+    var to: String?
+    @Option(help: "The key that --listen has printed.") var key: String?
     @OptionGroup var choice: BenchTransportChoice
     @OptionGroup var line: BenchLineOptions
     @Option(
@@ -40,11 +48,11 @@ struct BenchTransportsCommand: AsyncParsableCommand {
     var endpoints: String?
     @Option(
         help:
-            "Seconds for each figure in each round. (default: 0.2, with --quick 0.1) On an emulated network, for the idle bytes. (default: 60, with --quick 10)"
+            "Seconds for each figure in each round. (default: 0.2, with --quick 0.1; with --to 0.5 and 0.2) On an emulated network, for the idle bytes. (default: 60, with --quick 10) With --listen, the wait for the other host. (default: 600)"
     ) var seconds: Double?
     @Option(
         help:
-            "How often all is measured, in turn. (default: 7, with --quick 5; the details 3; an emulated network 5, with --quick 3)"
+            "How often all is measured, in turn. (default: 7, with --quick 5; the details 3; an emulated network or --to 5, with --quick 3)"
     ) var rounds: Int?
     @OptionGroup var databases: BenchDirectory
     @OptionGroup var output: BenchOutput
@@ -52,6 +60,9 @@ struct BenchTransportsCommand: AsyncParsableCommand {
     private var showsDetails: Bool { details || payloads != nil || endpoints != nil }
 
     func run() async throws {
+        if let listen { return try await serve(on: listen) }
+        if let to { return try await measure(to: to) }
+        guard key == nil else { throw ValidationError("--key needs --to") }
         if let plan = try makeLinePlan() { return try await run(plan) }
         let plan = try makePlan()
         let candidates = try Self.candidates(choice.plugins())
@@ -96,7 +107,12 @@ struct BenchTransportsCommand: AsyncParsableCommand {
         return plan
     }
 
-    private func checkedRounds() throws -> Int? {
+    func checkedSeconds() throws -> Double? {
+        guard seconds.map((0.02...60).contains) ?? true else { throw ValidationError("--seconds must be 0.02 to 60") }
+        return seconds
+    }
+
+    func checkedRounds() throws -> Int? {
         guard rounds.map((1...100).contains) ?? true else { throw ValidationError("--rounds must be 1 to 100") }
         return rounds
     }
@@ -106,8 +122,7 @@ struct BenchTransportsCommand: AsyncParsableCommand {
             payloads ?? (quick ? "200,16384" : "64,200,1024,16384,65536"), "payloads", TransportsPlan.payloadLimits)
         let endpoints = try Self.numbers(
             endpoints ?? (quick ? "2,8" : "2,4,8,16"), "endpoints", TransportsPlan.endpointLimits)
-        let seconds = seconds ?? (quick ? 0.1 : 0.2)
-        guard (0.02...60).contains(seconds) else { throw ValidationError("--seconds must be 0.02 to 60") }
+        let seconds: Double = try checkedSeconds() ?? (quick ? 0.1 : 0.2)
         let rounds: Int? = try checkedRounds()
         // Programs read the detailed tables from the JSON.
         let needsDetails = showsDetails || output.json != nil || output.against != nil

@@ -5,9 +5,16 @@ extension TransportsAnswer {
     /// The measures in which some transports lead, in words.
     private typealias Strengths = [(transports: [String], measures: [String])]
 
-    /// On loopback, two sentences. Real nodes decide the first; the second is about the transports alone.
     var advice: [String] {
-        if let line { return advice(on: line) }
+        switch network {
+        case .loopback: loopbackAdvice
+        case .emulated(let plan): advice(on: plan)
+        case .hosts(_, let faults): advice(faults: faults)
+        }
+    }
+
+    /// Two sentences. Real nodes decide the first; the second is about the transports alone.
+    private var loopbackAdvice: [String] {
         guard transports.count > 1 else {
             let (write, burst) = (figures(.writeP50).first?.grouped ?? "-", figures(.burst).first?.grouped ?? "-")
             return [
@@ -23,6 +30,7 @@ extension TransportsAnswer {
 
     /// What speaks for the built-in transports, whatever the run shows; `nil` unless both were measured.
     var otherReasons: String? {
+        if case .hosts(_, let faults) = network, faults.contains(where: { $0 != nil }) { return nil }
         guard transports.contains("udp"), transports.contains("zmq") else { return nil }
         return "Speed aside: zmq if UDP is blocked or other programs subscribe; udp for Serf agents or above 100 nodes."
     }

@@ -30,20 +30,24 @@ extension TransportsAnswer {
         }
         let run = """
             auto-cluster-sync \(machine.version) on \(machine.cores) cores (\(machine.processor)), \
-            \(machine.fileSystem), \(self.line?.network ?? "loopback"); \(rounds) round\(rounds == 1 ? "" : "s")
+            \(machine.fileSystem), \(network.name); \(rounds) round\(rounds == 1 ? "" : "s")
             """
         let blocks = [run.wrapped()] + sections.map { $0.map(line).joined() } + [advice.map { $0.wrapped() }.joined()]
         return blocks.joined(separator: "\n") + (otherReasons?.wrapped() ?? "")
     }
 
-    /// The leads of all measures. A single transport has none, and shows the latency of its writes.
+    /// The leads of all measures. A single transport has none, and shows its latency.
     var chart: Chart {
         guard transports.count > 1 else {
-            let bars = [("p50", Measure.writeP50), line == nil ? ("p99", .writeP99) : ("p90", .writeP90)].map {
-                name, measure in
-                BarChart.Bar("\(transports.listed()), \(name)", self[measure]?.measured.first?.figure ?? 0)
+            let percentiles: [(name: String, measure: Measure)] = [
+                ("p50", .writeP50), ("p90", .writeP90), ("p99", .writeP99), ("p50", .linkTripP50),
+                ("p99", .linkTripP99),
+            ]
+            let bars: [BarChart.Bar] = percentiles.compactMap { name, measure in
+                self[measure].map { BarChart.Bar("\(transports.listed()), \(name)", $0.measured.first?.figure ?? 0) }
             }
-            return .bars(BarChart(title: "POST until visible on three nodes, ms", bars: bars))
+            let title: String = self[.writeP50] == nil ? "round trip" : "POST until visible on three nodes"
+            return .bars(BarChart(title: "\(title), ms", bars: bars))
         }
         func bar(_ row: Row) -> RatioChart.Bar {
             let label = row.lead.text(transports)

@@ -8,12 +8,14 @@ package struct TransportsAnswer: Encodable, Sendable {
         case roundTrip, throughput, encryptedThroughput, broadcast, messageCPU, bulk
         case writeP90, largeWriteP50, largeWriteP90, majorityP50, writeTrips, largeWriteTrips, majorityTrips
         case firstSync, firstSyncBytes, idle, wanIdle
+        case linkTripP50, linkTripP99, loss
 
         var goal: BenchmarkReport.Goal {
             switch self {
             case .writeP50, .writeP99, .burstCPU, .roundTrip, .messageCPU: .less
             case .writeP90, .largeWriteP50, .largeWriteP90, .majorityP50, .writeTrips, .largeWriteTrips: .less
             case .majorityTrips, .firstSync, .firstSyncBytes, .idle, .wanIdle: .less
+            case .linkTripP50, .linkTripP99, .loss: .less
             case .burst, .throughput, .encryptedThroughput, .broadcast, .bulk: .more
             }
         }
@@ -36,6 +38,22 @@ package struct TransportsAnswer: Encodable, Sendable {
 
         var figures: [Double?] { measured.map(\.figure) }
         var lead: Lead { isConclusive || measured.count < 2 ? Lead(measured, goal: measure.goal) : .unclear }
+    }
+
+    /// Where the run took place.
+    enum Network: Sendable {
+        case loopback
+        case emulated(LinePlan)
+        /// `faults`: for each transport, why it does not get through.
+        case hosts(listener: String, faults: [String?])
+
+        var name: String {
+            switch self {
+            case .loopback: "loopback"
+            case .emulated(let plan): plan.network
+            case .hosts(let listener, _): "to \(listener)"
+            }
+        }
     }
 
     /// Rows under one heading.
@@ -61,10 +79,26 @@ package struct TransportsAnswer: Encodable, Sendable {
     let standard: String
     let rounds: Int
     let sections: [Section]
-    /// The emulated network; `nil` for loopback.
-    var line: LinePlan?
+    var network: Network = .loopback
 
-    var method: String { line == nil ? Self.loopbackMethod : Self.lineMethod }
+    var method: String {
+        switch network {
+        case .loopback: Self.loopbackMethod
+        case .emulated: Self.lineMethod
+        case .hosts: Self.hostsMethod
+        }
+    }
+
+    /// All rows for `--against`, which compares tables of the same title. A few lost messages give no steady ratio.
+    func table(_ title: String) -> BenchmarkReport.Table {
+        var table = BenchmarkReport.Table(title, subject: "figure", columns: transports)
+        for row in sections.flatMap(\.rows) {
+            let goal: BenchmarkReport.Goal? = [.loss, .linkTripP99].contains(row.measure) ? nil : row.measure.goal
+            // A transport that does not get through has the rate 0, which counts as worse.
+            table.add("\(row.name) (\(row.unit))", row.figures.map { goal == .more ? $0 ?? 0 : $0 }, goal)
+        }
+        return table
+    }
 
     subscript(measure: Measure) -> Row? { sections.flatMap(\.rows).first { $0.measure == measure } }
 
@@ -81,7 +115,7 @@ package struct TransportsAnswer: Encodable, Sendable {
         var factor: Double?
     }
 
-    private enum CodingKeys: CodingKey { case transports, rows, advice }
+    private enum CodingKeys: CodingKey { case transports, rows, advice, faults }
 
     /// Encodes the transports, the rows with their rounds and verdicts, and the advice.
     package func encode(to encoder: any Encoder) throws {
@@ -101,5 +135,6 @@ package struct TransportsAnswer: Encodable, Sendable {
         try container.encode(transports, forKey: .transports)
         try container.encode(rows, forKey: .rows)
         try container.encode(advice, forKey: .advice)
+        if case .hosts(_, let faults) = network { try container.encode(faults, forKey: .faults) }
     }
 }

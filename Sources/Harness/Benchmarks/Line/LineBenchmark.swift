@@ -80,18 +80,14 @@ package enum LineBenchmark {
     {
         let answer: TransportsAnswer = TransportsAnswer(
             transports: plan.transports, standard: standard, rounds: plan.rounds, sections: findings.sections(plan),
-            line: plan)
+            network: .emulated(plan))
         var report: BenchmarkReport = BenchmarkReport(
             "transports", machine: machine,
             settings: [
                 .init("network", plan.network), .init("idle bytes", "counted for \(plan.idleSeconds.compact) s"),
             ])
-        // `--against` compares tables of the same title.
-        var table: BenchmarkReport.Table = .init(plan.network, subject: "figure", columns: plan.transports)
-        for row in answer.sections.flatMap(\.rows) {
-            table.add("\(row.name) (\(row.unit))", row.figures, row.measure.goal)
-        }
-        (report.answer, report.tables) = (answer, [table])
+        report.answer = answer
+        report.tables = [answer.table(plan.network)]
         return report
     }
 

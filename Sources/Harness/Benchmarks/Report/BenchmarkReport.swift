@@ -105,7 +105,7 @@ package struct BenchmarkReport: Encodable, Sendable {
         if let answer, answer.rounds == 1, answer.transports.count > 1 {
             warnings.append("One round shows no spread, so any difference may be chance.")
         }
-        if let line = answer?.line, line.idleSeconds < LinePlan.settlingSeconds {
+        if case .emulated(let line) = answer?.network, line.idleSeconds < LinePlan.settlingSeconds {
             warnings.append("The idle bytes of so short a run include traffic of the start, and are too high.")
         }
         return warnings
@@ -119,8 +119,8 @@ package struct BenchmarkReport: Encodable, Sendable {
         guard let answer else { return list + tables.map(\.text).joined() }
         let screen = answer.text(on: machine) + warnings.map { "Warning: \($0)".wrapped() }.joined()
         let details: String = "\n" + list + "\n" + answer.method.wrapped()
-        // The only table of an emulated network repeats the answer.
-        guard answer.line == nil else { return screen + (showsDetails ? details : "") }
+        // The only table of another network repeats the answer.
+        guard case .loopback = answer.network else { return screen + (showsDetails ? details : "") }
         guard showsDetails else { return screen + "--details adds more sizes, the baselines in C and the method.\n" }
         return screen + details + tables.map(\.plainText).joined()
     }

@@ -14,9 +14,9 @@ extension Cluster {
     }
 
     /// `run` marks the messages of this flow, to tell them from those of earlier flows in the same cluster; not 0.
-    func flow(_ request: FlowRequest, run: UInt32) async throws -> FlowResult {
+    func flow(_ request: FlowRequest, run: UInt32, patience: Duration = .milliseconds(100)) async throws -> FlowResult {
         let targets = request.mode == .unicast ? Array(receivers.prefix(1)) : receivers
-        let window = FlowWindow(size: request.window, receivers: targets.count)
+        let window = FlowWindow(size: request.window, receivers: targets.count, patience: patience)
         let before = ResourceUse.now
         let watch = Stopwatch()
         let counting = targets.enumerated().map { index, target in
@@ -52,7 +52,6 @@ extension Cluster {
 
     private func hand(_ request: FlowRequest, _ run: UInt32, _ window: FlowWindow, _ watch: Stopwatch) async -> Int {
         var handed = 0
-        let address = receivers[0].boundAddress
         while watch.seconds < request.seconds, !Task.isCancelled {
             var room = await window.room()
             while room > 0, watch.seconds < request.seconds {
@@ -61,7 +60,7 @@ extension Cluster {
                 for number in handed..<(handed + count) {
                     let message = Message.make(run: run, number: UInt32(number), bytes: request.payloadBytes)
                     switch request.mode {
-                    case .unicast: sender.send(message, on: Self.channel, to: address)
+                    case .unicast: sender.send(message, on: Self.channel, to: target)
                     case .broadcast: sender.broadcast(message, on: Self.channel, options: BroadcastOptions())
                     }
                 }
@@ -75,7 +74,7 @@ extension Cluster {
     private static func drain(_ window: FlowWindow, _ targets: [any Transport]) async throws {
         // A message in a receiver's queue is not lost, however long the receiver waits for a processor.
         var hasQueued: Bool { targets.contains { $0.arrivals(on: channel).waiting.count > 0 } }
-        while !window.isComplete, window.silence < FlowWindow.patience || hasQueued {
+        while !window.isComplete, window.silence < window.patience || hasQueued {
             try await Task.sleep(for: .milliseconds(2))
         }
     }

@@ -8,6 +8,8 @@ final class Cluster: Sendable {
 
     let sender: any Transport
     let receivers: [any Transport]
+    /// Where the unicasts of a flow go.
+    let target: PeerAddress
     private let runs: [Task<Void, any Error>]
 
     private static let settleLimit: Duration = .seconds(10)
@@ -30,10 +32,19 @@ final class Cluster: Sendable {
         return value
     }
 
+    /// For flows to another host, whose acknowledgements count as arrivals. `transport` runs already.
+    init(_ transport: any Transport, acknowledgedBy peer: PeerAddress) {
+        sender = transport
+        receivers = [transport]
+        target = peer
+        runs = []
+    }
+
     private init(_ candidate: TransportCandidate, hasKey: Bool, count: Int) throws {
         let endpoints = try (0..<count).map { _ in try candidate.bind(hasKey) }
         sender = endpoints[0]
         receivers = Array(endpoints.dropFirst())
+        target = endpoints[1].boundAddress
         sender.setPeers(receivers.map { Peer(address: $0.boundAddress) })
         for receiver in receivers { receiver.setPeers([Peer(address: sender.boundAddress)]) }
         runs = endpoints.map { endpoint in Task { try await endpoint.run() } }

@@ -5,7 +5,7 @@ internal import class Foundation.NSLock
 /// `@unchecked Sendable`: the state is touched under `lock` only.
 final class FlowWindow: @unchecked Sendable {
     /// After this time without an arrival, the messages on their way count as lost.
-    static let patience: Duration = .milliseconds(100)
+    let patience: Duration
 
     private let size: Int
     private let lock = NSLock()
@@ -16,7 +16,8 @@ final class FlowWindow: @unchecked Sendable {
     private var sender: CheckedContinuation<Int, Never>?
 
     /// `size`: maximum number of messages on their way.
-    init(size: Int, receivers: Int) {
+    init(size: Int, receivers: Int, patience: Duration) {
+        self.patience = patience
         self.size = size
         counts = [Int](repeating: 0, count: receivers)
     }
@@ -38,7 +39,7 @@ final class FlowWindow: @unchecked Sendable {
 
     /// Must be called regularly: lets the sender continue after messages were lost.
     func forgiveLosses() {
-        update { if sender != nil, .now - lastProgress > Self.patience { forgiven += onTheWay } }
+        update { if sender != nil, .now - lastProgress > patience { forgiven += onTheWay } }
     }
 
     /// Whether every message has arrived at every receiver.
