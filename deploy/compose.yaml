@@ -43,7 +43,7 @@ configs:
     content: |
       node:
         transport:
-          kind: udp # or zmq
+          kind: udp # or zmq; to change it later, see docs/transports.md
         http: { balanced: true } # clients may use any node: docs/consistency.md
         database: { path: /data/todos.db }
       cluster:

@@ -14,7 +14,7 @@ data:
     # The name of a node is the name of its pod.
     node:
       transport:
-        kind: udp # or zmq; the same on all nodes
+        kind: udp # or zmq; to change it later, see docs/transports.md
       http:
         port: 8080
         # The Service spreads requests over the nodes: docs/consistency.md.

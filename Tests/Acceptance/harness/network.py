@@ -25,7 +25,8 @@ class Host:
     def filter(self, *rules: str) -> None:
         """Replaces the nftables rules for arriving packets. They see fragments before these are joined."""
         chain = "\n".join(["type filter hook prerouting priority -450", *rules])
-        run(*self.enter, "nft", "-f", "-", text=f"flush ruleset\ntable ip test {{\nchain arriving {{\n{chain}\n}}\n}}\n")
+        script = f"flush ruleset\ntable ip test {{\nchain arriving {{\n{chain}\n}}\n}}\n"
+        run(*self.enter, "nft", "-f", "-", text=script)
 
 
 def make_hosts(*names: str) -> list[Host]:
