@@ -1,5 +1,7 @@
 """The options and markers of the acceptance tests. AUTO_CLUSTER_SYNC names the executable under test."""
 
+import contextlib
+import errno
 import functools
 import os
 import pathlib
@@ -12,7 +14,8 @@ from xml.etree import ElementTree
 
 import pytest
 from harness.checks import Stage
-from harness.namespaces import denial, enter_group, in_namespaces, is_isolated, isolated_environment
+from harness.machines import new_group
+from harness.namespaces import denial, enter_group, in_namespaces, is_isolated, is_root, isolated_environment
 from harness.nodes import LOGS
 from harness.walk import Walk
 
@@ -95,6 +98,22 @@ def tmp_path() -> Iterator[pathlib.Path]:
     """pytest's own folder has the user's name, so the root of a user namespace would meet that of the real root."""
     with tempfile.TemporaryDirectory(prefix="acs-test-") as name:
         yield pathlib.Path(name)
+
+
+@pytest.fixture
+def control_group() -> Iterator[pathlib.Path | None]:
+    if not is_root():
+        pytest.skip("needs root, for machines with systemd")
+    if cause := denial(*in_namespaces(), "true"):
+        pytest.skip(f"needs namespaces: {cause}")
+    with contextlib.ExitStack() as ends:
+        try:
+            group = None if is_isolated() else ends.enter_context(new_group())
+        except OSError as error:
+            if error.errno in (errno.EACCES, errno.EPERM, errno.EROFS) and "cgroup" in str(error.filename):
+                pytest.skip(f"needs a control group: {error}")
+            raise
+        yield group
 
 
 @pytest.fixture(params=["udp", "zmq"])

@@ -13,12 +13,12 @@ import uuid
 from collections.abc import Iterator
 
 import pytest
+from harness.manual import blocks
 from harness.nodes import (
     NO_ANSWER,
     PATIENCE_SECONDS,
     ROOT,
     TETHERED,
-    Failure,
     Node,
     eventually,
     keep_logs,
@@ -62,15 +62,6 @@ new Client(url, { token }).collection("orders").live({ open: true }, ({ records,
 """
 
 
-def block(page: str, heading: str, language: str) -> str:
-    """The first block of this language below a heading of the manual."""
-    text = (ROOT / "docs" / page).read_text().partition(f"## {heading}\n")[2]
-    found = re.search(rf"^```{language}\n(.*?)^```", text, re.MULTILINE | re.DOTALL)
-    if not found:
-        raise Failure(f"docs/{page} has no block of {language} below '{heading}'")
-    return found[1]
-
-
 @contextlib.contextmanager
 def running(command: list[str], log: pathlib.Path) -> Iterator[subprocess.Popen[bytes]]:
     with log.open("w") as file, subprocess.Popen([*TETHERED, *command], stdout=file, stderr=file) as process:
@@ -87,9 +78,9 @@ class Site:
     def __init__(self, directory: pathlib.Path, ends: contextlib.ExitStack) -> None:
         self.directory, self.port = directory, free_port()
         self.node = ends.enter_context(Node(directory, "node"))
-        self.text = block("deploy.md", "A proxy in front", "yaml") + NODE.format(node=self.node, token=TOKEN)
+        self.text = blocks("deploy.md", "A proxy in front")[0] + NODE.format(node=self.node, token=TOKEN)
         self.start_node()
-        location = block("deploy.md", "A proxy in front", "nginx").replace(":8080", f":{self.node.port}")
+        location = blocks("deploy.md", "A proxy in front")[1].replace(":8080", f":{self.node.port}")
         (directory / "nginx.conf").write_text(NGINX.format(port=self.port, block=location))
         nginx = ROOT / ".build/tools/nginx"
         command = [str(nginx) if nginx.exists() else "/usr/sbin/nginx", "-p", f"{directory}/", "-c", "nginx.conf"]

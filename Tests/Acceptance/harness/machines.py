@@ -1,9 +1,9 @@
-"""Machines for test_package.py: containers with Debian 12 and systemd, on a network of their own.
+"""Machines for the package: containers with Debian 12 and systemd, on a network of their own.
 
 Their processes, mounts, addresses and changed files exist only in the namespaces of the test. The kernel removes them
 when the test ends, even by SIGKILL. Only empty control groups stay then, and the next run removes them.
 """
-import contextlib, fcntl, os, pathlib, shlex, shutil, subprocess, time
+import contextlib, fcntl, os, pathlib, shlex, shutil, signal, subprocess, time
 
 from .namespaces import enter_group, in_namespaces
 from .nodes import ROOT as PROJECT, Failure
@@ -16,6 +16,12 @@ WORK = pathlib.Path("/run/check")
 SHARED = WORK / "shared"
 # The seconds that a condition may take. Only a failure waits so long.
 PATIENCE = 120
+ENTER = "nsenter --mount --pid --net --uts --ipc --root --wd --target"
+ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "DEBIAN_FRONTEND": "noninteractive"}
+HOSTS = "127.0.0.1 localhost\n192.0.2.1 a\n192.0.2.2 b\n192.0.2.3 c\n"
+SSH = f"""#!/bin/sh
+exec env -i PATH={ENVIRONMENT["PATH"]} {ENTER} "$(cat "{WORK}/$1/pid")" /bin/sh -c "$2"
+"""
 
 
 def run(*command, check=True, **options):
@@ -72,13 +78,19 @@ def prepare_root():
 
 
 def make_network():
-    """Only for a process in namespaces of its own."""
+    """Only for a process in namespaces of its own. Its `ssh` then enters the machines a, b and c as root."""
     run("mount", "-t", "tmpfs", "tmpfs", "/run")
     SHARED.mkdir(parents=True)
     run("mount", "-t", "cgroup2", "cgroup2", "/sys/fs/cgroup")
     run("ip", "link", "set", "lo", "up")
     run("ip", "link", "add", "switch", "up", "type", "bridge")
     run("ip", "address", "add", "192.0.2.254/24", "dev", "switch")
+    (WORK / "hosts").write_text(HOSTS)
+    run("mount", "--bind", WORK / "hosts", "/etc/hosts")
+    (WORK / "bin").mkdir()
+    (WORK / "bin/ssh").write_text(SSH)
+    (WORK / "bin/ssh").chmod(0o700)
+    os.environ.update(PATH=f"{WORK}/bin:{os.environ['PATH']}", TMPDIR=str(WORK))
 
 
 @contextlib.contextmanager
@@ -105,23 +117,29 @@ def remove_group(group):
 class Machine:
     """A container that runs systemd. It has its own copy of the root, its own host name and its own address."""
 
-    def __init__(self, number):
-        self.name, self.address = f"node-{number}", f"192.0.2.{number}"
-        directory = WORK / self.name
-        self.root, self.console = directory / "root", directory / "console"
-        for name in "root", "upper", "work":
-            (directory / name).mkdir(parents=True)
-        run("mount", "-t", "overlay", "overlay", self.root,
-            "-o", f"lowerdir=.,upperdir={directory}/upper,workdir={directory}/work", cwd=ROOT)
-        (self.root / "etc/hostname").write_text(self.name + "\n")
-        (self.root / "etc/hosts").write_text("127.0.0.1 localhost\n")
-
+    def __init__(self, number, libraries=()):
+        """The machine can read the folders `libraries` of this one."""
+        self.name, self.address, self.libraries = "abc"[number - 1], f"192.0.2.{number}", libraries
+        self.directory = WORK / self.name
+        self.root, self.console = self.directory / "root", self.directory / "console"
         run("ip", "netns", "add", self.name)
-        run("ip", "link", "add", self.name, "up", "master", "switch",
+        run("ip", "link", "add", f"port{number}", "up", "master", "switch",
             "type", "veth", "peer", "eth0", "netns", self.name)
         run("ip", "-n", self.name, "address", "add", f"{self.address}/24", "dev", "eth0")
         for link in "lo", "eth0":
             run("ip", "-n", self.name, "link", "set", link, "up")
+        self.boot()
+
+    def boot(self):
+        for name in "root", "upper", "work":
+            (self.directory / name).mkdir(parents=True)
+        run("mount", "-t", "overlay", "overlay", self.root,
+            "-o", f"lowerdir=.,upperdir={self.directory}/upper,workdir={self.directory}/work", cwd=ROOT)
+        (self.root / "etc/hostname").write_text(self.name + "\n")
+        # As on Debian, a host's own name leads to a loopback address.
+        (self.root / "etc/hosts").write_text(HOSTS.replace(self.address, "127.0.1.1"))
+        # apt reaches no mirror, and would take seconds to read its list.
+        (self.root / "etc/apt/sources.list").write_text("")
 
         # Each systemd needs a control group of its own.
         group = pathlib.Path("/sys/fs/cgroup") / self.name
@@ -129,21 +147,32 @@ class Machine:
         self.process = subprocess.Popen(
             ["systemd-nspawn", "--boot", "--register=no", "--keep-unit", "--link-journal=no", "--console=read-only",
              f"--machine={self.name}", f"--directory={self.root}", f"--bind-ro={SHARED}:/mnt",
+             *(f"--bind-ro={folder}" for folder in self.libraries),
              f"--network-namespace-path=/run/netns/{self.name}", "--", "systemd.unit=basic.target"],
             stdin=subprocess.DEVNULL, stdout=self.console.open("w"), stderr=subprocess.STDOUT,
             preexec_fn=lambda: enter_group(group))
 
+    def destroy(self):
+        """Cuts the power, and erases the disk. `boot` then gives a new machine with this name and address."""
+        os.kill(int(self.systemd()), signal.SIGKILL)
+        self.process.wait(PATIENCE)
+        eventually(f"{self.name} has ended", lambda: remove_group(f"/sys/fs/cgroup/{self.name}"))
+        run("umount", self.root)
+        shutil.rmtree(self.directory)
+
     def wait_for_boot(self):
         eventually(f"{self.name} has booted", lambda: self.run("systemctl is-active basic.target"))
+        (self.directory / "pid").write_text(self.systemd())
 
-    def run(self, script, check=True):
-        """Runs a shell script on the machine, as root."""
+    def systemd(self):
         pid = self.process.pid
         children = pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
         # Until systemd runs, the child of systemd-nspawn may still have the files of this machine as its root.
         if len(children) != 1 or pathlib.Path(f"/proc/{children[0]}/comm").read_text() != "systemd\n":
             raise Failure(f"{self.name} does not run:\n{self.console.read_text()}")
-        return run(
-            "nsenter", "--target", children[0], "--mount", "--pid", "--net", "--uts", "--ipc", "--root", "--wd",
-            "/bin/sh", "-ec", script, check=check, stdin=subprocess.DEVNULL, timeout=PATIENCE,
-            env={"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "DEBIAN_FRONTEND": "noninteractive"})
+        return children[0]
+
+    def run(self, script, check=True):
+        """Runs a shell script on the machine, as root."""
+        return run(*ENTER.split(), self.systemd(), "/bin/sh", "-ec", script,
+                   check=check, stdin=subprocess.DEVNULL, timeout=PATIENCE, env=ENVIRONMENT)
