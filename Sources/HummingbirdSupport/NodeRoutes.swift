@@ -24,7 +24,8 @@ final class NodeRoutes: Sendable {
         let tokens: HTTPTokens
         do {
             tokens = try HTTPTokens(
-                settings.http, files: CredentialFiles(), logger: node.logger)
+                settings.http, files: CredentialFiles(locator: settings.locator, logger: node.logger),
+                logger: node.logger)
         } catch { throw NodeError(.configuration, "\(error)") }
         let rest: NodeAPI = NodeAPI(
             NodeParts(node, signals: nil), tokens: tokens, limits: settings.http.limits,

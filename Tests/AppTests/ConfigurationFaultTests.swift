@@ -215,6 +215,7 @@ struct ConfigurationFaultTests {
         try Data(repeating: UInt8(ascii: "#"), count: ConfigurationFile.maximumBytes).write(to: URL(filePath: path))
         var defaults = Settings(nodeName: "m")
         defaults.declarationFiles = [path]
+        defaults.locator = FileLocator(configuration: path)
         #expect(try Settings.resolve(flagValues(config: path), hostName: "m") == defaults)
         try Data(repeating: UInt8(ascii: "#"), count: ConfigurationFile.maximumBytes + 1).write(to: URL(filePath: path))
         #expect(throws: ConfigurationError.self) { try Settings.resolve(flagValues(config: path)) }

@@ -111,6 +111,7 @@ struct ShippedConfigurationTests {
         let path = configs.appending(path: "reference.yaml").path
         var defaults = Settings(nodeName: "m")
         defaults.declarationFiles = [path]
+        defaults.locator = FileLocator(configuration: path)
         #expect(try Settings.resolve(flagValues(config: path), hostName: "m") == defaults)
         var cluster = NodeSettings.Cluster(transport: .udp)
         cluster.bindAddress = HostAndPort(host: "127.0.0.1", port: 7946)

@@ -50,9 +50,15 @@ struct TokenCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
+        var config: String = config
+        if PackagedService.isSeenFromOutside(config) {
+            config = PackagedService.configuration
+            PackagedService.enterDirectory()
+        }
         // Like a reload, this needs no cluster key.
-        let http: Settings.HTTP = try Settings.resolve(["config": config], transports: .current, isReload: true).http
-        guard let issuer = try await Blocking.run({ try JWTIssuer(http.jwt) }) else {
+        let settings: Settings = try Settings.resolve(["config": config], transports: .current, isReload: true)
+        let http: Settings.HTTP = settings.http
+        guard let issuer = try await Blocking.run({ try JWTIssuer(http.jwt, locator: settings.locator) }) else {
             let advice: String =
                 http.jwt == nil
                 ? "Set it to a file from 'openssl rand -hex 32'."

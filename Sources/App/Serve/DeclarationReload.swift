@@ -54,7 +54,12 @@ final class DeclarationReload: Sendable {
         guard settings.http.jwt == old.jwt, (settings.http.tokens == nil) == (old.tokens == nil) else {
             throw StartError("node.http.jwt has changed, or whether there is a node.http.token; that needs a restart")
         }
-        guard Declarations(settings) != node.declarations || settings.http.roles != roles.value else { return nil }
+        guard Declarations(settings) != node.declarations || settings.http.roles != roles.value else {
+            if let warning = settings.collectionsFileWarning {
+                node.logger.log(.warning, "Check the configuration", [.reason: warning])
+            }
+            return nil
+        }
         return (settings, try tokens.prepare(roles: settings.http.roles))
     }
 }

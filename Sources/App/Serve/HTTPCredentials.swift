@@ -20,10 +20,11 @@ struct HTTPCredentials: Sendable {
     private let certificate: LockedBox<(validity: CertificateValidity, isTold: Bool)?>
 
     /// Blocks. Throws an error whose description is one sentence for the operator.
-    init(_ settings: Settings.HTTP, database: String = "", logger: Logger) throws {
+    init(_ settings: Settings.HTTP, database: String = "", locator: FileLocator = FileLocator(), logger: Logger) throws
+    {
         self.settings = settings
         self.logger = logger
-        let files = CredentialFiles(logger: logger)
+        let files = CredentialFiles(locator: locator, logger: logger)
         self.files = files
         let loaded = try settings.tls.map { try Self.load($0, files, logger) }
         tls = loaded.map { LockedBox($0.context) }
@@ -61,6 +62,7 @@ struct HTTPCredentials: Sendable {
     /// that cannot be read is withdrawn. Blocks. Returns the faults, which it has logged.
     @discardableResult
     func reload() -> [String] {
+        _ = files.takeHiddenChanges()
         var reloaded: [String] = []
         var faults: [String] = []
         if let tls, let paths = settings.tls {
@@ -93,6 +95,11 @@ struct HTTPCredentials: Sendable {
                     .error, "Could not reload a file of tokens: only its readable tokens stay valid",
                     [.reason: "\(error)"])
             }
+        }
+        // The operator may believe that a token is withdrawn.
+        for warning in files.takeHiddenChanges() {
+            faults.append(warning)
+            logger.log(.error, "Could not reload a changed file: an older one hides it", [.reason: warning])
         }
         guard faults.isEmpty || !reloaded.isEmpty else { return faults }
         logger.log(.info, "Reloaded", [.reloaded: reloaded.isEmpty ? "nothing" : reloaded.joined(separator: ", ")])

@@ -50,7 +50,7 @@ func serve(
 
     let (http, logging) = (settings.http, logger)
     let credentials = try await Blocking.run {
-        try HTTPCredentials(http, database: settings.database.path, logger: logging)
+        try HTTPCredentials(http, database: settings.database.path, locator: settings.locator, logger: logging)
     }
     try await Blocking.run { [path = settings.database.path] in SQLiteProcess.keepTemporaryFiles(beside: path) }
     let parts = NodeParts(Node(settings: settings, logger: logger), signals: signals)

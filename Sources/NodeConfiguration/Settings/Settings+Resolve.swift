@@ -1,5 +1,4 @@
 internal import ACSRuntime
-internal import Glibc
 
 extension Settings {
     /// The settings of a node: flags override the file, and the file overrides the defaults. Reads the file and the
@@ -30,11 +29,8 @@ extension Settings {
             exposedKeyFile = isReload ? nil : try draft.readKeyFile()
         } catch { throw ConfigurationError(path: path, faults: [error]) }
         let viewsPath: String? = draft.views.isEmpty ? nil : path
-        let collectionsPath: String? = try draft.readCollectionsFile(beside: path, mayBeEmpty: !isReload)
+        let collectionsPath: String? = try draft.readCollectionsFile(mayBeEmpty: !isReload)
         draft.settings.collections = try given.declarations(besides: draft.settings.collections)
-        if case .secretFile(let file)? = draft.jwt.keys, SmallFile.isMissing(file) {
-            draft.jwt.keys = .secretFile(existingPath(of: file, beside: path) ?? file)
-        }
         var settings = draft.finished(hostName: hostName)
         settings.declarationFiles = [path, collectionsPath].compactMap(\.self)
         settings.views = try given.views(besides: draft.views)
@@ -68,6 +64,7 @@ extension SettingsDraft {
     ) throws(ConfigurationError) {
         let table = SettingsTable(transports)
         self.init(transports: transports)
+        settings.locator = FileLocator(configuration: flags["config"])
         var reader = SettingsReader(table, variables: variables)
         reader.read(text, under: given, into: &self)
         var relations = SettingRelations(table: table, lines: reader.lines, flags: flags)
@@ -89,13 +86,17 @@ extension SettingsDraft {
         guard faults.isEmpty else { throw ConfigurationError(faults: faults) }
     }
 
-    /// A relative path leads from the folder of the configuration if there is such a file, and otherwise from the working
-    /// directory. Returns the path of that file, which the errors have too.
-    fileprivate mutating func readCollectionsFile(beside configuration: String?, mayBeEmpty: Bool)
-        throws(ConfigurationError) -> String?
-    {
+    /// The file that the setting `key` means. Adds a warning if there are two.
+    mutating func locate(_ path: String, key: String, prefersConfiguration: Bool = false) -> String {
+        let choice: FileLocator.Choice = settings.locator.locate(path, prefersConfiguration: prefersConfiguration)
+        if let warning = choice.warning(for: key) { settings.warnings.append(warning) }
+        return choice.path
+    }
+
+    /// Returns the path of the file, which the errors have too.
+    fileprivate mutating func readCollectionsFile(mayBeEmpty: Bool) throws(ConfigurationError) -> String? {
         guard let collectionsFile else { return nil }
-        let path: String = existingPath(of: collectionsFile, beside: configuration) ?? collectionsFile
+        let path: String = locate(collectionsFile, key: "collections_file", prefersConfiguration: true)
         let text = try ConfigurationFile.read(path).text
         var reader = DeclarationReader()
         do throws(ConfigurationFault) {
@@ -136,13 +137,6 @@ extension SettingsDraft {
         }
         return faults
     }
-}
-
-/// A relative path as seen from the folder of the configuration; `nil` if there is no such file.
-private func existingPath(of file: String, beside configuration: String?) -> String? {
-    guard let configuration, let slash = configuration.lastIndex(of: "/"), file.first != "/" else { return nil }
-    let path: String = String(configuration[...slash]) + file
-    return access(path, F_OK) == 0 ? path : nil
 }
 
 extension ConfigurationFault {

@@ -91,6 +91,11 @@ package struct Settings: Sendable, Equatable {
     package var views: [CollectionDeclaration] = []
     /// The files that `collections` and `views` were read from.
     package var declarationFiles: [String] = []
+    /// Finds the files that `http` names.
+    package var locator = FileLocator()
+
+    /// The warning of a second file by the name of `collections_file`.
+    package var collectionsFileWarning: ConfigurationFault? { warnings.last { $0.location == "collections_file" } }
 
     /// The part that concerns the store and the cluster.
     package var node: NodeSettings {

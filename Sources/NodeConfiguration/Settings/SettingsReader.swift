@@ -226,7 +226,9 @@ struct SettingsReader {
                     value.names.isEmpty
                     ? rule.refusal(of: item) : "expected \(rule.expectation), found \(origin), which is not shown"
                 fault(node, path, value.hasOtherSyntax ? "\(refusal); \(hint)" : refusal)
-            } else if rule.isSecretsPath, !value.names.isEmpty, SmallFile.isMissing(item.trimmed(of: \.isLineEnd)) {
+            } else if rule.isSecretsPath, !value.names.isEmpty,
+                SmallFile.isMissing(draft.settings.locator.locate(item.trimmed(of: \.isLineEnd)).path)
+            {
                 // The variable may hold the secret itself, and the message for a missing file would show it.
                 fault(node, path, "expected the path of a file, found \(origin), which names none and is not shown")
             } else if value.hasOtherSyntax {

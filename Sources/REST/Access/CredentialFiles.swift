@@ -1,3 +1,4 @@
+package import ACSNodeConfiguration
 package import ACSRuntime
 internal import AutoClusterSyncNode
 package import Logging
@@ -11,10 +12,31 @@ package struct CredentialFiles: Sendable {
     static let rereadTimeout: Duration = .seconds(1)
 
     private let pipes = LockedBox<[String: SmallFile]>([:])
+    private let hiddenChanges = LockedBox<Set<String>>([])
+    private let locator: FileLocator
     private let logger: Logger?
 
-    /// `logger` learns of pipes without new content.
-    package init(logger: Logger? = nil) { self.logger = logger }
+    /// `logger` learns of pipes without new content, and of paths that could mean two files.
+    package init(locator: FileLocator = FileLocator(), logger: Logger? = nil) {
+        self.locator = locator
+        self.logger = logger
+    }
+
+    /// The file that the setting `key` means now. Blocks.
+    package func locate(_ path: String, key: String) -> String {
+        let choice: FileLocator.Choice = locator.locate(path)
+        if let warning = choice.warning(for: key)?.description {
+            logger?.log(.warning, "Check the configuration", [.reason: warning])
+            if choice.hidesChange { hiddenChanges.update { _ = $0.insert(warning) } }
+        }
+        return choice.path
+    }
+
+    /// The warnings of `locate` since the last call for which `FileLocator.Choice.hidesChange` holds.
+    package func takeHiddenChanges() -> [String] {
+        defer { hiddenChanges.value = [] }
+        return hiddenChanges.value.sorted()
+    }
 
     /// Reads the file that the setting or option `key` names. Blocks. Calls must not overlap.
     package func read(_ path: String, key: String, maximumBytes: Int) throws(UnusableFile) -> SmallFile {

@@ -83,22 +83,23 @@ package struct HTTPTokens: Sendable {
     }
 
     private func loadKeys() throws {
-        func read(_ path: String, _ name: String, _ parse: (SmallFile) throws -> [SigningKey]) throws {
+        func read(_ path: String, _ name: String, _ parse: (SmallFile, String) throws -> [SigningKey]) throws {
             let key: String = "node.http.jwt.\(name)"
+            let path: String = files.locate(path, key: key)
             let file: SmallFile = try files.read(path, key: key, maximumBytes: SigningKey.maximumSetBytes)
-            do { verifier?.keys = try parse(file) } catch {
+            do { verifier?.keys = try parse(file, path) } catch {
                 throw UnusableFile(key: key, path: path, reason: "\(error)")
             }
         }
         switch settings.jwt?.keys {
         case .file(let path)?:
-            try read(path, "jwks_file") { file in
+            try read(path, "jwks_file") { file, _ in
                 try SigningKey.all(in: file.text) { fault in
                     logger.log(.warning, "Skipped an unusable key of the login service", [.reason: fault])
                 }
             }
         case .secretFile(let path)?:
-            try read(path, "secret_file") { file in
+            try read(path, "secret_file") { file, path in
                 if file.isReadableByAll {
                     logger.log(.warning, "Every user of this machine can read node.http.jwt.secret_file", [.path: path])
                 }
@@ -127,6 +128,7 @@ package struct HTTPTokens: Sendable {
         _ logger: Logger
     ) throws {
         let key: String = "node.http.\(name)_file"
+        let path: String = files.locate(path, key: key)
         let file: SmallFile
         do { file = try files.read(path, key: key, maximumBytes: AccessTokenFile.maximumBytes) } catch {
             try tokens.replace(with: [])

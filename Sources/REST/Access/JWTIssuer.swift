@@ -11,8 +11,9 @@ package struct JWTIssuer: Sendable {
     private let key: SigningKey
 
     /// `nil` if the settings have no secret. Blocks. Throws `UnusableFile`.
-    package init?(_ settings: Settings.JWT?) throws {
-        guard let settings, case .secretFile(let path)? = settings.keys else { return nil }
+    package init?(_ settings: Settings.JWT?, locator: FileLocator) throws {
+        guard let settings, case .secretFile(let given)? = settings.keys else { return nil }
+        let path: String = locator.locate(given).path
         let name: String = "node.http.jwt.secret_file"
         let file: SmallFile = try CredentialFiles().read(path, key: name, maximumBytes: SigningKey.maximumSetBytes)
         self.settings = settings

@@ -19,7 +19,7 @@ struct LoginTrust: Sendable {
     /// Those in `caFile` alone, or else those of the system and of `SSL_CERT_FILE`. Blocks.
     init(caFile: String?, _ files: CredentialFiles, _ logger: Logger) throws(UnusableFile) {
         if let caFile {
-            roots = try TLSContext.certificates(caFile, key: Self.setting, files)
+            roots = try TLSContext.certificates(files.locate(caFile, key: Self.setting), key: Self.setting, files)
             includesSystem = false
         } else if let path = Environment[Self.variable] {
             // The variable may be meant for other programs, so it stops no start.

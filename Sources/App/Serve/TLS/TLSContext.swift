@@ -33,6 +33,10 @@ enum TLSContext {
     static func load(_ files: Settings.TLSFiles, from reader: CredentialFiles = CredentialFiles()) throws(UnusableFile)
         -> Loaded
     {
+        var files: Settings.TLSFiles = files
+        files.certificate = reader.locate(files.certificate, key: "node.http.tls.cert")
+        files.key = reader.locate(files.key, key: "node.http.tls.key")
+        files.clientCA = files.clientCA.map { reader.locate($0, key: "node.http.tls.client_ca") }
         let chain = try certificates(files.certificate, key: "node.http.tls.cert", reader)
         let (key, isReadableByAll) = try privateKey(files.key, reader)
         var configuration = TLSConfiguration.makeServerConfiguration(
