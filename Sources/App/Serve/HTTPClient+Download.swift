@@ -17,7 +17,7 @@ extension HTTPClient {
         let client: HTTPClient = HTTPClient(tls: tls, timeout: TimeAmount(downloadLimit / 2))
         let headers: HTTPHeaders = ["Accept": "application/json", "User-Agent": "auto-cluster-sync"]
         do {
-            return try await client.send(.GET, url, headers: headers, body: nil) { response in
+            return try await client.send(.GET, url, headers: headers, body: nil, token: { _ in nil }) { response in
                 guard response.head.status == .ok else {
                     throw CommandFailure("expected the status 200, found \(response.head.status.code)")
                 }

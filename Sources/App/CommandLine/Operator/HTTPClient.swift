@@ -46,10 +46,11 @@ struct HTTPClient: Sendable {
     /// How long the server may be silent.
     let timeout: TimeAmount
 
-    /// Closes the connection when `read` returns. Throws `NoAnswer`, or the error of `read`.
+    /// Closes the connection when `read` returns. Throws `NoAnswer`, or the error of a closure. `token` gives the
+    /// bearer token for the open connection, before anything is sent.
     func send<Value>(
         _ method: HTTPMethod, _ url: String, headers: HTTPHeaders, body: ByteBuffer?,
-        _ read: (inout Response) async throws -> Value
+        token: (any Channel) throws -> String?, _ read: (inout Response) async throws -> Value
     ) async throws -> Value {
         guard let parts = URLComponents(string: url), let host = parts.encodedHost else {
             throw NoAnswer(cause: Failure.invalidURL)
@@ -66,6 +67,9 @@ struct HTTPClient: Sendable {
         } catch { throw NoAnswer(cause: error) }
         var value: Value?
         try await connection.executeThenClose { inbound, _ in
+            if let bearer = try token(connection.channel) {
+                head.headers.add(name: "Authorization", value: "Bearer " + bearer)
+            }
             // Nothing waits for the writes, since a refusal may come before the server has read the body.
             let channel: any Channel = connection.channel
             channel.write(HTTPClientRequestPart.head(head), promise: nil)

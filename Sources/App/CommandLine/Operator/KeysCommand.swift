@@ -41,7 +41,8 @@ struct KeysCommand: ParsableCommand {
             }
             let parts = URLComponents(string: call.node.url)
             let host = (parts?.host ?? "").filter { $0 != "[" && $0 != "]" }
-            guard parts?.scheme == "https" || HostAndPort(host: host, port: 1).isLoopback else {
+            guard parts?.scheme == "https" || HostAndPort(host: host, port: 1).isLoopback || call.node.host != nil
+            else {
                 throw ValidationError("--url: the key would travel in clear; use https, or a loopback address")
             }
         }

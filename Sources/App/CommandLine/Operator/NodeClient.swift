@@ -19,6 +19,11 @@ struct NodeClient: ImportDestination {
     private let client: HTTPClient
     private let url: String
     private let token: String?
+    private let host: HostNode?
+    /// Takes the requests for health in place of `url`.
+    private let probeURL: String?
+    /// Follows the message for a 401 or a missing answer. Empty, or begins with a line end.
+    private let advice: String
 
     /// Gives `body` a client.
     @discardableResult
@@ -27,7 +32,18 @@ struct NodeClient: ImportDestination {
         let tls: TLSConfiguration = try tls(options)
         let client: HTTPClient = HTTPClient(
             tls: options.url.hasPrefix("https") ? try context(tls) : nil, timeout: .seconds(options.timeoutSeconds))
-        return try await body(Self(client: client, url: options.url, token: token))
+        let probeURL: String? = token == nil && options.certificate == nil ? options.host?.probeURL : nil
+        return try await body(
+            Self(
+                client: client, url: options.url, token: token, host: options.host, probeURL: probeURL,
+                advice: advice(options)))
+    }
+
+    private static func advice(_ options: NodeOptions) -> String {
+        if let host = options.host { return "\n" + host.advice }
+        let path: String = PackagedService.configuration
+        guard options.namesNoNode, access(path, R_OK) != 0, errno == EACCES else { return "" }
+        return "\nThis user cannot read \(path), which has the node's address and tokens. Try sudo."
     }
 
     /// The first token of a file of tokens, or a JWT, which may be longer than those.
@@ -99,15 +115,23 @@ struct NodeClient: ImportDestination {
     ) async throws -> Value {
         var headers: HTTPHeaders = body == nil ? [:] : ["Content-Type": "application/json"]
         headers.add(contentsOf: further)
-        if let token { headers.add(name: "Authorization", value: "Bearer " + token) }
+        let probe: String? = operation.path.hasPrefix("/health/") ? probeURL : nil
+        let client: HTTPClient = probe == nil ? self.client : HTTPClient(tls: nil, timeout: self.client.timeout)
+        let url: String = probe ?? self.url
+        func bearer(_ channel: any Channel) throws -> String? {
+            // This call also checks the listener, so a given token needs it too.
+            let found: String? = try host?.token(for: operation, over: channel)
+            return probe == nil ? token ?? found : nil
+        }
         let method: HTTPMethod = HTTPMethod(rawValue: operation.method.rawValue)
         do {
-            return try await client.send(method, url + operation.path, headers: headers, body: body) { response in
+            return try await client.send(method, url + operation.path, headers: headers, body: body, token: bearer) {
+                response in
                 try await check(&response, of: operation)
                 return try await read(&response)
             }
         } catch let failure as HTTPClient.NoAnswer {
-            throw CommandFailure("no answer from \(url): \(Self.reason(failure.cause))")
+            throw CommandFailure("no answer from \(url): \(Self.reason(failure.cause))\(advice)")
         }
     }
 
@@ -115,7 +139,7 @@ struct NodeClient: ImportDestination {
         let status = response.head.status.code
         guard status == operation.answer.status.code || status == 201 && operation.method == .put else {
             let detail = await Self.problem(in: &response) ?? response.head.status.reasonPhrase
-            let hint = status == 401 ? "; see --token-file" : ""
+            let hint = status == 401 ? "; see --token-file" + advice : ""
             throw NodeRefusal(status: status, description: "\(url) answered \(status): \(detail)\(hint)")
         }
         let type = operation.answer.mediaType ?? "application/json"
@@ -155,6 +179,11 @@ struct NodeClient: ImportDestination {
         }
         var tls = TLSConfiguration.makeClientConfiguration()
         tls.shutdownTimeout = .seconds(1)
+        if options.host != nil {
+            // `HostNode` checks each connection.
+            tls.certificateVerification = options.authorities == nil ? .none : .noHostnameVerification
+            tls.trustRoots = .certificates([])
+        }
         if let path = options.authorities {
             tls.trustRoots = .certificates(try read(path, "--cacert", NIOSSLCertificate.fromPEMBytes))
         }
@@ -163,6 +192,9 @@ struct NodeClient: ImportDestination {
                 .certificate($0)
             }
             tls.privateKey = .privateKey(try read(key, "--key") { try NIOSSLPrivateKey(bytes: $0, format: .pem) })
+        } else if let own = options.host?.identity {
+            tls.certificateChain = own.chain.map { .certificate($0) }
+            tls.privateKey = .privateKey(own.key)
         }
         return tls
     }

@@ -14,7 +14,8 @@ struct NodeOptions: ParsableArguments {
     @Option(
         name: CommandLineNames.both("url"),
         help: ArgumentHelp(
-            "The REST API of the node; the scheme may be left out. (default: $\(variable), else \(defaultURL))",
+            "The REST API of the node; the scheme may be left out. (default: $\(variable), else the node of "
+                + "\(PackagedService.configuration) with its tokens, else \(defaultURL))",
             valueName: "url"))
     var givenURL: String?
 
@@ -51,7 +52,15 @@ struct NodeOptions: ParsableArguments {
     var timeoutSeconds: Int64 = 60
 
     /// With a scheme, and without a final slash.
-    var url: String {
+    var url: String { host?.url ?? completedURL }
+
+    /// Whether neither the command line nor the environment names a node.
+    var namesNoNode: Bool { givenURL == nil && port == nil && Environment[Self.variable] == nil }
+
+    /// This host's service, if the command is meant for it.
+    var host: HostNode? { namesNoNode ? HostNode.current : nil }
+
+    private var completedURL: String {
         var url = chosenURL
         if UInt16(url) != nil { url = ":" + url }
         if url.hasPrefix(":") { url = "localhost" + url }
@@ -72,7 +81,7 @@ struct NodeOptions: ParsableArguments {
         guard (1...86_400).contains(timeoutSeconds) else {
             throw ValidationError("--timeout must be 1 to 86400 seconds, or have a unit: 30s, 5m")
         }
-        guard let parts = URLComponents(string: url), ["http", "https"].contains(parts.scheme),
+        guard let parts = URLComponents(string: completedURL), ["http", "https"].contains(parts.scheme),
             parts.host?.isEmpty == false, (1...65_535).contains(parts.port ?? 80), parts.user == nil,
             parts.query == nil,
             parts.fragment == nil

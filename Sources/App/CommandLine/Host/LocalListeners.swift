@@ -1,0 +1,45 @@
+internal import Glibc
+internal import NIOCore
+
+/// The kernel's tables of listening TCP sockets: see proc_net(5).
+enum LocalListeners {
+    private static let listeningState: Substring = "0A"
+
+    /// The users with a socket that may have accepted this connection. Empty if it leads to another machine.
+    static func owners(behind channel: any Channel) -> Set<uid_t> {
+        guard let peer = channel.remoteAddress, let host = peer.ipAddress,
+            host.hasPrefix("127.") || host == channel.localAddress?.ipAddress
+        else { return [] }
+        let hosts: [String?] = [host, "::ffff:" + host, "::"] + (peer.protocol == .inet ? ["0.0.0.0"] : [])
+        let all: [(address: SocketAddress, owner: uid_t)] = ["/proc/net/tcp", "/proc/net/tcp6"].flatMap(listeners)
+        return Set(all.filter { $0.address.port == peer.port && hosts.contains($0.address.ipAddress) }.map(\.owner))
+    }
+
+    private static func listeners(in table: String) -> [(address: SocketAddress, owner: uid_t)] {
+        guard let file = fopen(table, "re") else { return [] }
+        defer { fclose(file) }
+        var found: [(address: SocketAddress, owner: uid_t)] = []
+        var line = [CChar](repeating: 0, count: 512)
+        while fgets(&line, 512, file) != nil {
+            let bytes: [UInt8] = line.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }
+            let columns: [Substring] = String(decoding: bytes, as: UTF8.self).split(separator: " ")
+            guard columns.count > 7, let address = parse(columns[1]), let owner = uid_t(columns[7]) else { continue }
+            // The connections follow the listeners, and may be many.
+            guard columns[3] == listeningState else { break }
+            found.append((address, owner))
+        }
+        return found
+    }
+
+    /// Reads `0100007F:1F90`. The address is made of words of 32 bits in the machine's byte order.
+    private static func parse(_ text: Substring) -> SocketAddress? {
+        let parts: [Substring] = text.split(separator: ":")
+        guard parts.count == 2, let port = UInt16(parts[1], radix: 16) else { return nil }
+        var packed = ByteBuffer()
+        for start in stride(from: 0, to: parts[0].count, by: 8) {
+            guard let word = UInt32(parts[0].dropFirst(start).prefix(8), radix: 16) else { return nil }
+            packed.writeInteger(word, endianness: .host)
+        }
+        return try? SocketAddress(packedIPAddress: packed, port: Int(port))
+    }
+}
