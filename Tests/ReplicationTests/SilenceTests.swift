@@ -6,7 +6,7 @@ import Transport
 /// What a node says about peers that it does not hear, and which witnesses it believes.
 @Suite("Silent peers")
 struct SilenceTests {
-    @Test("a node walks with a silent peer every few seconds, and the peer's lag grows")
+    @Test("a node walks with a silent peer every few seconds, and the peer's lag grows only without walks")
     func silence() throws {
         for isHeard in [false, true] {
             var engine = readyEngine(node: 2, peers: [1])
@@ -21,10 +21,11 @@ struct SilenceTests {
             }
             #expect(walks.first.map { (50...75).contains($0) } == true, "\(walks)")
             #expect((9...12).contains(walks.count), "\(walks)")
-            let lag = try #require(engine.engine.peerStatus(wallMilliseconds: 0, at: milliseconds(60_000)).first?.lag)
-            #expect(lag == .seconds(60))
+            let lag = try #require(engine.engine.peerStatus(wallMilliseconds: 0, at: milliseconds(120_000)).first?.lag)
+            let lastWalk: Int = try #require(walks.last)
+            #expect(lag == .milliseconds(120_000 - lastWalk * 100))
             #expect(
-                engine.engine.peerStatus(wallMilliseconds: 0, at: milliseconds(9_000)).first?.lag
+                engine.engine.peerStatus(wallMilliseconds: 0, at: milliseconds(60_000)).first?.lag
                     == (isHeard ? .zero : nil))
         }
     }

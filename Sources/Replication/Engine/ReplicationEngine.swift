@@ -298,7 +298,9 @@ package struct ReplicationEngine: Sendable {
         let witnessed = table.state(node).standing.witnessedUntil
         func missing(since instant: EngineInstant) -> Duration { now - max(instant, witnessed ?? instant) }
         let silence = report.silence(at: now)
-        var lag = isSilent(node, at: now) ? min(silence, witnessed.map { now - $0 } ?? silence) : .zero
+        // A walk with a silent peer shows the same.
+        let proved: EngineInstant? = [witnessed, table.state(node).standing.coveredUntil].compactMap { $0 }.max()
+        var lag = isSilent(node, at: now) ? min(silence, proved.map { now - $0 } ?? silence) : .zero
         if lag <= usualDifference { lag = .zero }
         if let since = streams[node]?.gapSince { lag = max(lag, missing(since: since)) }
         if let since = report.differsSince, missing(since: since) > usualDifference {
