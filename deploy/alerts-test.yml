@@ -62,6 +62,31 @@ tests:
         eval_time: 5m
         exp_samples: [{ labels: '{job="bad"}', value: 1 }]
 
+  - name: LinkFaulty
+    interval: 1m
+    input_series:
+      - { series: 'acs_membership_link{instance="bad", peer="b", state="only_tcp", address="b:7946"}', values: 1x9 }
+      - { series: 'acs_membership_link{instance="bad", peer="c", state="other_transport"}', values: 1x9 }
+      - { series: 'acs_membership_link{instance="whole", peer="b", state="direct"}', values: 1x9 }
+      - { series: 'acs_membership_link{instance="cured", peer="b", state="through_others"}', values: 1x3 stale }
+      - { series: 'acs_membership_link{instance="brief", peer="b", state="only_tcp"}', values: _x4 1 1 stale }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="LinkFaulty", alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{ labels: '{instance="bad"}', value: 2 }]
+    alert_rule_test:
+      - alertname: LinkFaulty
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: bad, peer: b, state: only_tcp, address: "b:7946" }
+            exp_annotations:
+              summary: The link from bad to b is only_tcp.
+              description: Open b:7946 in the firewalls. `auto-cluster-sync status` has the details.
+          - exp_labels: { severity: warning, instance: bad, peer: c, state: other_transport }
+            exp_annotations:
+              summary: The link from bad to c is other_transport.
+              description: Give all nodes the same transport, and evict none. `auto-cluster-sync status` has the details.
+
   - name: DeclarationsDiffer
     interval: 1m
     input_series:

@@ -39,6 +39,16 @@ groups:
           summary: "The cluster {{ $labels.job }} has failed members: {{ $value }}."
           description: "`auto-cluster-sync status` names them. Start each one, or evict it if it is gone for good."
 
+      - alert: LinkFaulty
+        expr: acs_membership_link{state!="direct"} == 1
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The link from {{ $labels.instance }} to {{ $labels.peer }} is {{ $labels.state }}."
+          description: >-
+            {{ if eq $labels.state "other_transport" }}Give all nodes the same transport, and evict none.
+            {{- else }}Open {{ $labels.address }} in the firewalls.{{ end }} `auto-cluster-sync status` has the details.
+
       # Declarations differ while a change is rolled out.
       - alert: DeclarationsDiffer
         expr: max by (job) (acs_membership_other_declarations) > 0

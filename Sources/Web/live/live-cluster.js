@@ -4,6 +4,10 @@ import { byID, make, makeShape } from "../frame/page.js";
 import { counted, durationText, momentText, numberText, patch, pill, shortened } from "./live-view.js";
 
 const statusTones = { alive: "good", suspect: "warn", failed: "bad", down: "bad" };
+const linkWords = {
+    only_tcp: "only TCP", publisher_out_of_reach: "publisher out of reach", through_others: "through others",
+    other_transport: "other transport",
+};
 /** A smaller lag is normal under steady writes. */
 const notableLagSeconds = 1;
 /** The clocks of a cluster should agree within this time. */
@@ -13,9 +17,10 @@ export function showCluster(answer, isStale) {
     const members = membersOf(answer).sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
     const info = { ...answer, members };
     // The line may be cut, so the members in trouble come first.
-    patch(byID("brief"), [...members].sort((a, b) => isAlive(a) - isAlive(b)).map((member) => (
-        pill(statusTones[member.status] ?? "calm",
-            shortened(member.name, 20) + (isAlive(member) ? "" : `: ${member.status}`)))));
+    const isWell = (member) => isAlive(member) && !member.linkFault;
+    patch(byID("brief"), [...members].sort((a, b) => isWell(a) - isWell(b)).map((member) => (
+        pill(toneOf(member),
+            shortened(member.name, 20) + (isWell(member) ? "" : `: ${member.linkFault ?? member.status}`)))));
     patch(byID("node"), overview(info));
     patch(byID("verdict"), isStale ? pill("calm", "Last known state") : verdict(info));
     patch(byID("members"), members.map((member) => memberRow(member, info)));
@@ -31,6 +36,7 @@ export function clusterState(info) {
     if (info.disk_fault) return ["bad", "Takes no writes"];
     if (info.unreachable || (members.length > 1 && aliveCount <= 1)) return ["bad", "Cut off"];
     if (members.some(({ status }) => statusTones[status] === "bad")) return ["bad", count];
+    if (faultyLinks(info).length) return ["warn", counted(faultyLinks(info).length, "faulty link")];
     if (aliveCount < members.length) return ["warn", count];
     if (!info.synced) return ["warn", "Not synced"];
     if (info.stalls) return ["warn", "Needs attention"];
@@ -52,10 +58,20 @@ export function memberLink(member, info) {
 }
 
 /** After a restart, a node knows a member that is down only from its roster. */
-function membersOf({ members, collection }) {
+function membersOf({ members, collection, links = [] }) {
     const met = new Set(members.map(({ name }) => name));
     const absent = [...new Set(collection?.roster)].filter((name) => !met.has(name));
-    return [...members, ...absent.map((name) => ({ name, status: "down" }))];
+    const states = new Map(links.map(({ name, state }) => [name, state]));
+    return [...members, ...absent.map((name) => ({ name, status: states.has(name) ? "runs" : "down" }))]
+        .map((member) => ({ ...member, linkFault: linkWords[states.get(member.name)] }));
+}
+
+function faultyLinks({ links = [] }) {
+    return links.filter(({ advice }) => advice);
+}
+
+function toneOf(member) {
+    return member.linkFault ? "warn" : statusTones[member.status] ?? "calm";
 }
 
 function isAlive(member) {
@@ -81,6 +97,7 @@ function verdict(info) {
     const prints = others.map((member) => member.fingerprint).filter(Boolean);
     if (!others.length) return pill("calm", "This node is alone");
     if (failed.length) return pill("bad", `${counted(failed.length, "member")} failed`);
+    if (faultyLinks(info).length) return pill("warn", counted(faultyLinks(info).length, "faulty link"));
     if (!others.every(isAlive)) return pill("warn", "A member does not answer");
     if (differing.length) return pill("warn", counted(differing.length, "member differs", "members differ"));
     if (!prints.length) return pill("calm", "No fingerprints to compare");
@@ -96,7 +113,7 @@ function memberRow(member, info) {
     };
     return make("tr", {},
         make("th", { scope: "row" }, memberLink(member, info) ?? member.name, make("small", {}, member.addr)),
-        make("td", {}, pill(statusTones[member.status] ?? "calm", member.status)),
+        make("td", {}, pill(toneOf(member), member.status)),
         figure("Round trip", member.rtt),
         figure("Lag", member.lag, notableLagSeconds),
         figure("Clock offset", member.clock_offset, notableOffsetSeconds, "+"),
@@ -115,6 +132,7 @@ function fingerprintView(member, info) {
 
 function fingerprintRemark(member, info) {
     if (member.name === info.node_name) return "this node";
+    if (member.linkFault) return `link: ${member.linkFault}`;
     if (member.differs_since) return `differs since ${momentText(member.differs_since)}`;
     if (!isAlive(member) && member.last_seen) return `last heard ${momentText(member.last_seen)}`;
     if (!member.fingerprint) return "none reported";
@@ -144,6 +162,7 @@ function waits(info) {
         info.unreachable && ["bad", `No other node reaches this node at ${info.unreachable}.`],
         info.disk_fault && ["bad", `This node takes no writes: ${info.disk_fault}.`],
         ...(info.stalls ?? []).map((stall) => ["warn", `Waiting: ${stall}.`]),
+        ...faultyLinks(info).map(({ advice }) => ["warn", `${advice}.`]),
         !info.synced && ["warn", "The first synchronisation is not finished."],
         ...lagging.map(({ name, lag, obstacle }) => ["warn",
             `Changes of ${name} are missing here for ${durationText(lag)}${obstacle ? `: ${obstacle}` : ""}.`]),
