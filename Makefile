@@ -2,7 +2,7 @@
 # make bench    tells which transport is faster on this machine
 # make test     runs lint, the Swift tests, the acceptance suite and the simulator's regression seeds
 # make test-extended  adds packages, browser, examples, budgets and a quarter of each campaign; .ci/run runs both
-# make test-exhaustive  adds all seeds, the random model, bounds on time and memory, DocC and the comparison of traces
+# make test-exhaustive  adds all seeds, the random model, the drill, the image, bounds on time and memory, DocC, traces
 # make quick    runs the fast Swift tests in a debug build, which compiles an edit sooner
 # make test-upgrade   upgrades real nodes from the last release, or from FROM=0.2.0, which it builds once
 # make test-install   builds a package that depends on a clone, and runs it as a cluster
@@ -20,6 +20,7 @@
 
 .PHONY: run bench test test-extended test-exhaustive quick test-upgrade test-install soak fuzz docs build build-tests
 .PHONY: dist deb release format clean install install-for-packages install-for-tests install-for-extended
+.PHONY: install-for-exhaustive
 
 run: build
 	scripts/run-cluster $(TRANSPORT)
@@ -33,7 +34,7 @@ test: build-tests
 test-extended: install-for-extended build-tests
 	scripts/run-tests extended quarter
 
-test-exhaustive: build-tests
+test-exhaustive: install-for-exhaustive build-tests
 	scripts/run-tests exhaustive campaigns measured
 
 quick: install-for-tests
@@ -89,3 +90,6 @@ install-for-tests:
 
 install-for-extended:
 	scripts/install-missing --for-extended
+
+install-for-exhaustive: install-for-extended
+	scripts/install-missing --for-exhaustive

@@ -12,11 +12,11 @@ COPY .swift-version Package.swift Package.resolve[d] ./
 COPY Sources Sources
 # Package.swift names the tests, so they have to be here. They are not built.
 COPY Tests Tests
-COPY scripts/make-dist scripts/make-notices scripts/swift-build scripts/
+COPY scripts/swift-build scripts/
+RUN scripts/swift-build --product auto-cluster-sync
+COPY scripts/make-dist scripts/make-notices scripts/
 COPY deploy/licenses deploy/licenses
-RUN scripts/swift-build --product auto-cluster-sync \
-    && scripts/make-dist /dist \
-    && scripts/make-notices >/dist/NOTICES
+RUN scripts/make-dist /dist && scripts/make-notices >/dist/NOTICES
 
 FROM debian:bookworm-slim
 RUN apt-get update \

@@ -165,6 +165,9 @@ def measured(build: Path) -> Iterator[Job]:
 
 
 def exhaustive(_: Path) -> Iterator[Job]:
+    # These need the network, which no suite has.
+    for line in ["scripts/make-test-root", "scripts/build-released 0.5.0"]:
+        yield Job(line, Kind.PREPARATION, line.split())
     for script in ["scripts/check-traces", "scripts/check-documentation"]:
         yield Job(script, Kind.BACKGROUND, [script])
     yield from pytest_files("exhaustive")
