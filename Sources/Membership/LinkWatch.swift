@@ -45,6 +45,7 @@ struct LinkWatch: Sendable {
         let state: MemberLink.State
         let name: String?
         var attempts: Series
+        var wasUnanswered: Bool = false
     }
 
     private var detours: [PeerAddress: Detour] = [:]
@@ -90,14 +91,17 @@ struct LinkWatch: Sendable {
             outsiders[peer] = Outsider(state: state, name: name, attempts: Series(at: now))
         }
         outsiders[peer]?.attempts.add(at: now)
+        outsiders[peer]?.wasUnanswered = false
     }
 
     /// A push/pull with `peer` has ended.
     mutating func noteDial(to peer: PeerAddress, _ outcome: SeedJoiner.Outcome, at now: EngineInstant) {
         if outcome == .otherTransport {
             noteOutsider(peer, .otherTransport, name: nil, at: now)
-        } else if outcome != .noAnswer, outsiders[peer]?.state == .otherTransport {
-            outsiders[peer] = nil
+        } else if let outsider = outsiders[peer], outsider.state == .otherTransport {
+            // Another transport may also end a dial with a reset, which counts as no answer.
+            outsiders[peer]?.wasUnanswered = true
+            if outcome != .noAnswer || outsider.wasUnanswered { outsiders[peer] = nil }
         }
     }
 

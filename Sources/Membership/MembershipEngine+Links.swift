@@ -32,7 +32,8 @@ extension MembershipEngine {
     ///   - silent: the peers whose heartbeats have been missing for long.
     package mutating func reviewLinks(replicas: [String], silent: Set<NodeID>) -> [MembershipEvent] {
         let living: [Member] = livingMembers
-        let absent: Set<String> = Set(replicas).subtracting(living.map(\.name))
+        let livingNames: Set<String> = Set(living.map(\.name))
+        let absent: Set<String> = Set(replicas).subtracting(livingNames)
         let addresses: Set<PeerAddress> = Set(living.map(\.address))
         let listInterval: Duration = SWIMFormulas.pushPullInterval(
             configuration.pushPullInterval, memberCount: clusterSize)
@@ -50,7 +51,7 @@ extension MembershipEngine {
         // An unnamed seed matters only if it may be a node that this one misses.
         let missesNodes: Bool = !absent.isEmpty || living.isEmpty
         found += linkWatch.outsiderFaults { lastName(at: $0) }.filter {
-            $0.isNamed ? absent.contains($0.name) : missesNodes
+            $0.isNamed ? !livingNames.contains($0.name) : missesNodes
         }
         found.sort { ($0.name, $0.address) < ($1.name, $1.address) }
 

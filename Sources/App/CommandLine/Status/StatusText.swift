@@ -31,7 +31,8 @@ struct StatusText {
     private var members: [JSONObject] {
         let met = info.objects("members")
         let callers: [String] = info.strings("dial_out_only")
-        let absent = Set(info.object("collection").strings("roster")).subtracting(met.map(Self.name))
+        let linked: [String] = links.faults.filter { $0["name"] != $0["addr"] }.map(Self.name)
+        let absent = Set(info.object("collection").strings("roster") + linked).subtracting(met.map(Self.name))
         let unmet: [JSONObject] = absent.map { name in
             let state: String = callers.contains(name) ? "dials out" : links.state(of: name) == nil ? "down" : "runs"
             return JSONObject([("name", .string(name)), ("status", .string(state))])
