@@ -34,14 +34,16 @@ struct HistoryRetention: Equatable {
         }
     }
 
-    /// For a history without a row. Its limits were at least what it holds.
-    static func assumed(for collection: String, _ connection: borrowing Connection) throws(StoreError) -> Self {
+    /// For a history without a row. The limits exceed what it holds, so that its oldest version stays for a week.
+    static func assumed(for collection: String, at now: Int64, _ connection: borrowing Connection) throws(StoreError)
+        -> Self
+    {
         let table: String = HistoryTables.table(of: collection)
-        let span: Int64 = bounded(try connection.integer("SELECT max(at) - min(at) FROM \(table)"))
+        let age: Int64 = bounded(try connection.integer("SELECT \(now) - min(at) FROM \(table)"))
         let bytes: Int64 = bounded(try connection.integer("SELECT max(place) - min(place) + 1 FROM \(table)"))
         return Self(
             limits: HistoryLimits(
-                milliseconds: max(span, assumedMilliseconds), bytes: max(bytes, HistoryLimits.defaultBytes)))
+                milliseconds: age + assumedMilliseconds, bytes: bytes + HistoryLimits.defaultBytes))
     }
 
     /// No damaged value may overflow a sum.

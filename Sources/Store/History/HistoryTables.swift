@@ -81,7 +81,11 @@ struct HistoryTables {
         for name in found where RowKey.isCollectionName(name.utf8) && wanted[name] == nil {
             if !declared.contains(where: { $0.name == name }) {
                 let last: HistoryRetention
-                if let known = stored[name] { last = known } else { last = try .assumed(for: name, connection) }
+                if let known = stored[name] {
+                    last = known
+                } else {
+                    last = try .assumed(for: name, at: now, connection)
+                }
                 let end: Int64 = last.end ?? now + last.limits.milliseconds
                 if now < end {
                     wanted[name] = HistoryRetention(limits: last.limits, end: end)
