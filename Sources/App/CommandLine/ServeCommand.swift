@@ -3,8 +3,10 @@ internal import ACSNodeConfiguration
 internal import ACSRuntime
 internal import ACSStore
 internal import ArgumentParser
+internal import AutoClusterSyncNode
 internal import Glibc
 internal import Keys
+internal import Logging
 internal import UnixSignals
 
 /// Runs a node until it is told to stop.
@@ -44,19 +46,33 @@ struct ServeCommand: AsyncParsableCommand {
         let hangups: UnixSignalsSequence = await UnixSignalsSequence(trapping: .sighup)
         let (flags, transports): ([String: String], TransportRegistry) = (options.values, .current)
         let settings: Settings = try Settings.resolve(flags, transports: transports)
-        if options.config == nil { try Self.refuseCollections(in: settings.database.path) }
+        if options.config == nil { try Self.checkUnconfigured(settings, isNamed: flags["db"]?.isEmpty == false) }
         try await serve(settings, signals, hangups: hangups) {
             try Settings.resolve(flags, transports: transports, isReload: true)
         }
     }
 
     /// Only a configuration declares collections. A start without it would also lack its tokens and its addresses.
-    private static func refuseCollections(in path: String) throws {
+    /// Throws for a database with collections, or only warns if the operator has named it.
+    private static func checkUnconfigured(_ settings: Settings, isNamed: Bool) throws {
+        let path: String = settings.database.path
         // The store names the fault of a file that cannot be read.
-        guard let first = (try? FileCollections(path))?.tables.first else { return }
-        throw ValidationError(
-            "The database \(path) has declared collections, such as \(first.name). Name its configuration with "
-                + "-config FILE, or another database with -db. Nothing was changed.")
+        guard let file = try? FileCollections(path) else { return }
+        // An earlier start may have lacked the declarations. But a member also stores what only its peers declare.
+        let undeclared: [String] = settings.cluster == nil ? file.undeclared : []
+        let names: [String] = file.tables.map(\.name) + file.histories + undeclared
+        guard let first = names.first else { return }
+        guard isNamed else {
+            throw ValidationError(
+                "The database \(path) has declared collections, such as \(first). Name its configuration with "
+                    + "-config FILE. To start without declarations and tokens, name a database with -db. "
+                    + "Nothing was changed.")
+        }
+        var logger = Logger(label: "auto-cluster-sync") { LineLogHandler(label: $0, writer: .standardError) }
+        logger.logLevel = settings.logLevel
+        logger.log(
+            .warning, "The database has declared collections: without -config they are hidden, and no token is needed",
+            [.path: path])
     }
 }
 

@@ -6,11 +6,16 @@ package struct FileCollections: Sendable {
     package private(set) var tables: [CollectionLayout] = []
     /// The other collections with records.
     package private(set) var undeclared: [String] = []
+    /// The collections with a history, declared or not.
+    package private(set) var histories: [String] = []
 
     /// Reads a few pages, changes nothing, and blocks. Throws if the file is missing or is not a node's.
     package init(_ name: String) throws(StoreError) {
         let connection: Connection = try FileCheck.open(SystemFiles.resolved(name) ?? name)
         label = try BackupLabel.read(connection)
+        if try connection.kind(of: "acs_histories") == "table" {
+            histories = try connection.texts("SELECT name FROM acs_histories ORDER BY name")
+        }
         guard try connection.kind(of: "acs_tables") == "table" else { return }
         for table in try connection.texts("SELECT name FROM acs_tables ORDER BY name") {
             if let layout = try connection.layout(of: table) { tables.append(layout) }
