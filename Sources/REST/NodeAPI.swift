@@ -34,10 +34,13 @@ package struct NodeAPI: Sendable {
         let settings: Settings = parts.node.configuration
         let (logger, kind, wantsToken) = (parts.node.logger, settings.cluster?.transport.kind, tokens.general != nil)
         let status: StatusReporter = StatusReporter(settings: settings, parts: parts)
+        let showsFaults: Bool = wantsToken || settings.http.hasNoStrangers
+        let areProbesLocal: Bool = settings.http.adminAddress?.isLoopback == true
         let health: HealthEndpoints = HealthEndpoints(
-            readiness: { parts.readiness }, status: { await status.report(isForOperator: wantsToken) }, transport: kind)
+            readiness: { parts.readiness },
+            status: { await status.report(isForOperator: wantsToken, showsFaults: showsFaults) }, transport: kind)
         var probedHealth: HealthEndpoints = health
-        probedHealth.status = { await status.report(isForOperator: true) }
+        probedHealth.status = { await status.report(isForOperator: true, showsFaults: areProbesLocal) }
         unsent = SharedRoom(maximum: limits.maximumUnsentBytes)
         let (node, lists): (Node, Lists) = (parts.node, Lists(unsent: unsent))
         let feed: EventFeed = EventFeed(nodeName: settings.nodeName, limits: EventLimits(limits))
@@ -97,6 +100,11 @@ package struct NodeAPI: Sendable {
         ]
         services = own + (tokens.fetcher.map { [("keys of the login service", $0)] } ?? [])
     }
+}
+
+extension Settings.HTTP {
+    /// Whether only this host reaches the node, and the node tells no callers apart.
+    fileprivate var hasNoStrangers: Bool { isLoopback && jwt == nil && roles.isEmpty && adminTokens == nil }
 }
 
 extension NodeHooks {

@@ -24,8 +24,8 @@ struct StatusReporter: Sendable {
         var links: [LinkStatus]
     }
 
-    /// `isForOperator`: see `CollectionStatus.all`.
-    func report(isForOperator: Bool) async -> NodeStatus {
+    /// `isForOperator`: see `CollectionStatus.all`. `showsFaults`: see `Trouble.all`.
+    func report(isForOperator: Bool, showsFaults: Bool) async -> NodeStatus {
         let collections: [CollectionStatus] = await CollectionStatus.all(of: parts.node, isForOperator: isForOperator)
         let waitingEditCount: Int = parts.node.figures?.waitingEditCount ?? 0
         let (figures, node, readiness) = (parts.node.figures, parts.node, parts.readiness)
@@ -45,7 +45,7 @@ struct StatusReporter: Sendable {
         let links: [LinkStatus] = view?.links ?? []
         let waitsAlone = settings.cluster == nil ? figures?.syncWaitsAlone : nil
         let stalls: [Stall] = settings.cluster == nil ? figures?.stallsAlone ?? [] : view?.stalls ?? []
-        let troubles: [Trouble] = Trouble.all(of: parts, showsFaults: isForOperator || hasNoStrangers)
+        let troubles: [Trouble] = Trouble.all(of: parts, showsFaults: showsFaults)
         let stallTexts: [String] = troubles.map(\.description) + stalls.map(\.description)
         let fingerprint = (view?.summary ?? figures?.summary)?.fingerprint
         return NodeStatus(
@@ -62,12 +62,6 @@ struct StatusReporter: Sendable {
             asideTables: figures?.asideTables ?? [],
             dropped: figures?.outsideChanges.dropped ?? [], backup: node.backupStatus, isolation: await node.isolation,
             collections: collections, waitingEditCount: waitingEditCount, isSettled: isSettled, links: links)
-    }
-
-    /// Whether only this host reaches the node, and the node tells no callers apart.
-    private var hasNoStrangers: Bool {
-        let http: Settings.HTTP = settings.http
-        return http.isLoopback && http.jwt == nil && http.roles.isEmpty && http.adminTokens == nil
     }
 
     private static func members(_ core: NodeCore, _ moment: Moment) -> [NodeStatus.Member] {
