@@ -19,7 +19,13 @@ struct CheckConfigCommand: AsyncParsableCommand {
 
             Exit status: 0 for a valid configuration; 1 if a named file is unusable; 2 for faults in the configuration, \
             which includes cluster.encrypt_key_file.
+
+            During a reload by systemd, which sets MAINPID, it reads no named pipe and refuses empty YAML files. The status \
+            is then 3 if the only fault is an older file that hides changed tokens, certificates or keys.
             """, helpNames: CommandLineNames.help)
+
+    /// The package's postinst lets an upgrade go on after this status.
+    private static let hiddenChange = ExitCode(3)
 
     @Argument(help: "The YAML file.", completion: .file()) var file: String = PackagedService.configuration
     @OptionGroup var flags: SettingFlags
@@ -40,8 +46,9 @@ struct CheckConfigCommand: AsyncParsableCommand {
     }
 
     private func check(_ path: String) async throws {
-        let settings = try Settings.resolve(flags.values.merging(["config": path]) { $1 }, transports: .current)
         let logger = Logger(label: "auto-cluster-sync") { LineLogHandler(label: $0, writer: .standardError) }
+        guard Environment["MAINPID"] == nil else { return try await checkReload(path, logger) }
+        let settings = try Settings.resolve(flags.values.merging(["config": path]) { $1 }, transports: .current)
         logger.noteWarnings(of: settings)
         logger.noteMissingDirectory(of: settings)
         try await Blocking.run {
@@ -50,6 +57,24 @@ struct CheckConfigCommand: AsyncParsableCommand {
             ).warnOfExposure()
             try settings.node.checkKeys(logger: logger)
         }
+        try showValid(settings)
+    }
+
+    private func checkReload(_ path: String, _ logger: Logger) async throws {
+        guard let (settings, hasKey) = try Settings.resolveWithoutPipes(path, flags: flags.values, transports: .current)
+        else { return logger.log(.warning, "The configuration is a pipe: nothing was checked", [.path: path]) }
+        logger.noteWarnings(of: settings)
+        logger.noteMissingDirectory(of: settings)
+        let credentials: HTTPCredentials = try await Blocking.run {
+            if hasKey { try settings.node.checkKeys(logger: logger) }
+            return try HTTPCredentials(
+                settings.http, database: settings.database.path, locator: settings.locator, logger: logger)
+        }
+        guard credentials.noteHiddenChanges().isEmpty else { throw Self.hiddenChange }
+        try showValid(settings)
+    }
+
+    private func showValid(_ settings: Settings) throws {
         let role = settings.cluster.map { "is a member over \($0.transport.kind)" } ?? "stands alone"
         try result.show(
             "\(file) is valid: \(settings.nodeName) \(role).",

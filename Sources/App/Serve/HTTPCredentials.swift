@@ -96,14 +96,20 @@ struct HTTPCredentials: Sendable {
                     [.reason: "\(error)"])
             }
         }
-        // The operator may believe that a token is withdrawn.
-        for warning in files.takeHiddenChanges() {
-            faults.append(warning)
-            logger.log(.error, "Could not reload a changed file: an older one hides it", [.reason: warning])
-        }
+        faults += noteHiddenChanges()
         guard faults.isEmpty || !reloaded.isEmpty else { return faults }
         logger.log(.info, "Reloaded", [.reloaded: reloaded.isEmpty ? "nothing" : reloaded.joined(separator: ", ")])
         return faults
+    }
+
+    /// Logs and returns the changes that the last reading has missed, since an older file hides them. The operator may
+    /// believe that a token is withdrawn.
+    func noteHiddenChanges() -> [String] {
+        let warnings: [String] = files.takeHiddenChanges()
+        for warning in warnings {
+            logger.log(.error, "Could not reload a changed file: an older one hides it", [.reason: warning])
+        }
+        return warnings
     }
 
     /// Logs that credentials were not reloaded and stay as they were.

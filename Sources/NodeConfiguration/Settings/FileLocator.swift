@@ -20,6 +20,9 @@ package struct FileLocator: Sendable, Equatable {
                 location: key, message: "takes \(paths[0]) and ignores \(paths[1]); remove one of them")
         }
 
+        /// Whether a reader would wait for a writer, and take the content away. Blocks.
+        var isNamedPipe: Bool { (status(of: path)?.st_mode ?? 0) & S_IFMT == S_IFIFO }
+
         /// Whether the operator has probably edited the wrong file: the ignored one differs, and is not older. Blocks.
         package var hidesChange: Bool {
             guard let ignored, ![path, ignored].contains(where: ConfigurationFile.isPipe),

@@ -13,6 +13,8 @@ package struct CredentialFiles: Sendable {
 
     private let pipes = LockedBox<[String: SmallFile]>([:])
     private let hiddenChanges = LockedBox<Set<String>>([])
+    /// The file that each setting has meant last.
+    private let places = LockedBox<[String: String]>([:])
     private let locator: FileLocator
     private let logger: Logger?
 
@@ -29,6 +31,12 @@ package struct CredentialFiles: Sendable {
             logger?.log(.warning, "Check the configuration", [.reason: warning])
             if choice.hidesChange { hiddenChanges.update { _ = $0.insert(warning) } }
         }
+        // A removed file uncovers the one that it has hidden, which may have withdrawn tokens.
+        if let former = places.value[key], former != choice.path, !SmallFile.isMissing(choice.path) {
+            let change: String = "\(key): takes \(choice.path) instead of \(former)"
+            logger?.log(.warning, "Another file is in use now: check its content", [.reason: change])
+        }
+        places.update { $0[key] = choice.path }
         return choice.path
     }
 
