@@ -70,6 +70,7 @@ struct InstallScript {
         [ "$(id -u)" = 0 ] || fail "--here needs root"
         cd "$stage/files"
         for file in *; do
+            case $file in *.yaml) grep -q '[^[:space:]]' "./$file" || fail "$file is empty" ;; esac
             [ ! -e "$data/$file" ] || fail "$data/$file would hide the new file: move it away"
             [ ! -e "$etc/$file" ] || cmp -s "./$file" "$etc/$file" || is_recorded "$etc/$file" || is_shipped "$etc/$file" ||
                 fail "$etc/$file exists, and is not from this folder: copy it into the folder, or remove it"
