@@ -31,7 +31,8 @@ package struct MemberLink: Hashable, Sendable {
     package func advice(own: PeerAddress) -> String? {
         switch state {
         case .direct: nil
-        case .onlyTCP: "Only TCP reaches \(name): open UDP between \(own) and \(address), in both directions"
+        case .onlyTCP:
+            "Only TCP reaches \(name): open UDP between \(own) and \(address), in both directions. With zmq, open TCP to \(own)"
         case .publisherOutOfReach:
             "The publisher of \(name) is out of reach: open TCP to \(address), and give its publish_addr a fixed port"
         case .throughOthers:
