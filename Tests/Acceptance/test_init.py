@@ -1,4 +1,4 @@
-"""Takes an SQLite database through `init` to three hosts by the printed commands alone, and counts those. Then it
+"""Takes an SQLite database through `init` to three hosts without the package, and counts the commands. Then it
 deletes every node's database, and restores the cluster from a scheduled backup.
 
 `--database=FILE` replaces the small database that the test makes, and `-s` then shows the commands.
@@ -21,6 +21,7 @@ from typing import Any
 
 import pytest
 from harness.clients import same
+from harness.manual import blocks
 from harness.namespaces import hosts_denial
 from harness.nodes import PATIENCE_SECONDS, eventually, executable, keep_logs, require, run
 
@@ -61,6 +62,13 @@ def hosts_file(own: str | None) -> str:
     return "\n".join(["127.0.0.1 localhost", *lines, ""])
 
 
+def without_package(command: str) -> str:
+    """What the manual gives in place of a host's `install`, which test_package.py and test_drill.py run."""
+    if not (found := re.fullmatch(r"shop/(.*)/install auto-cluster-sync_\*\.deb", command)):
+        return command
+    return re.sub(r"\ba\b", found[1], blocks("deploy.md", "Without the package")[0].strip())
+
+
 class Desk:
     """The shell of an operator, and the home directories of the hosts."""
 
@@ -90,7 +98,7 @@ class Desk:
     def follow(self, init: str) -> list[str]:
         """Types this command and those that it prints, and returns them all. Also tries the suggested ones."""
         lines = self.type(init).splitlines()
-        commands = [line for line in lines if line and not line.startswith("#")]
+        commands = [without_package(line) for line in lines if line and not line.startswith("#")]
         for command in commands + [line[1:] for line in lines if line.startswith("#   ")]:
             self.type(command.replace("curl ", "curl --fail "))
         return [init, *commands]
@@ -98,7 +106,9 @@ class Desk:
     def stop_all(self) -> None:
         for path in self.folder.parent.rglob("node.pid"):
             file = shlex.quote(str(path))
-            self.type(f"flock -n {file} true || {{ kill $(cat {file}) && flock {file} true; }}")
+            # A second signal ends the drain.
+            signals = f"kill $(cat {file}); kill -INT $(cat {file})"
+            self.type(f"flock -n {file} true || {{ {signals}; flock {file} true; }}")
 
 
 @contextlib.contextmanager
@@ -208,6 +218,23 @@ def test_a_table_reaches_one_local_node() -> None:
         starts = "for _ in 1 2 3 4 5; do second/start || exit 1; flock second/node.pid true; done"
         require("8080" in desk.type(starts, status=1), "a failed start does not name its cause")
         require(token not in (desk.folder / "second/tokens").read_text(), "two clusters have one token")
+
+
+def test_a_backup_reaches_one_local_node_with_its_roles() -> None:
+    with new_desk() as desk:
+        desk.type("auto-cluster-sync init old")
+        desk.type("sed -i 's/# tls:.*/jwt: {secret_file: tokens, roles_claim: roles}/' old/config.yaml")
+        notes = "{fields: {user: string}, owner: user, access: {read: [owner, office], write: [owner]}}"
+        (desk.folder / "old/collections.yaml").write_text(f"collections: {{notes: {notes}}}")
+        desk.type("old/start && until auto-cluster-sync probe; do sleep 0.1; done")
+        admin = "--token-file old/admin-tokens"
+        desk.type(f"""echo '{{"id": "n", "user": "ann"}}' | auto-cluster-sync import --collection notes {admin}""")
+        desk.type(f"auto-cluster-sync backup monday.db {admin}")
+        desk.stop_all()
+        desk.type("auto-cluster-sync init new --from monday.db --new-ids", status=2)
+        desk.follow("auto-cluster-sync init new --from monday.db")
+        same(get("127.0.0.1", "/api/notes/n", desk.type("cat new/office.tokens").strip())["user"], "ann", "the owner")
+        get("127.0.0.1", "/api/notes/n", desk.type("cat new/tokens").strip(), status=403)
 
 
 def test_the_advice_of_each_refusal_leads_to_an_import() -> None:

@@ -3,17 +3,18 @@
 The test needs root. It installs nothing on this machine. The root of the machines stays in .build/debian.
 After scripts/make-test-root has made it, the test needs no network.
 """
-import contextlib, errno, http.client, itertools, json, os, re, subprocess, threading
+import http.client, itertools, json, os, re, subprocess, threading
 
 import pytest
-from harness.machines import PROJECT, SHARED, WORK, Failure, Machine, eventually, make_network, new_group, run
-from harness.namespaces import denial, in_namespaces, is_isolated, is_root
+from harness.machines import PATIENCE, PROJECT, SHARED, WORK, Failure, Machine, eventually, make_network, run
 
 pytestmark = [pytest.mark.extended, pytest.mark.isolated("net", "cgroup")]
 
 NAME = "auto-cluster-sync"
 CONFIGURATION = f"/etc/{NAME}/config.yaml"
 DATA = f"/var/lib/{NAME}"
+BACKUPS = f"/var/backups/{NAME}"
+TOKEN = "the-token-of-the-clients"
 LIBRARIES = {"libsqlite3", "libzmq", "libsodium"}
 # Every Debian has these: dpkg and apt need them.
 BASE_LIBRARIES = {"libc", "libm", "libstdc++", "libgcc_s", "libz", "ld-linux-x86-64", "ld-linux-aarch64"}
@@ -31,7 +32,8 @@ def step(text):
 def call(machine, method, path, body=None):
     connection = http.client.HTTPConnection(machine.address, 8080, timeout=30)
     try:
-        connection.request(method, path, body and json.dumps(body), {"Content-Type": "application/json"})
+        headers = {"Content-Type": "application/json", "Authorization": f"Bearer {TOKEN}"}
+        connection.request(method, path, body and json.dumps(body), headers)
         answer = connection.getresponse()
         return answer.status, json.load(answer)
     except http.client.HTTPException as error:
@@ -139,6 +141,7 @@ def check_installation(machine):
         pass
     machine.run(f"""cd /usr/share
         ls man/man1/{NAME}.1.gz man/man1/{NAME}-todos-add.1.gz doc/{NAME}/examples/reference.yaml
+        ls doc/{NAME}/docs/deploy.md doc/{NAME}/deploy/alerts.yml
         ls zsh/vendor-completions/_{NAME} fish/vendor_completions.d/{NAME}.fish
         bash -c '. bash-completion/completions/{NAME} && complete -p {NAME}'""")
 
@@ -149,19 +152,19 @@ def check_modes(machine):
 
 
 def configure(machines):
-    """Edits the shipped file as its comments say. Returns the new text."""
-    key = machines[0].run(f"{NAME} -keygen 2>/dev/null")
-    text = (machines[0].root / CONFIGURATION[1:]).read_text()
-    text = re.sub(r"^#(?=cluster:|  \w)", "", text, flags=re.MULTILINE).replace("KEY", key)
-    text = text.replace("host: 127.0.0.1", 'host: "::"')
-    hosts = "".join(f"{machine.address} todo-{letter}.example\n" for machine, letter in zip(machines, "abc"))
+    """Gives the running nodes the files of `init`. Returns the configuration of each machine."""
+    (WORK / "cities.csv").write_text("id,name\noslo,Oslo\n")
+    (WORK / "bin" / NAME).symlink_to(SHARED / NAME)
+    commands = run("sh", "-c", f"{NAME} init shop --hosts a,b,c --from cities.csv 2>/dev/null", cwd=WORK)
     for machine in machines:
-        (machine.root / "etc/hosts").write_text("127.0.0.1 localhost\n" + hosts)
-        (machine.root / CONFIGURATION[1:]).write_text(text)
-        machine.run(f"{NAME} check-config {CONFIGURATION} && systemctl restart {NAME}")
+        (WORK / "shop" / machine.name / "tokens").write_text(TOKEN)
+        # Each stop would take 10 s. test_drill.py keeps the drain.
+        run("sed", "-i", "/drain:/d", WORK / "shop" / machine.name / "config.yaml")
+    run("sh", "-ec", commands, cwd=WORK, timeout=PATIENCE)
     wait_until_equal(machines)
-    step("three nodes become a cluster with a key")
-    return text
+    expect("the imported record", call(machines[2], "GET", "/api/cities/oslo")[1]["name"], "Oslo")
+    step("the commands of init make a cluster of three running nodes")
+    return {machine: (WORK / "shop" / machine.name / "config.yaml").read_text() for machine in machines}
 
 
 def wait_until_equal(machines):
@@ -175,7 +178,7 @@ def wait_until_equal(machines):
     eventually("all nodes are members, and have equal fingerprints", are_equal)
 
 
-def check_upgrade(machines, version, configuration):
+def check_upgrade(machines, version, configurations):
     load = Load(machines)
     load.wait_for_more()
     for machine in machines:
@@ -184,7 +187,7 @@ def check_upgrade(machines, version, configuration):
         eventually(f"{machine.name} is synced", lambda: machine.run(f"{NAME} probe --synced"))
         expect("the version", machine.run(f"dpkg-query --show --showformat='${{Version}}' {NAME}"), version)
         expect("the upgrade has restarted the node", unit(machine, "MainPID") != pid, True)
-        expect("the configuration", (machine.root / CONFIGURATION[1:]).read_text(), configuration)
+        expect("the configuration", (machine.root / CONFIGURATION[1:]).read_text(), configurations[machine])
         check_modes(machine)
         load.wait_for_more()
     acknowledged = load.stop()
@@ -201,6 +204,9 @@ def check_supervision(machine):
     machine.run(f"systemctl reload {NAME}")
     fed = unit(machine, "WatchdogTimestampMonotonic")
     eventually("the node feeds the watchdog", lambda: unit(machine, "WatchdogTimestampMonotonic") != fed)
+    machine.run(f"""cd /etc/{NAME}; chmod 600 collections.yaml
+        if systemctl reload {NAME}; then echo "a file that only root can read has passed"; exit 1; fi
+        chmod 640 collections.yaml""")
     expect("the process after a reload", unit(machine, "MainPID"), pid)
 
     override = f"/run/systemd/system/{NAME}.service.d"
@@ -224,30 +230,16 @@ def check_removal(machine, todos):
 
     machine.run(f"dpkg --purge {NAME}")
     expect("the unit after a purge", unit(machine, "ActiveState"), "inactive")
-    expect("the files after a purge", machine.run(f"find /etc /usr /var -name '*{NAME}*'"), "")
+    expect("the files after a purge", machine.run(f"find /etc /usr /var -name '*{NAME}*'").split(),
+           [f"/etc/{NAME}", BACKUPS])
+    expect("the added files", machine.run(f"ls -A /etc/{NAME}").split(), ["admin-tokens", "collections.yaml", "tokens"])
+    machine.run(f"ls {BACKUPS}/*.db*")
     expect("the overrides after a purge", NAME in machine.run("dpkg-statoverride --list", check=False), False)
-    step("a purge leaves no file")
+    step("a purge leaves only backups, and the operator's files")
 
 
-@pytest.fixture
-def control_group():
-    if not is_root():
-        pytest.skip("needs root, for machines with systemd")
-    if cause := denial(*in_namespaces(), "true"):
-        pytest.skip(f"needs namespaces: {cause}")
-    with contextlib.ExitStack() as ends:
-        try:
-            group = None if is_isolated() else ends.enter_context(new_group())
-        except OSError as error:
-            if error.errno in (errno.EACCES, errno.EPERM, errno.EROFS) and "cgroup" in str(error.filename):
-                pytest.skip(f"needs a control group: {error}")
-            raise
-        yield group
-
-
-def test_the_package_installs_upgrades_under_load_and_leaves_no_file(control_group):
+def test_the_package_installs_upgrades_under_load_and_is_purged(control_group):
     make_network()
-    os.environ["TMPDIR"] = str(WORK)
     machines = []
     try:
         machines += [Machine(number) for number in (1, 2, 3)]

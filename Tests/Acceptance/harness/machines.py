@@ -140,6 +140,8 @@ class Machine:
         (self.root / "etc/hosts").write_text(HOSTS.replace(self.address, "127.0.1.1"))
         # apt reaches no mirror, and would take seconds to read its list.
         (self.root / "etc/apt/sources.list").write_text("")
+        # On a busy machine, apt loses the end of what dpkg writes to a terminal.
+        (self.root / "etc/apt/apt.conf").write_text('Dpkg::Use-Pty "false";\n')
 
         # Each systemd needs a control group of its own.
         group = pathlib.Path("/sys/fs/cgroup") / self.name
