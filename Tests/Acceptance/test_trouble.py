@@ -98,6 +98,18 @@ def test_only_operators_see_why_a_reload_has_failed(tmp_path: pathlib.Path, toke
                 assert b"acess" not in Endpoint(node.port, "stranger", other).request("GET", path)[1]
 
 
+@pytest.mark.isolated("net")
+def test_probes_beyond_loopback_do_not_see_why_a_reload_has_failed(tmp_path: pathlib.Path) -> None:
+    run("ip", "link", "set", "lo", "up")
+    node, probes = alone(tmp_path), Endpoint(free_port(), "probes")
+    node.settings["node"]["http"]["admin"] = f"0.0.0.0:{probes.port}"
+    with node.running():
+        node.settings["node"]["http"]["roles"] = {"office": {"tokens_file": TOKEN}}
+        reload(node, node.configuration, json.dumps(node.settings))
+        eventually("the reload fails", lambda: troubles(probes) == ["reload"])
+        assert TOKEN not in stalls(probes) and "the log has the cause" in stalls(probes)
+
+
 def test_three_kills_show_and_planned_restarts_do_not(tmp_path: pathlib.Path) -> None:
     with alone(tmp_path).running() as node:
         for end in [node.stop, node.kill, node.kill, node.kill]:

@@ -57,11 +57,29 @@ def test_a_file_with_collections_needs_a_configuration(tmp_path: pathlib.Path, v
     }
     for path, content in files.items():
         path.write_bytes(content)
-    for flags in [[], ["-db", "todos.db", "-port", "3000"]]:
+    for flags in [[], ["-port", "3000"]]:
         status, output = start_in(tmp_path, executable(), *flags)
         same(status, 2, "the status")
         has(output, "has declared collections", "-config")
     require(all(path.read_bytes() == content for path, content in files.items()), "the database has changed")
+
+
+@pytest.mark.parametrize("version", ["0.3.0", "0.5.0"])
+def test_a_named_file_starts_with_a_warning(tmp_path: pathlib.Path, version: str) -> None:
+    shutil.copyfile(RELEASES / version / "stopped.db", tmp_path / "todos.db")
+    has(start_in(tmp_path, executable(), "-db", "todos.db")[1], READY, "has declared collections", "-config")
+
+
+# The file of 0.3.0 has records without a history, as a member has whose peers declare them.
+@pytest.mark.parametrize(("version", "status_of_member"), [("0.3.0", None), ("0.5.0", 2)])
+def test_a_start_without_declarations_does_not_open_the_file_to_a_bare_one(
+    tmp_path: pathlib.Path, version: str, status_of_member: int | None
+) -> None:
+    shutil.copyfile(RELEASES / version / "stopped.db", tmp_path / "todos.db")
+    (tmp_path / "node.yaml").write_text("collections:")
+    has(start_in(tmp_path, executable(), "-config", "node.yaml")[1], READY)
+    same(start_in(tmp_path, executable())[0], 2, "the status")
+    same(start_in(tmp_path, executable(), "-bind-addr", "127.0.0.1:0")[0], status_of_member, "a member's status")
 
 
 def test_a_file_with_todos_needs_none(tmp_path: pathlib.Path) -> None:
@@ -127,11 +145,12 @@ def test_the_history_of_a_release_outlasts_a_wrong_first_start(tmp_path: pathlib
     node.settings = {"node": {key: node.settings["node"][key] for key in ["name", "http", "database"]}}
     shutil.copyfile(RELEASES / "0.5.0/stopped.db", node.database)
     with contextlib.closing(sqlite3.connect(node.database)) as database, database:
-        # The file was recorded long ago.
-        database.execute("""UPDATE "acs_history:products" SET at = strftime('%s', 'now') * 1000""")
+        database.execute("""UPDATE "acs_history:products" SET at = strftime('%s', 'now', '-10 days') * 1000""")
     versions: str = 'SELECT * FROM "acs_history:products"'
     before = sql(node, versions)
     require(before, "the file has no history")
     with node.running():
         node.stop()
     same(sql(node, versions)[: len(before)], before, "the versions")
+    days = sql(node, "SELECT milliseconds / 86400000 FROM acs_retention WHERE name = 'products'")
+    same(days, [(10 + 7,)], "the age at which a version goes")
