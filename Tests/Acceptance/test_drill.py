@@ -238,8 +238,9 @@ def lose_all_and_restore(old: Desk, hosts: list[Machine], transport: str) -> Non
         paths = ["/api/customers", "/api/products", "/api/products/tea/history"]
         answers = [desk.ask(host, "/api/wages", token=office), *(desk.ask(host, path) for path in paths)]
         # The new cluster knows the lost nodes only by their ids.
-        origins = [entry.pop("origin") for entry in answers[-1][1]]
-        assert [origins.index(origin) for origin in origins] == [0, 1, 2, 2]
+        numbers: dict[str, int] = {}
+        for entry in answers[-1][1]:
+            entry["origin"] = numbers.setdefault(entry["origin"], len(numbers))
         return answers
 
     before = contents(old, "b", OFFICE_TOKEN)
@@ -348,6 +349,10 @@ def test_hosts_of_a_release_are_upgraded_under_load(released: str, control_group
             for host in hosts[1:]:
                 on(host, upgrade)
         [move] = blocks("upgrading.md", "Hosts with the package")
+        on(hosts[0], f"echo a-token-that-was-withdrawn >{ETC}/tokens")
+        with pytest.raises(Failure, match="tokens differ"):
+            on(hosts[0], move)
+        on(hosts[0], f"test -s {DATA}/tokens; rm {ETC}/tokens")
         for host in hosts:
             host.run(f"cmp /proc/{process_of(host)}/exe /usr/bin/{NAME}")
             on(host, move.replace("admin-tokens", "admin-tokens node.pem node.key"))
