@@ -57,7 +57,8 @@ def test_a_file_with_collections_needs_a_configuration(tmp_path: pathlib.Path, v
     }
     for path, content in files.items():
         path.write_bytes(content)
-    for flags in [[], ["-port", "3000"]]:
+    (tmp_path / "empty.yaml").touch()
+    for flags in [[], ["-port", "3000"], ["-config", "empty.yaml"]]:
         status, output = start_in(tmp_path, executable(), *flags)
         same(status, 2, "the status")
         has(output, "has declared collections", "-config")

@@ -46,7 +46,9 @@ struct ServeCommand: AsyncParsableCommand {
         let hangups: UnixSignalsSequence = await UnixSignalsSequence(trapping: .sighup)
         let (flags, transports): ([String: String], TransportRegistry) = (options.values, .current)
         let settings: Settings = try Settings.resolve(flags, transports: transports)
-        if options.config == nil { try Self.checkUnconfigured(settings, isNamed: flags["db"]?.isEmpty == false) }
+        if options.config == nil || settings.isFileEmpty {
+            try Self.checkUnconfigured(settings, isNamed: flags["db"]?.isEmpty == false)
+        }
         try await serve(settings, signals, hangups: hangups) {
             try Settings.resolve(flags, transports: transports, isReload: true)
         }
@@ -65,8 +67,8 @@ struct ServeCommand: AsyncParsableCommand {
         guard isNamed else {
             throw ValidationError(
                 "The database \(path) has declared collections, such as \(first). Name its configuration with "
-                    + "-config FILE. To start without declarations and tokens, name a database with -db. "
-                    + "Nothing was changed.")
+                    + "-config FILE, which must not be empty. To start without declarations and tokens, "
+                    + "name a database with -db. Nothing was changed.")
         }
         var logger = Logger(label: "auto-cluster-sync") { LineLogHandler(label: $0, writer: .standardError) }
         logger.logLevel = settings.logLevel

@@ -47,6 +47,7 @@ extension Settings {
         // A failed command leaves such a file, and the defaults are open to every host.
         if let path, text.allSatisfy(\.isWhitespace) {
             if isReload { throw ConfigurationError(path: path, faults: [.emptyFile]) }
+            settings.isFileEmpty = true
             settings.warnings.append(ConfigurationFault(location: path, message: "the file is empty; defaults apply"))
         }
         if let warning = settings.backup.warning { settings.warnings.append(warning) }

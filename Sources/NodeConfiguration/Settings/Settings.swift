@@ -71,6 +71,8 @@ package struct Settings: Sendable, Equatable {
     package var exposedFile: String?
     /// Settings that are ignored, or that may not mean what their author thinks.
     package var warnings: [ConfigurationFault] = []
+    /// The configuration file has nothing but white space.
+    package var isFileEmpty: Bool = false
     /// The file says `token: null` beside JWTs, and only this machine reaches the API.
     var isOpenOnPurpose: Bool = false
     /// Unique in the cluster.
