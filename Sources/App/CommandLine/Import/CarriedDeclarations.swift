@@ -9,7 +9,7 @@ struct CarriedDeclarations {
     let yaml: String
     /// Collections and views.
     private var all: [CollectionDeclaration] = []
-    private var warnings: [String] = []
+    private(set) var warnings: [String] = []
 
     /// `nil` unless a node has written the file. Throws if it has collections, but not their declarations.
     init?(_ path: String) throws {

@@ -108,9 +108,8 @@ struct InitCommand: ParsableCommand {
             cluster.needsJWT = carried.needsJWT || cluster.roles != carried.roles
         }
         let settings: Settings = try cluster.write(declaration: proposal?.yaml, transports: transports)
-        for note in proposal?.notes ?? [] { TerminalProgress.warn(Terminal.errors.paint(note)) }
-        // The printed example has the ordinary token, which opens no collection with `access`.
-        let names: [String] = carried == nil ? settings.collections.map(\.name) : []
+        for note in carried?.warnings ?? proposal?.notes ?? [] { TerminalProgress.warn(Terminal.errors.paint(note)) }
+        let names: [String] = settings.collections.map(\.name)
         // The tables of a database name their collections.
         let target: [String] = (isDatabase ? collection : names.first).map { ["--collection", $0] } ?? []
         let steps: InitSteps = InitSteps(

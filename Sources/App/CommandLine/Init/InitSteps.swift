@@ -66,9 +66,11 @@ struct InitSteps {
 
     private var hints: [String] {
         let list: String = Self.quoted(url + (collections.first.map { "/api/\($0)" } ?? "/todos"))
+        // A restored collection may be closed to the ordinary token.
+        let tokens: String = file(isBackup && !collections.isEmpty ? "admin-tokens" : "tokens")
         return [
             "# To look at the result:", "#   auto-cluster-sync status \(options("tokens"))",
-            "#   curl --oauth2-bearer \"$(cat \(file("tokens")))\" \(list)",
+            "#   curl --oauth2-bearer \"$(cat \(tokens))\" \(list)",
             cluster.isLocal
                 ? "# No node starts again after a reboot. For production, use --hosts: docs/deploy.md#a-new-cluster."
                 : "# On each host, root's commands need no options. The manual is in /usr/share/doc/auto-cluster-sync.",
