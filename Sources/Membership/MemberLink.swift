@@ -26,17 +26,18 @@ package struct MemberLink: Hashable, Sendable {
     /// Whether `name` is that of a member.
     package var isNamed: Bool { name != "\(address)" }
 
-    /// The cause and its remedy, for the operator; `nil` for a direct link. `own` is this node's address: a node cannot
-    /// tell whether its question or the answer was lost.
-    package func advice(own: PeerAddress) -> String? {
-        switch state {
+    /// The cause and its remedy, for the operator; `nil` for a direct link. It names both addresses, since a node
+    /// cannot tell whether its question or the answer was lost.
+    package func advice(for local: LocalMember) -> String? {
+        let transport: String = local.tags.values[MemberTags.Key.transport] ?? "the transport"
+        let way: String = "between \(local.address) and \(address), in both directions"
+        return switch state {
         case .direct: nil
-        case .onlyTCP:
-            "Only TCP reaches \(name): open UDP between \(own) and \(address), in both directions. With zmq, open TCP to \(own)"
+        case .onlyTCP: "Only TCP reaches \(name): let \(transport) through \(way)"
         case .publisherOutOfReach:
             "The publisher of \(name) is out of reach: open TCP to \(address), and give its publish_addr a fixed port"
         case .throughOthers:
-            "Only other members reach \(name): open TCP, and with udp also UDP, between \(own) and \(address), in both directions"
+            "Only other members reach \(name): let TCP and \(transport) through \(way)"
         case .otherTransport:
             "Another transport answers for \(name): give all nodes the same node.transport.kind, and evict none"
         }

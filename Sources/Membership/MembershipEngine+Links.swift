@@ -60,7 +60,7 @@ extension MembershipEngine {
         var names: Set<String> = []
         linkWatch.faults = found.filter { names.insert($0.name).inserted }
         return links.filter { $0.state == .direct ? faultyBefore.contains($0.name) : !before.contains($0) }.map {
-            MembershipEvent.linkChanged($0, own: local.address)
+            MembershipEvent.linkChanged($0, advice: $0.advice(for: local))
         }
     }
 

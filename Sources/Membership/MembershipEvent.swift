@@ -38,8 +38,8 @@ package enum MembershipEvent: Hashable, Sendable {
     case selfRefuted(incarnation: UInt32)
     /// Lifeguard's local health score changed; 0 is healthy.
     case localHealthChanged(Int)
-    /// A link has a new fault, or is direct again. `own` is this node's address.
-    case linkChanged(MemberLink, own: PeerAddress)
+    /// A link has a new fault, or is direct again.
+    case linkChanged(MemberLink, advice: String?)
     /// This process was paused for about this long. Its timers are later by that time.
     case pauseNoticed(Duration)
     /// How this node starts. Comes once, after `MembershipEngine.join`.

@@ -31,7 +31,7 @@ struct LinkTests {
             #expect(whileHeard.isEmpty)
             let link = MemberLink(name: "b", state: hasStream ? .onlyTCP : .throughOthers, address: address(of: "b"))
             let whileSilent: [MembershipEvent] = engine.reviewLinks(replicas: [], silent: [nodeID(of: "b")])
-            #expect(whileSilent == [.linkChanged(link, own: address(of: "a"))])
+            #expect(whileSilent == [.linkChanged(link, advice: link.advice(for: engine.local))])
             _ = engine.reviewLinks(replicas: [], silent: [])
             #expect(engine.linkFaults.isEmpty)
         }
@@ -48,7 +48,11 @@ struct LinkTests {
         _ = engine.reviewLinks(replicas: [], silent: [])
         #expect(engine.links.map(\.state) == [.onlyTCP, .direct])
         #expect(engine.roundTrips["b"] == nil)
-        _ = engine.run(to: milliseconds(18_000), respond: answering())
+        // The last blocked probe may still be under way.
+        _ = engine.run(to: milliseconds(19_000)) { effect, engine, now in
+            guard case .streamPing(let ping, _) = effect else { return answering()(effect, &engine, now) }
+            return engine.streamPingAnswered(sequence: ping.sequence, at: now)
+        }
         _ = engine.reviewLinks(replicas: [], silent: [])
         #expect(engine.links.map(\.state) == [.direct, .direct])
     }

@@ -7,7 +7,7 @@ internal import Transport
 package struct Isolation: Hashable, Sendable {
     /// The advice for a node that can only dial out.
     package static let dialOutRemedy: String =
-        "All nodes must reach each other: behind NAT use WireGuard, or else open its ports (with udp: UDP and TCP) and check its advertise_addr"
+        "All nodes must reach each other: behind NAT use WireGuard, or else open its ports and check its advertise_addr"
 
     /// Whether the node has no contact with any other replica.
     package var isCutOff: Bool = false

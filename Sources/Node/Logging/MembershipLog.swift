@@ -89,10 +89,10 @@ struct MembershipLog {
             logger.log(.debug, "Contradicted what was said of this node", [.incarnation: incarnation])
         case .localHealthChanged(let score):
             logger.log(.debug, "Local health changed", [.count: score])
-        case .linkChanged(let link, let own):
+        case .linkChanged(let link, let advice):
             guard let repeats = repeated.note("link \(link.name) \(link.state.rawValue) \(link.address)", at: now)
             else { return }
-            guard let advice = link.advice(own: own) else {
+            guard let advice else {
                 return logger.log(
                     .info, "The link to a member is direct again", [.peerName: link.name, .repeats: repeats])
             }

@@ -22,11 +22,10 @@ struct LinkStatus: Sendable, Equatable {
 
     let json: JSONValue
 
-    /// `own`: this node's address.
-    init(_ link: MemberLink, own: PeerAddress) {
+    init(_ link: MemberLink, from local: LocalMember) {
         json = .object(ifAny: [
             "name": .string(link.name), "state": .string(link.state.rawValue), "addr": .string("\(link.address)"),
-            "advice": link.advice(own: own).map(JSONValue.string),
+            "advice": link.advice(for: local).map(JSONValue.string),
         ])
     }
 }

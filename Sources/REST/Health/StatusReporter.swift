@@ -36,7 +36,7 @@ struct StatusReporter: Sendable {
                 stalls: core.replication.stalls(wallMilliseconds: moment.wallMilliseconds),
                 holdups: core.replication.holdups(at: moment.time), summary: moment.summary,
                 isRosterStored: core.replication.isRosterStored,
-                links: core.membership.links.map { LinkStatus($0, own: core.membership.local.address) })
+                links: core.membership.links.map { LinkStatus($0, from: core.membership.local) })
         }
         // This is read after the view, so it covers the commit that has made the view's fingerprint.
         let isIdle: Bool = figures?.isIdle ?? false
