@@ -137,7 +137,7 @@ struct EventStreamTests {
             #expect((8...12).contains(figures.wakes) && figures.cutReaders == 0)
             server.stream.send([Note(text: "x"), Note(text: "q1"), Note(text: "x")])
             for reader in quiet {
-                try await reader.gets("q1")
+                try await reader.gets(#""q1""#)
                 #expect(reader.text.fields("data") == ["{}", #""q1""#])
             }
             server.stream.reset()
