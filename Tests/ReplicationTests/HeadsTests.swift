@@ -59,6 +59,18 @@ struct HeadsTests {
         #expect(walks(&engine, until: milliseconds(900)) == [], "nobody else is asked for the same")
     }
 
+    @Test("peers that hear different writers are asked one after the other")
+    func askedInTurn() {
+        var engine = engine(peerCount: 4)
+        for node: UInt64 in 2...5 { _ = engine.receive([heartbeat(from: node)], at: .zero) }
+        for node: UInt64 in 4...5 {
+            _ = engine.receive([heartbeat(from: node, telling: [head(node - 2, 1)], count: 1)], at: milliseconds(10))
+        }
+        #expect(walks(&engine, until: milliseconds(300)) == [NodeID(4)])
+        _ = engine.walkFinished(with: NodeID(4), WalkOutcome(), at: milliseconds(310))
+        #expect(walks(&engine, until: milliseconds(400)) == [NodeID(5)])
+    }
+
     @Test("a node asks for no change that has arrived meanwhile, or that equal roots show to be here")
     func notAsked() {
         var engine = engine()

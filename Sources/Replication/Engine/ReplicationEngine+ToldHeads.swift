@@ -8,6 +8,8 @@ struct ToldHeads: Hashable, Sendable {
     let heads: [ReplicationMessage.StreamHead]
     /// The first pull from the writer is answered by then.
     let due: EngineInstant
+    /// Another teller was asked first, which did not name all of these writers. So this one waits for no interval.
+    var isLeftOver: Bool = false
 }
 
 /// Changes of writers that this node does not reach, brought by peers that reach them.
@@ -34,10 +36,15 @@ extension ReplicationEngine {
         // After a new partition, the teller that was heard last is the most likely to be on this side of it.
         let tellers = toldHeads.map { (table.state($0.key).report.silence(at: now), $0.key) }.sorted(by: <)
         return tellers.flatMap { _, teller -> [Effect] in
-            guard let peer = table[teller], let due = toldHeads[teller]?.due,
-                !begin(request(.toldHead, with: [peer], from: due), at: now).isEmpty
-            else { return [] }
+            guard let peer = table[teller], let told = toldHeads[teller] else { return [] }
+            var wish: WalkRequest = request(.toldHead, with: [peer], from: told.due)
+            if told.isLeftOver { wish.rule.interval = .zero }
+            guard !begin(wish, at: now).isEmpty else { return [] }
             toldHeads[teller] = nil
+            let named: Set<StreamID> = Set(told.heads.map(\.stream))
+            for (other, theirs) in toldHeads where !isLarge && !named.isSuperset(of: theirs.heads.map(\.stream)) {
+                toldHeads[other]?.isLeftOver = true
+            }
             return [.walk(peer)]
         }
     }
@@ -45,9 +52,9 @@ extension ReplicationEngine {
     /// Whether changes up to the told head are missing here. A stream that is not followed counts only if its origin is
     /// a peer or a replica. It may have failed for this node but not for the teller.
     private func isMissing(_ told: ReplicationMessage.StreamHead) -> Bool {
+        guard heldHeads[told.stream] < told.head else { return false }
         guard let followed = streams[told.stream.origin] else {
-            return table.has(told.stream.origin)
-                || (!isLarge && gc.others.ids.contains(told.stream.origin) && heldHeads[told.stream] < told.head)
+            return table.has(told.stream.origin) || (!isLarge && gc.others.ids.contains(told.stream.origin))
         }
         return followed.start < told.stream.start
             || (followed.start == told.stream.start && max(followed.window.head, followed.coveredEnd) < told.head)

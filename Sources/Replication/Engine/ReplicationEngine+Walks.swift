@@ -52,8 +52,8 @@ extension ReplicationEngine {
             noteCovered(walk.heads, at: now)
             if readiness.sync?.isAsking(node) == true { streams.noteAnswered() }
         }
-        // It has probably brought what the other tellers have.
-        if walk.reason == .toldHead { toldHeads = [:] }
+        // In a large cluster a donor tells only some heads. It has probably brought what the other tellers have.
+        if isLarge, walk.reason == .toldHead { toldHeads = [:] }
         noteCompared(outcome, with: node, since: walk.began, at: now)
         var effects = lookAgain(at: node, at: now)
         count(outcome)
