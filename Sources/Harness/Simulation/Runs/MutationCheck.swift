@@ -118,7 +118,7 @@ package struct MutationCheck: Sendable {
         Scene(.tokenWait, "sessions", .udp, nodes: 3, writes: 2),
         Scene(.confirmations, "sessions", .zmq, nodes: 3, writes: 2),
         Scene(
-            .knownCluster, "sessions", .udp, nodes: 3, seconds: 60, writes: 2,
+            .knownCluster, "sessions", .udp, nodes: 3, seconds: 180, writes: 2,
             rates: ["silent-seeds": 20, "crashes": 0]),
         Scene(.batchStamp, "none", .udp, nodes: 3, writes: 2, rates: ["sessions": 1_200]),
         Scene(.neverStamp, "cuts", .udp, nodes: 3, seconds: 60, writes: 2, rates: ["sessions": 1_200, "splits": 8]),
