@@ -105,10 +105,9 @@ class Desk:
         return run("bash", "-ec", script, cwd=self.folder, stdin=subprocess.DEVNULL, timeout=PATIENCE)
 
     def init(self, command: str, transport: str) -> list[str]:
-        """Writes the folders with TLS and for a balancer, and returns the printed commands."""
+        """Writes the folders with TLS, and returns the printed commands."""
         self.type(f"{command.strip()} --transport {transport} >steps")
         self.type(blocks("deploy.md", "TLS")[0])
-        self.type("sed -i 's/# balanced:/balanced:/' shop/*/config.yaml")
         return [line for line in self.read("steps").splitlines() if line and not line.startswith("#")]
 
     def init_shop(self, command: str, transport: str) -> list[str]:
@@ -326,7 +325,6 @@ def set_up_release(program: str, hosts: list[Machine], transport: str) -> Desk:
     commands = desk.init_shop(init, transport)
     # Its manual asks for these behind a balancer.
     desk.add_http_setting("drain: 10")
-    desk.add_http_setting("balanced: true")
     for host in hosts:
         on(host, "apt-get install ./old.deb")
         on(host, install.replace("admin-tokens", "admin-tokens node.pem node.key"), f"/mnt/desk/shop/{host.name}")
