@@ -115,11 +115,13 @@ package enum ReplicationMessage: Hashable, Sendable {
 
     /// The versions of the replication channel that this program has. `ReplicationConfiguration.versions` may limit a
     /// node to some of them.
-    package static let versions: ClosedRange<UInt8> = 1...4
+    package static let versions: ClosedRange<UInt8> = 1...5
     /// The first version that carries records.
     package static let recordsVersion: UInt8 = 3
     /// The first version whose records have lives, entries and marks.
     package static let livesVersion: UInt8 = 4
+    /// The first version in which a change travels as a delta, and whose records may have compacted sets.
+    package static let deltasVersion: UInt8 = 5
 
     /// The beginning of a changes message. The encoded rows follow it, and all have this `wireVersion`. The array
     /// has room for `rowBytes` of them.
