@@ -47,8 +47,8 @@ public final class Node: Sendable {
     private let clock = HeldClock()
     private let scrubPasses = AtomicCount()
     private let isOpening = AtomicFlag()
-    /// See `StoreConfiguration.commonVersion`.
-    private let commonVersion: LockedBox<UInt8> = LockedBox(0)
+    /// The version, 4 at most, that `replicas(before:)` has last found on all replicas.
+    private let checkedVersion: LockedBox<UInt8> = LockedBox(0)
     /// Written once, before `hasParts` is set, and read only after that. Each request reads it several times.
     nonisolated(unsafe) private var publishedParts: Parts?
     private let hasParts: AtomicFlag = AtomicFlag()
@@ -86,19 +86,25 @@ public final class Node: Sendable {
         return parts.store.diskFault == .hanging ? .diskHangs : parts.member?.readiness ?? .ready
     }
 
-    /// The names of the replicas that the cluster's first record of this `wireVersion` has to wait for. Call this before a
-    /// write of records: the store goes by the last answer.
-    func replicas(before version: UInt8) async -> [String] {
-        let (first, latest): (UInt8, UInt8) = (ReplicationMessage.recordsVersion, ReplicationMessage.livesVersion)
-        guard let store, store.recordVersion < latest, let driver else { return [] }
-        let names: (first: [String], latest: [String]) = await driver.look { core, _ in
-            (core.replication.replicas(before: first), core.replication.replicas(before: latest))
-        }
-        commonVersion.value = !isServing || !names.first.isEmpty ? 0 : names.latest.isEmpty ? latest : first
-        return version == latest ? names.latest : names.first
+    /// See `StoreConfiguration.commonVersion`.
+    private var commonVersion: UInt8 {
+        let hasDeltas: Bool = parts?.member?.gate.isDeltasVersionCommon.isSet == true && isServing
+        return hasDeltas ? ReplicationMessage.deltasVersion : checkedVersion.value
     }
 
-    /// Asks each second until there is a record of the latest form, since another program may write the first one.
+    /// The names of the replicas that the cluster's first record of `wireVersion` 3 or 4 has to wait for. No client's write
+    /// needs a later one. Call this before a write of records: the store goes by the last answer.
+    func replicas(before version: UInt8) async -> [String] {
+        let (first, lives): (UInt8, UInt8) = (ReplicationMessage.recordsVersion, ReplicationMessage.livesVersion)
+        guard let store, store.recordVersion < lives, let driver else { return [] }
+        let names: (first: [String], lives: [String]) = await driver.look { core, _ in
+            (core.replication.replicas(before: first), core.replication.replicas(before: lives))
+        }
+        checkedVersion.value = !isServing || !names.first.isEmpty ? 0 : names.lives.isEmpty ? lives : first
+        return version == lives ? names.lives : names.first
+    }
+
+    /// Asks each second until there is a record with lives, since another program may write the first one.
     private func awaitFirstRecord(in store: Store) async {
         while store.recordVersion < ReplicationMessage.livesVersion, await SecondTick.next() {
             if !declarations.collections.isEmpty { _ = await replicas(before: ReplicationMessage.livesVersion) }
@@ -206,7 +212,7 @@ public final class Node: Sendable {
         // A further reader costs several megabytes, so only a node with a `collections_file` has one in reserve.
         configuration.expectsCollections = self.configuration.declarationFiles.count > 1
         if !standsAlone {
-            configuration.commonVersion = { [commonVersion] in commonVersion.value }
+            configuration.commonVersion = { [weak self] in self?.commonVersion ?? 0 }
             configuration.isProved = { [weak self] in self?.parts?.member?.gate.isProved.isSet == true }
             configuration.caughtUpTo = { [weak self] in self?.parts?.member?.gate.caughtUpTo.value ?? 0 }
         }

@@ -23,10 +23,11 @@ struct NewRosterTests {
     func stored(missing: String) {
         var engine = newEngine()
         engine.setVersions(of: [ReplicationPeer(nodeID: NodeID(2), address: address(2))])
+        let latest: UInt8 = ReplicationMessage.versions.upperBound
         var state = GCState()
         if missing != "own" { state.roster.admit(Roster.Replica(nodeID: NodeID(1), name: "own")) }
         if missing != "peer" { state.roster.admit(Roster.Replica(nodeID: NodeID(2), name: "node-2")) }
-        if missing != "version" { state.commonVersion = ReplicationMessage.versions.upperBound }
+        if missing != "version" { state.versions = SeenVersions([NodeID(1): latest, NodeID(2): latest]) }
         _ = engine.noteStore(state, tombstoneCount: 0, wallMilliseconds: 0, at: .zero)
         let isStored = engine.isRosterStored
         #expect(isStored == (missing == "nothing"))

@@ -86,7 +86,7 @@ struct VersionTests {
         var engine = TestedEngine(nodeID: NodeID(1))
         _ = engine.setPeers([peer(2, 1...1)], at: .zero)
         var events: [ReplicationEngine.Effect] = []
-        for version: UInt8 in [5, 5, 0, 5, 0] {
+        for version: UInt8 in [6, 6, 0, 6, 0] {
             var message = changes(from: 2, sequence: 1, rows: [row("k")])
             message[0] = version
             events += engine.receive([Arrival(message: message, sender: address(2), delivery: .unicast)], at: .zero)
@@ -95,7 +95,7 @@ struct VersionTests {
         }
         #expect(
             events == [
-                .emit(.unknownVersion(5, from: address(2))), .emit(.unknownVersion(0, from: address(2))),
+                .emit(.unknownVersion(6, from: address(2))), .emit(.unknownVersion(0, from: address(2))),
             ])
         #expect(engine.stats.unknownVersions == 10 && engine.stats.malformedMessages == 10)
         #expect(engine.stats.receivedMessages == 0 && engine.streams.count == 0)

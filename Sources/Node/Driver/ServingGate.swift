@@ -8,6 +8,8 @@ final class ServingGate: Sendable {
 
     /// See `StoreConfiguration.isProved`.
     let isProved: AtomicFlag = AtomicFlag()
+    /// See `ReplicationEngine.isCommon`.
+    let isDeltasVersionCommon = AtomicFlag()
     /// See `StoreConfiguration.caughtUpTo`.
     let caughtUpTo: LockedBox<Int64> = LockedBox(0)
 

@@ -18,8 +18,8 @@ struct PeerReport: Hashable, Sendable {
     private(set) var isBlank = false
     /// It is not synced, and knows of a node that it has not met.
     private(set) var missesNodes = false
-    /// See `GCState.commonVersion`.
-    private(set) var isVersionCommon: Bool = false
+    private var isLivesVersionCommon: Bool = false
+    private var versionClaim: SeenVersions.Claim?
     /// For which members the peer is a witness, as in `ReplicationMessage.Heartbeat`; `nil`: it is none.
     private(set) var witness: UInt64?
     /// Since when `witness` has had this value.
@@ -45,7 +45,9 @@ struct PeerReport: Hashable, Sendable {
         lastSign = now
         (summary, mark) = (heartbeat.summary, heartbeat.mark ?? 0)
         (isReady, isSynced, isBlank) = (heartbeat.isReady, heartbeat.isSynced, heartbeat.isBlank)
-        (missesNodes, isVersionCommon) = (heartbeat.missesNodes, heartbeat.isVersionCommon)
+        missesNodes = heartbeat.missesNodes
+        isLivesVersionCommon = heartbeat.isLivesVersionCommon
+        versionClaim = heartbeat.versionClaim
         if witness != heartbeat.witness { witnessSince = now }
         witness = heartbeat.witness
         unequalSince = heartbeat.summary == own ? nil : unequalSince ?? now
@@ -55,6 +57,12 @@ struct PeerReport: Hashable, Sendable {
             // A peer that is syncing differs for good reason. A peer whose changes are under way will soon agree.
             differsSince = differsSince ?? now
         }
+    }
+
+    /// The version that the replicas with this sum of ids speak, by the peer's word; 0: it names none.
+    func commonVersion(ofReplicas sum: UInt64) -> UInt8 {
+        if let versionClaim, versionClaim.replicaSum == sum { return versionClaim.version }
+        return isLivesVersionCommon ? ReplicationMessage.livesVersion : 0
     }
 
     /// Whether the peer's last heartbeat has shown the same state as `own`.

@@ -12,6 +12,8 @@ struct PeerVersions: Sendable {
     private(set) var tooOld: Set<NodeID> = []
     /// The highest version of each member that membership remembers, running or not.
     var highest: [NodeID: UInt8] = [:]
+    /// The exclusive or of the ids of all replicas, this node included.
+    var replicaSum: UInt64 = 0
     /// Versions of received messages that this node does not know.
     private var unknown: Set<UInt8> = []
 
@@ -67,16 +69,38 @@ extension ReplicationEngine {
     /// write the cluster's first record of that `wireVersion`: an older node refuses each walk that has one.
     package func replicas(before version: UInt8) -> [String] {
         guard table.versions.recordVersion < version else { return [] }
-        let common: UInt8 = commonVersion
-        return otherReplicas.filter { table.versions.highest[$0.nodeID] ?? common < version }.map(\.name).sorted()
+        let seen: SeenVersions = seenVersions
+        let old: [Roster.Replica] = otherReplicas.filter {
+            (table.versions.highest[$0.nodeID] ?? seen.version(of: $0.nodeID)) < version
+        }
+        return old.map(\.name).sorted()
     }
 
-    /// What `GCState.commonVersion` should be. The word of a peer counts for replicas that this node has never met.
-    var commonVersion: UInt8 {
-        guard uses(.commonVersion) else { return 0 }
-        guard isReady, knowsCluster else { return gc.state.commonVersion }
-        let told: [ReplicationPeer] = peers.filter { table.state($0.nodeID).report.isVersionCommon }
-        let earlier: UInt8 = told.reduce(gc.state.commonVersion) { max($0, $1.versions.upperBound) }
-        return otherReplicas.reduce(versions.upperBound) { min($0, table.versions.highest[$1.nodeID] ?? earlier) }
+    /// Whether the cluster uses this version, which is above 4: every replica is known to speak it, or there has been a
+    /// record of it. This takes constant time.
+    package func isCommon(_ version: UInt8) -> Bool {
+        let common: SeenVersions.Claim = gc.state.versions.common
+        return table.versions.recordVersion >= version
+            || (min(common.version, table.versions.spoken) >= version && common.replicaSum == table.versions.replicaSum)
+    }
+
+    /// What heartbeats say of the versions above 4. While all replicas run, each one sees that for itself.
+    var versionClaim: SeenVersions.Claim? {
+        let common: SeenVersions.Claim = gc.state.versions.common
+        return common.version >= ReplicationMessage.deltasVersion && otherReplicas.count > peers.count ? common : nil
+    }
+
+    /// What `GCState.versions` should be. The word of a peer counts for replicas whose tags this node lacks.
+    var seenVersions: SeenVersions {
+        guard uses(.commonVersion) else { return SeenVersions() }
+        let stored: SeenVersions = gc.state.versions
+        guard isReady, knowsCluster else { return stored }
+        let sum: UInt64 = table.versions.replicaSum
+        let told: UInt8 = peers.reduce(0) { max($0, table.state($1.nodeID).report.commonVersion(ofReplicas: sum)) }
+        var highest: [NodeID: UInt8] = [own.id.origin: versions.upperBound]
+        for node in gc.others.ids {
+            highest[node] = table.versions.highest[node] ?? max(stored.version(of: node), told)
+        }
+        return SeenVersions(highest)
     }
 }

@@ -51,11 +51,11 @@ extension ReplicationEngine {
         listReplicas()
     }
 
-    /// Whether the store has this node, all members and their common version, so that a restart knows them.
+    /// Whether the store has this node, all members and their versions, so that a restart knows them.
     package var isRosterStored: Bool {
         let roster: Roster = gc.state.roster
         return roster.knows(own.id.origin) && gc.keeper.complete(roster) == roster
-            && gc.state.commonVersion == commonVersion
+            && gc.state.versions == seenVersions
     }
 
     /// Whether a walk can bring a roster. Version 1 has none.
@@ -95,7 +95,7 @@ extension ReplicationEngine {
             gc.admission.noteAgreement()
         }
         let amendment = gc.keeper.amendment(
-            of: gc.state, table, isSynced: mayLead, hasCompared: lacksOnlyAbsent, commonVersion: commonVersion,
+            of: gc.state, table, isSynced: mayLead, hasCompared: lacksOnlyAbsent, versions: seenVersions,
             wallMilliseconds: gc.wallMilliseconds, at: now)
         return (amendment.map { [.collect($0)] } ?? []) + reportHoldups(at: now) + advanceRound(at: now)
     }
@@ -143,6 +143,7 @@ extension ReplicationEngine {
         let local: NodeID = own.id.origin
         let replicas: [Roster.Replica] = roster.replicas.filter { $0.nodeID != local }
         gc.others = (replicas, replicas.map(\.nodeID))
+        table.versions.replicaSum = replicas.reduce(local.rawValue) { $0 ^ $1.nodeID.rawValue }
     }
 
     /// Reports a replica once, when tombstones wait for it and it has missed three rounds.

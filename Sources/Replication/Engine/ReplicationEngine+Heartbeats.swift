@@ -54,7 +54,7 @@ extension ReplicationEngine {
             stream: own.id, head: own.head, summary: summary, isReady: isReady && !isLeaving,
             isSynced: isSynced, isBlank: readiness.isBlank,
             missesNodes: !proof.holds && versions.hasGC && missesNodes,
-            isVersionCommon: versions.carriesRecords && gc.state.commonVersion >= versions.upperBound,
+            isLivesVersionCommon: gc.state.commonVersion >= ReplicationMessage.livesVersion, versionClaim: versionClaim,
             witness: hearsAll(at: now) ? membersSum : nil, cluster: own.unfounded,
             others: others.filter { !mayLackRows(of: $0.stream.origin) },
             mark: gc.state.mark)

@@ -134,9 +134,9 @@ package struct Fence: Sendable {
         _ request: GCRequest, on rows: inout Rows, at wall: WallReading
     ) throws(Rows.Failure) -> GCAnswer {
         switch request {
-        case .amend(let roster, let absences, let commonVersion):
+        case .amend(let roster, let absences, let versions):
             state.roster.join(roster)
-            state.commonVersion = commonVersion ?? state.commonVersion
+            state.versions = versions ?? state.versions
             state.absences = absences ?? state.absences
         case .meet(let peer):
             // The retention of a replica that this node has never met counts from the peer's time.

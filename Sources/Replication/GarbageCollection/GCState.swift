@@ -19,9 +19,8 @@ package struct GCState: Hashable, Sendable {
     /// The time of the floor in the last proposal. Creates follow it, since this node may miss the end of that round.
     /// Other nodes ignore this part.
     package internal(set) var proposed = HybridTime.zero
-    /// A version of replication that all replicas were seen to speak, so also those that have stopped since; 0: none.
-    /// Walks do not carry it.
-    package internal(set) var commonVersion: UInt8 = 0
+    /// The versions of replication that the replicas speak. Walks do not carry them.
+    var versions = SeenVersions()
     /// A hash of roster and floor. Walks exchange the states only if their digests differ.
     private(set) var digest: UInt64 = 0
     /// A hash of the floor and the roster's amendments, for heartbeats; 0: there are none.
@@ -29,6 +28,9 @@ package struct GCState: Hashable, Sendable {
 
     /// The state of a new database.
     package init() {}
+
+    /// A version of replication that all replicas were seen to speak, so also those that have stopped since; 0: none.
+    package var commonVersion: UInt8 { versions.common.version }
 
     /// Whether so many nodes are named that no round can add more. Garbage collection has stopped then.
     package var isFull: Bool { roster.isFull || buried.isFull }
@@ -45,7 +47,7 @@ package struct GCState: Hashable, Sendable {
         case .roster: roster != other.roster
         case .floor: floor != other.floor
         case .buried: buried != other.buried
-        case .absences: absences != other.absences || commonVersion != other.commonVersion
+        case .absences: absences != other.absences || versions != other.versions
         case .proposed: proposed != other.proposed
         }
     }
@@ -64,14 +66,14 @@ package struct GCState: Hashable, Sendable {
     }
 
     /// The bytes of one part on disk. Earlier releases refuse a file with another part, and ignore the end of a part. So
-    /// `commonVersion` follows the absences.
-    package func stored(_ part: Part) -> [UInt8] { encoded(part) + (part == .absences ? [commonVersion] : []) }
+    /// `versions` follows the absences.
+    package func stored(_ part: Part) -> [UInt8] { encoded(part) + (part == .absences ? versions.encoded : []) }
 
     /// Replaces one part. Throws for bytes that neither `encoded` nor `stored` has made.
     package mutating func decode(_ part: Part, from bytes: [UInt8]) throws {
         var reader = ByteReader(bytes)
         try decode(part, from: &reader)
-        if part == .absences, !reader.isAtEnd { commonVersion = try reader.integer() }
+        if part == .absences, !reader.isAtEnd { versions = try SeenVersions(from: &reader) }
     }
 
     mutating func decode(_ part: Part, from reader: inout ByteReader) throws {

@@ -47,10 +47,10 @@ struct RosterKeeper: Sendable {
     /// What the store should note, at most once a second; `nil`: nothing. Only a synced node renames, or evicts a replaced
     /// replica. `hasCompared`: the node knows its cluster, and the data of all peers is here.
     mutating func amendment(
-        of state: GCState, _ table: PeerTable, isSynced: Bool, hasCompared: Bool, commonVersion: UInt8,
+        of state: GCState, _ table: PeerTable, isSynced: Bool, hasCompared: Bool, versions: SeenVersions,
         wallMilliseconds: Int64, at now: EngineInstant
     ) -> GCRequest? {
-        guard let local, now >= notBefore || commonVersion != state.commonVersion else { return nil }
+        guard let local, now >= notBefore || versions.common.version != state.commonVersion else { return nil }
         notBefore = now + Self.interval / 2
         var roster = complete(state.roster)
         if roster.isOut(local.nodeID) {
@@ -84,10 +84,10 @@ struct RosterKeeper: Sendable {
                 absences.raise(to: Stamp(time: since, origin: replica.nodeID))
             }
         }
-        guard roster != state.roster || absences != state.absences || commonVersion != state.commonVersion else {
+        guard roster != state.roster || absences != state.absences || versions != state.versions else {
             return nil
         }
-        return .amend(roster, absences: absences, commonVersion: commonVersion)
+        return .amend(roster, absences: absences, versions: versions)
     }
 
     private func isExpired(_ node: NodeID, after absence: Duration, at now: EngineInstant) -> Bool {

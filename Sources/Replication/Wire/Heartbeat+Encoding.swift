@@ -5,10 +5,11 @@ internal import Transport
 ///
 ///     origin u64, start, head, root u128, count, wall clock in ms since 1970
 ///                   In version 2 the wall clock is sent as its exclusive or with `start`, which is a time too.
-///     flags u8      bit 0: ready, bit 1: synced, bit 2: blank, bit 6: misses nodes, bit 7: its version is common
+///     flags u8      bit 0: ready, bit 1: synced, bit 2: blank, bit 6: misses nodes, bit 7: version 4 is common
 ///     witness       with bit 3: u64 in version 1, and its lower half in version 2
 ///     cluster       with bit 4: see `ClusterIdentity`
 ///     mark u32      with bit 5, from version 2 on; otherwise the mark is 0
+///     claim         in version 5: the common version u8, the sum of its replicas u64; see `SeenVersions.Claim`
 ///     to the end    heads of others: origin u64, start, head
 extension ReplicationMessage.Heartbeat {
     func append(to bytes: inout [UInt8], version: UInt8) {
@@ -25,7 +26,7 @@ extension ReplicationMessage.Heartbeat {
         bytes.append(
             UInt8(
                 bits: isReady, isSynced, isBlank, witness != nil, cluster != nil, mark != nil, missesNodes,
-                isVersionCommon))
+                isLivesVersionCommon))
         if let witness {
             if version == 1 {
                 bytes.append(bigEndian: witness)
@@ -35,6 +36,10 @@ extension ReplicationMessage.Heartbeat {
         }
         cluster?.append(to: &bytes)
         if let mark { bytes.append(bigEndian: mark) }
+        if version >= ReplicationMessage.deltasVersion, let versionClaim {
+            bytes.append(versionClaim.version)
+            bytes.append(bigEndian: versionClaim.replicaSum)
+        }
         for other in others {
             bytes.append(bigEndian: other.stream.origin.rawValue)
             append(other.stream.start, other.head)
@@ -54,12 +59,15 @@ extension ReplicationMessage.Heartbeat {
         self.init(
             stream: own.stream, head: own.head, summary: summary, wallMilliseconds: wallMilliseconds,
             isReady: flags & 1 != 0, isSynced: flags & 2 != 0, isBlank: flags & 4 != 0, missesNodes: flags & 64 != 0,
-            isVersionCommon: flags & 128 != 0)
+            isLivesVersionCommon: flags & 128 != 0)
         if flags & 8 != 0 {
             witness = version == 1 ? try reader.integer(UInt64.self) : UInt64(try reader.integer(UInt32.self))
         }
         if flags & 16 != 0 { cluster = try ClusterIdentity(from: &reader) }
         if version == 1 { mark = nil } else if flags & 32 != 0 { mark = try reader.integer(UInt32.self) }
+        if version >= ReplicationMessage.deltasVersion {
+            versionClaim = SeenVersions.Claim(version: try reader.integer(), replicaSum: try reader.integer())
+        }
         while !reader.isAtEnd { others.append(try streamHead()) }
     }
 }

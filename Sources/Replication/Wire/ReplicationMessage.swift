@@ -56,8 +56,10 @@ package enum ReplicationMessage: Hashable, Sendable {
         package var isBlank = false
         /// The sender is not synced, and knows of a node that it has not met. Release 0.2.0 neither sets nor reads this.
         package var missesNodes = false
-        /// The sender's `GCState.commonVersion` is its highest one. Releases up to 0.3.0 neither set nor read this.
-        package var isVersionCommon: Bool = false
+        /// All replicas speak version 4, as far as the sender knows. Releases up to 0.3.0 neither set nor read this.
+        package var isLivesVersionCommon: Bool = false
+        /// The same for a later version. Only a heartbeat of version 5 has it.
+        package var versionClaim: SeenVersions.Claim?
         /// The members for which the sender is a witness: all data that each of them had a few seconds ago is at the
         /// sender, by their own messages. The value is the exclusive or of their ids and the
         /// sender's; `nil`: it is no witness.
@@ -138,8 +140,9 @@ package enum ReplicationMessage: Hashable, Sendable {
 
     /// The bytes of a heartbeat.
     package static func encode(_ heartbeat: Heartbeat, version: UInt8 = versions.upperBound) -> [UInt8] {
-        var bytes = [min(version, 2), Kind.heartbeat.rawValue]
-        heartbeat.append(to: &bytes, version: version)
+        let layout: UInt8 = version >= deltasVersion && heartbeat.versionClaim != nil ? deltasVersion : min(version, 2)
+        var bytes = [layout, Kind.heartbeat.rawValue]
+        heartbeat.append(to: &bytes, version: layout)
         return bytes
     }
 

@@ -42,7 +42,9 @@ extension World {
     /// As in the REST API: the node declares the fields, and every replica can carry records.
     private func takesRecord(_ kind: WriteKind, on node: SimulatedNode) -> Bool {
         if case .update(_, completed: _?) = kind, !node.declaration.hasCompleted { return false }
-        let versions: [UInt8] = [ReplicationMessage.livesVersion, ReplicationMessage.recordsVersion]
+        let versions: [UInt8] = [
+            ReplicationMessage.deltasVersion, ReplicationMessage.livesVersion, ReplicationMessage.recordsVersion,
+        ]
         node.replica.knowledge.commonVersion = versions.first { admits($0, on: node) } ?? 0
         return node.declaration != .none && node.replica.knowledge.commonVersion > 0
     }
@@ -52,8 +54,11 @@ extension World {
         guard version <= node.versions.upperBound,
             version < ReplicationMessage.livesVersion || !options.without.contains(.lives)
         else { return false }
-        return node.replica.recordVersion >= version || options.without.contains(.recordGate)
-            || node.process?.core.replication.replicas(before: version) == []
+        if node.replica.recordVersion >= version || options.without.contains(.recordGate) { return true }
+        if version > ReplicationMessage.livesVersion {
+            return node.process?.withCore { $0.replication.isCommon(version) } == true
+        }
+        return node.process?.core.replication.replicas(before: version) == []
     }
 
     /// `false` when the database refuses the work at once.
@@ -101,6 +106,9 @@ extension World {
         }
         node.disk.isCommitting = false
         stats.commits += 1
+        let checked: UInt8 = min(node.replica.knowledge.commonVersion, ReplicationMessage.livesVersion)
+        node.replica.knowledge.commonVersion =
+            admits(ReplicationMessage.deltasVersion, on: node) ? ReplicationMessage.deltasVersion : checked
         node.replica.knowledge.isProved =
             options.without.contains(.shareWriter) || node.process?.withCore { $0.replication.needsProof } == false
         let results = node.replica.commitTransaction(at: reading(node))
