@@ -261,7 +261,7 @@ struct OpeningTests {
     @Test("A file of a later version is refused and stays as it was")
     func newer() async throws {
         await (try Store.open(.test(path))).close()
-        let newer = Int(Schema.livesVersion) + 1
+        let newer = Int(Schema.latestVersion) + 1
         try make("PRAGMA user_version = \(newer)")
         try expectUntouched { $0 == .newerVersion(path: path, found: newer, supported: newer - 1) }
     }

@@ -268,9 +268,8 @@ extension RecordTable {
     /// header, so the rows count too.
     static func recordVersion(_ connection: borrowing Connection) throws(StoreError) -> UInt8 {
         let stated: Int64 = try connection.integer("PRAGMA user_version")
-        guard stated < Schema.recordsVersion else {
-            return stated < Schema.livesVersion ? ReplicationMessage.recordsVersion : ReplicationMessage.livesVersion
-        }
+        let forms: ClosedRange<UInt8> = ReplicationMessage.recordsVersion...ReplicationMessage.deltasVersion
+        if let form = forms.last(where: { Schema.version(withRecordsOf: $0) <= stated }) { return form }
         // A file of 0.2.0 lacks these tables.
         func has(_ condition: String) -> Bool {
             ["acs_records", "acs_tombstones", "acs_rescued"].contains {
@@ -278,6 +277,7 @@ extension RecordTable {
             }
         }
         guard has("1") else { return 0 }
+        if has("substr(bytes, 2, 1) >= x'04'") { return ReplicationMessage.deltasVersion }
         return has("substr(bytes, 2, 1) >= x'02'") ? ReplicationMessage.livesVersion : ReplicationMessage.recordsVersion
     }
 

@@ -24,10 +24,9 @@ extension Schema {
         return records > 0 ? version(withRecordsOf: records) : found
     }
 
-    /// The version of a file that has held a record of this `wireVersion`.
-    static func version(withRecordsOf wireVersion: UInt8) -> Int32 {
-        wireVersion < ReplicationMessage.livesVersion ? recordsVersion : livesVersion
-    }
+    /// The version of a file that has held a record of this `wireVersion`: 7, 8 or 9. These have the same tables, and keep
+    /// out the releases that cannot read the record.
+    static func version(withRecordsOf wireVersion: UInt8) -> Int32 { Int32(wireVersion) + 4 }
 
     /// Makes the header of a node's file say what its tables show. Runs within the caller's transaction.
     static func restoreHeader(_ connection: borrowing Connection, path: String) throws(StoreError) {

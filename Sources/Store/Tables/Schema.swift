@@ -8,10 +8,8 @@ enum Schema {
     static let applicationID: Int32 = 0x6163_7379
     /// The number of the last migration (PRAGMA user_version).
     static let version: Int32 = 6
-    /// The version of a file that has held a record. It has the same tables, and keeps 0.2.0 from opening the file.
-    static let recordsVersion: Int32 = 7
-    /// The same for a record that 0.3.0 cannot read.
-    static let livesVersion: Int32 = 8
+    /// The highest version that this program opens.
+    static let latestVersion: Int32 = version(withRecordsOf: ReplicationMessage.deltasVersion)
 
     /// Brings a blank database, the seed's, or an older one of this program to `version`. Runs within the caller's
     /// transaction, which reads all rows before it commits, so that a refused file stays as it was. Returns `true` if
@@ -41,8 +39,8 @@ enum Schema {
     }
 
     static func checkVersion(_ found: Int32, path: String) throws(StoreError) {
-        guard found <= livesVersion else {
-            throw .newerVersion(path: path, found: Int(found), supported: Int(livesVersion))
+        guard found <= latestVersion else {
+            throw .newerVersion(path: path, found: Int(found), supported: Int(latestVersion))
         }
     }
 

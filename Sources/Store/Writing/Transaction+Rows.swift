@@ -222,7 +222,7 @@ extension Transaction {
         }
         changes.tree.append(RowChange(old: old.map(entry), new: new.map(entry)))
         if let record = new?.encoded.record {
-            if state.recordVersion < ReplicationMessage.livesVersion {
+            if state.recordVersion < ReplicationMessage.deltasVersion {
                 state.recordVersion = max(state.recordVersion, record.wireVersion)
             }
             if old == nil, !record.isDeleted, Conflict.isKey(record.key) { changes.conflictCount += 1 }
