@@ -34,6 +34,8 @@ package final class SteppedStore {
     package var streamStart: UInt64 { opened.streamStart }
     /// See `Store.damageCount`.
     package var damageCount: Int { opened.rows.shared.damageCount }
+    /// See `Store.rescuedCount`.
+    package var rescuedCount: Int { opened.rows.shared.rescuedCount }
     /// See `Store.recordVersion`.
     package var recordVersion: UInt8 { opened.rows.shared.recordVersion }
     /// See `Store.nextExpiry`.

@@ -32,7 +32,7 @@ package struct SimulateCommand: AsyncParsableCommand {
         discussion: examples,
         subcommands: [
             SimulateRunCommand.self, SimulatePlanCommand.self, SimulatePausesCommand.self, SimulateChurnCommand.self,
-            SimulateMutationsCommand.self, SimulateTransportsCommand.self,
+            SimulateShopsCommand.self, SimulateMutationsCommand.self, SimulateTransportsCommand.self,
         ],
         defaultSubcommand: SimulateRunCommand.self, helpNames: CommandLineNames.help)
 

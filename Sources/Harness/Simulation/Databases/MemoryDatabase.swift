@@ -55,6 +55,8 @@ final class MemoryDatabase: NodeDatabase {
 
     func rescued(_ key: RowKey) -> UserRecord? { replica.rescued[key] }
 
+    var rescuedCount: Int { replica.rescued.count }
+
     func submit(_ work: DatabaseWork) -> DatabaseResult? {
         guard !stall.isStalled else { return DatabaseResult(work: work, outcome: .failed(.diskHangs)) }
         switch work {
@@ -125,6 +127,13 @@ final class MemoryDatabase: NodeDatabase {
     }
 
     func copy(seed: UInt64) -> any NodeDatabase { MemoryDatabase(replica) }
+
+    func restored(as id: NodeID, seed: UInt64) -> any NodeDatabase {
+        let copy = MemoryDatabase(replica)
+        copy.replica.nodeID = id
+        copy.members = members
+        return copy
+    }
 
     /// A batch has an outcome for each of its records.
     private func applyAll(_ work: DatabaseWork, _ wall: WallReading) -> [DatabaseResult.Outcome] {

@@ -74,6 +74,8 @@ protocol NodeDatabase: Replica, AnyObject {
     func read(_ key: ByteString) -> FoundRow?
     /// The rescued copy of a record; `nil` also where it cannot be read now.
     func rescued(_ key: RowKey) -> UserRecord?
+    /// The number of rescued copies, while a process runs.
+    var rescuedCount: Int { get }
     /// Rows of local commits that the peers have not been told of yet.
     var committed: BatchQueue<EncodedRow> { get }
 
@@ -93,6 +95,8 @@ protocol NodeDatabase: Replica, AnyObject {
     func end(_ end: ProcessEnd, _ rest: LastCommit, at wall: WallReading) -> [DatabaseResult]
     /// A database with a copy of the current files.
     func copy(seed: UInt64) -> any NodeDatabase
+    /// A copy with a new id, as `restore` makes it from a backup.
+    func restored(as id: NodeID, seed: UInt64) -> any NodeDatabase
 }
 
 /// See `StoreConfiguration.commonVersion` and `isProved`.
@@ -197,6 +201,8 @@ struct ClientWrite: Sendable {
     var request: UInt64?
     /// What the write also does to the counter and the set of each record.
     var tally: Tally?
+    /// The whole write, in place of `kind`.
+    var record: RecordWrite?
 
     var namesText: Bool {
         switch kind {
@@ -207,6 +213,7 @@ struct ClientWrite: Sendable {
 
     /// The writes of records, as the REST API would give them to the store.
     var recordWrites: [RecordWrite] {
+        if let record { return [record] }
         let action: RecordWrite.Action =
             switch kind {
             case .create: tally?.isUpsert == true ? .upsert : .create

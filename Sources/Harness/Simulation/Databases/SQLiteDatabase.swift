@@ -175,6 +175,16 @@ final class SQLiteDatabase: NodeDatabase {
             checkpointPages: checkpointPages, without: without)
     }
 
+    func restored(as id: NodeID, seed: UInt64) -> any NodeDatabase {
+        let copy = SQLiteDatabase(
+            nodeID: id, cluster: firstCluster, of: clusterName, on: disk.copy(seed: seed),
+            checkpointPages: checkpointPages, without: without)
+        let isDone: Bool = copy.disk.take() && copy.run("UPDATE node SET node_id = \(Int64(bitPattern: id.rawValue))")
+        precondition(isDone, "the copy of \(nodeID) does not take a new id")
+        copy.disk.endProcess()
+        return copy
+    }
+
     // MARK: Reading
 
     var cluster: ClusterIdentity { store?.cluster ?? firstCluster }
@@ -224,6 +234,8 @@ final class SQLiteDatabase: NodeDatabase {
     }
 
     func rescued(_ key: RowKey) -> UserRecord? { disk.undisturbed { try? store?.rescued(key) } }
+
+    var rescuedCount: Int { store?.rescuedCount ?? 0 }
 
     var committed: BatchQueue<EncodedRow> { store?.committed ?? none }
 

@@ -6,7 +6,7 @@ package import Transport
 /// store with it, and simulated nodes use it as their database.
 package struct MemoryReplica: Replica, Sendable {
     /// The node that its writes are stamped with.
-    package let nodeID: NodeID
+    package internal(set) var nodeID: NodeID
     /// All rows by the text of their keys, tombstones included. No todo may have the text of a record's key.
     package private(set) var rows: [ByteString: EncodedRow] = [:]
     /// See `Store.recordVersion`.

@@ -218,7 +218,7 @@ extension World {
             stopRetired(index)
         case .handedOver(let end):
             nodes[index].handOver = end
-            if end == .safe { checkHandOver(of: nodes[index]) }
+            if end == .safe, options.hasCheckers { checkHandOver(of: nodes[index]) }
         case .walkFailed:
             stats.walks += 1
             stats.failedWalks += 1

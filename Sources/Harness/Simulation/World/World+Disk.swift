@@ -39,6 +39,18 @@ extension World {
         return commit(.write(write), on: index)
     }
 
+    /// Any write of a record, in a world without checkers. No answer comes if the process ends first.
+    func write(_ record: RecordWrite, on index: Int, then reply: @escaping (DatabaseResult.Outcome) -> Void) {
+        let kind: WriteKind = .update(text: nil, completed: nil)
+        guard isServing(index), takesRecord(kind, on: nodes[index]) else { return reply(.refused(nil)) }
+        let request: UInt64 = sessions.nextRequest()
+        sessions.answers[request] = { _, outcome in reply(outcome) }
+        let write = ClientWrite(
+            key: record.key.text, kind: kind, isConditional: false, askedAt: now,
+            arrival: reading(nodes[index]).milliseconds, request: request, record: record)
+        commit(.write(write), on: index)
+    }
+
     /// As in the REST API: the node declares the fields, and every replica can carry records.
     private func takesRecord(_ kind: WriteKind, on node: SimulatedNode) -> Bool {
         if case .update(_, completed: _?) = kind, !node.declaration.hasCompleted { return false }
@@ -174,12 +186,12 @@ extension World {
     }
 
     func answer(_ result: DatabaseResult, on index: Int) {
-        if !options.hasCheckers, case .write = result.work { return }
         note(result, isAcknowledged: !result.isLate, on: nodes[index])
         guard !result.isLate else { return }
         if case .write(let write) = result.work {
             checkAnswerTime(of: write, on: nodes[index])
             write.request.flatMap { sessions.answers.removeValue(forKey: $0) }?(self, result.outcome)
+            guard options.hasCheckers else { return }
         }
         switch (result.work, result.outcome) {
         case (.write, .written(let encoded, _)):
@@ -206,6 +218,7 @@ extension World {
     /// Enters a client's write into the ledger: an acknowledged one, or one that may be durable although the client got
     /// no answer.
     func note(_ result: DatabaseResult, isAcknowledged: Bool, on node: SimulatedNode) {
+        guard options.hasCheckers else { return }
         if case .sweep = result.work { return noteSweep(result, on: node) }
         guard case .write(let write) = result.work else { return }
         tallies.note(write, result, isAcknowledged: isAcknowledged)
@@ -302,7 +315,7 @@ extension World {
 
     /// The table of the declared collection shows the node's records, and nothing else.
     func checkTable(of node: SimulatedNode) {
-        guard !node.disk.isDamaged, node.files?.tableDiffers() == true else { return }
+        guard options.hasCheckers, !node.disk.isDamaged, node.files?.tableDiffers() == true else { return }
         violate(.store, "the table of \(node.name) differs from its records")
     }
 

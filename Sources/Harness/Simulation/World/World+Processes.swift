@@ -18,7 +18,7 @@ extension World {
         let knownMembers = options.without.contains(.memory) ? [] : node.replica.knownMembers()
         node.process = start
         node.process?.fullSeeds = fullSeeds(beside: node)
-        node.process?.promised = heldByAllOpen(besides: index)
+        if options.hasCheckers { node.process?.promised = heldByAllOpen(besides: index) }
         let holders = openNodes(besides: index)
         node.process?.holders = holders.map(\.nodeID)
         node.process?.promisers = holders.map(\.index).filter { other in

@@ -1,0 +1,66 @@
+/// The figures of a `ShopStudy`, and the goals that they miss.
+package struct ShopReport: Sendable {
+    /// The office's database at the end of a day, and the counts of all sites up to then.
+    package struct Night: Sendable {
+        /// The encoded records, also the expired ones, without tombstones.
+        package var dataBytes: Int = 0
+        /// Records that clients see.
+        package var livingCount: Int = 0
+        /// Records that wait for a sweep.
+        package var expiredCount: Int = 0
+        /// Deleted and swept records.
+        package var tombstoneCount: Int = 0
+        /// Entries of the set.
+        package var elementCount: Int = 0
+        /// Entries of all counters.
+        package var shareCount: Int = 0
+        /// Packets and exchanges, without the headers of the network.
+        package var sentBytes: Int = 0
+        /// Writes that clients have sent.
+        package var writeCount: Int = 0
+        /// Requests that a running node has not carried out.
+        package var refusalCount: Int = 0
+        /// Days at whose end the office was not synced.
+        package var unsyncedDayCount: Int = 0
+        /// The rescued records that the sites had when they last ran.
+        package var rescuedCount: Int = 0
+    }
+
+    /// The day with which `growth` compares the last one.
+    package static let baseDay: Int = 100
+    private static let maxGrowth: Double = 1.2
+    private static let maxFaultCount: Int = 20
+
+    /// From day 1 on.
+    package internal(set) var nights: [Night] = []
+    private var faults: [(day: Int, text: String)] = []
+
+    /// The data for each living record now, as a multiple of that on `baseDay`; `nil` up to that day. Both are means
+    /// over the month before, since the size rises and falls with each compaction and accident.
+    package var growth: Double? {
+        func size(_ nights: ArraySlice<Night>) -> Double {
+            let month: ArraySlice<Night> = nights.suffix(ShopStudy.monthDays)
+            let living: Int = month.reduce(0) { $0 + $1.livingCount }
+            return Double(month.reduce(0) { $0 + $1.dataBytes }) / Double(max(living, 1))
+        }
+        return nights.count > Self.baseDay ? size(nights[...]) / max(size(nights.prefix(Self.baseDay)), 1) : nil
+    }
+
+    /// The first broken promises, and all missed goals.
+    package var misses: [String] {
+        var misses: [String] = faults.map { "day \($0.day): \($0.text)" }
+        guard let last = nights.last else { return misses }
+        if last.refusalCount > 0 { misses.append("refused writes: \(last.refusalCount)") }
+        if last.unsyncedDayCount > 0 {
+            misses.append("days on which the office was not synced: \(last.unsyncedDayCount)")
+        }
+        if let growth, growth > Self.maxGrowth { misses.append("the data has grown more than \(Self.maxGrowth) times") }
+        return misses
+    }
+
+    mutating func note(_ found: [String], on day: Int) {
+        for text in found where faults.count < Self.maxFaultCount && !faults.contains(where: { $0.text == text }) {
+            faults.append((day, text))
+        }
+    }
+}

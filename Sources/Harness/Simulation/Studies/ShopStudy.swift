@@ -1,0 +1,235 @@
+internal import ACSCluster
+internal import ACSMembership
+internal import ACSReplication
+internal import Transport
+
+/// An office that always runs, and ten shops that restart daily and are never all up together.
+///
+/// docs/internals/simulation.md has the method. `ShopLedger` takes the place of the world's checkers, whose ledgers would
+/// grow with each write.
+package final class ShopStudy {
+    private enum Link { case up, downAtFirst, down }
+
+    private struct Shop {
+        /// It does not reach the others before this day.
+        var returnDay: Int = 0
+        var sellsWhileAway: Bool = false
+        /// It has not delivered its writes since its eviction.
+        var wasEvicted: Bool = false
+        /// Its file is a backup that has not met the others yet.
+        var isOutdated: Bool = false
+        var isEmpty: Bool = true
+        var rescuedCount: Int = 0
+    }
+
+    static let office: Int = 0
+    static let shops: Range<Int> = 1..<11
+    static let dayMilliseconds: Int64 = 30_000
+    /// The calendar of accidents repeats after so many days.
+    static let monthDays: Int = 30
+    private static let shift: Duration = .seconds(5)
+    /// A shop that does not serve this long after its start refuses its first sale.
+    private static let patience: Duration = .seconds(3)
+
+    /// The figures so far.
+    package private(set) var report = ShopReport()
+    private let world: World
+    private let clients: ShopClients
+    private let diskMonths: Int
+    private var sites = [Shop](repeating: Shop(), count: ShopStudy.shops.upperBound)
+    private var backup: (shop: Int, file: any NodeDatabase)?
+
+    private var day: Int { clients.day }
+    private var isOfficeRestarted: Bool { day % Self.monthDays == 1 }
+
+    /// Runs day 0, on which the shops join in turns. Takes transport, store and switches from `options`.
+    /// One month in `diskMonths` has an empty disk and a restored backup, each of which brings a new node id.
+    package init(_ options: WorldOptions, seed: UInt64, diskMonths: Int = 1, watch: ((String) -> Void)? = nil) {
+        var options: WorldOptions = options
+        options.nodeCount = Self.shops.upperBound
+        options.hasCheckers = false
+        options.faults.loss = 0.005
+        options.faults.delay = .milliseconds(2)...(.milliseconds(15))
+        options.faults.clockSpread = .milliseconds(50)
+        options.replication.tombstoneRetention = .milliseconds(7 * Self.dayMilliseconds)
+        // A node without a link waits this long before it serves, and the default would outlast a shift.
+        options.membership.joining.joinTimeout = .seconds(1)
+        world = World(options, seed: seed, watch: watch)
+        clients = ShopClients(world)
+        self.diskMonths = diskMonths
+        // Two shops become seeds too, once they exist.
+        world.removedSeeds = Set(Self.shops)
+        start(Self.office)
+        // The founding of a cluster takes two nodes that have run for 6 s, which is longer than a shift.
+        start(Self.shops.lowerBound)
+        pass(.seconds(15))
+        clients.stock()
+        world.leave(Self.shops.lowerBound)
+        pass(.seconds(3))
+        runShifts()
+        world.removedSeeds = []
+    }
+
+    /// Runs the next day, and adds it to the report.
+    package func runDay() {
+        clients.day += 1
+        world.say("day \(day)")
+        causeAccident()
+        runShifts()
+        report.nights.append(inspectOffice())
+    }
+
+    /// Lets all sites run together for the first time. They must become equal, with every acknowledged write.
+    package func finish() {
+        clients.day += 1
+        for shop in Self.shops { start(shop) }
+        var wereEqual: Bool = false
+        for _ in 0..<Self.dayMilliseconds / 100 {
+            pass(.milliseconds(100))
+            wereEqual = wereEqual || world.areEqual && world.areSynced
+        }
+        for shop in Self.shops { clients.noteDelivery(from: shop, through: day, wasEvicted: sites[shop].wasEvicted) }
+        _ = inspectOffice()
+        if !wereEqual { report.note(["the sites do not become equal and synced"], on: day) }
+    }
+
+    // MARK: Nights
+
+    private func causeAccident() {
+        let shop: Int = world.pick(Self.shops)
+        let losesDisks: Bool = (day / Self.monthDays).isMultiple(of: diskMonths)
+        switch day % Self.monthDays {
+        case 1:
+            // No shop runs now, so the office starts without a proof.
+            world.end(Self.office, world.chance(0.5) ? .closed : .powerCut)
+            start(Self.office)
+        case 4 where losesDisks:
+            replaceDisk(of: shop, with: nil)
+            sites[shop].isEmpty = true
+        // The restored backup is 2 or 12 days old.
+        case 6 where backup == nil, 26 where world.chance(0.5):
+            let id = NodeID(world.generator.next() | 1)
+            backup = (shop, world.nodes[shop].replica.restored(as: id, seed: world.diskGenerator.next()))
+        case 8:
+            guard let taken = backup.take(), losesDisks else { return }
+            replaceDisk(of: taken.shop, with: taken.file)
+            sites[taken.shop].isOutdated = true
+        case 12:
+            world.evict(world.nodes[shop].nodeID, on: Self.office)
+            sites[shop].returnDay = day + (world.chance(0.5) ? 3 : 10)
+            sites[shop].sellsWhileAway = world.chance(0.5)
+            sites[shop].wasEvicted = true
+        default: break
+        }
+    }
+
+    private func replaceDisk(of shop: Int, with file: (any NodeDatabase)?) {
+        world.say("\(world.nodes[shop].name) gets \(file == nil ? "an empty disk" : "a backup")")
+        world.discardDatabase(of: shop, for: file, isExempt: false)
+        clients.ledger.noteLostDisk(of: shop)
+    }
+
+    private func inspectOffice() -> ShopReport.Night {
+        let office: SimulatedNode = world.nodes[Self.office]
+        var night = ShopReport.Night()
+        var living: [UserRecord] = []
+        for row in office.replica.rows.values where !row.header.isDeleted {
+            night.dataBytes += row.bytes.count
+            guard let record = row.record, !Conflict.isKey(record.key) else { continue }
+            if record.isAlive(at: world.trueMilliseconds) { living.append(record) } else { night.expiredCount += 1 }
+            if record.key == ShopClients.customers {
+                night.elementCount += record.entries.count
+            } else {
+                night.shareCount += record.entries.count
+            }
+        }
+        report.note(clients.judge(living), on: day)
+        let isSynced: Bool = office.process?.withCore { $0.replication.isSynced } == true
+        if !isSynced { world.say("the office is NOT SYNCED") }
+        night.livingCount = living.count
+        night.tombstoneCount = office.replica.gc.tombstoneCount
+        night.sentBytes = world.stats.packetBytes + world.stats.exchangeBytes
+        night.writeCount = clients.writeCount
+        night.refusalCount = clients.refusalCount
+        night.unsyncedDayCount = (report.nights.last?.unsyncedDayCount ?? 0) + (isSynced ? 0 : 1)
+        night.rescuedCount = sites.reduce(office.replica.rescuedCount) { $0 + $1.rescuedCount }
+        return night
+    }
+
+    // MARK: Days
+
+    private func runShifts() {
+        for (turn, shop) in Self.shops.shuffled(using: &world.generator).enumerated()
+        where day >= sites[shop].returnDay || sites[shop].sellsWhileAway {
+            after(.milliseconds(1_000 + 2_200 * turn + world.pick(0..<500))) { $0.open(shop) }
+        }
+        after(.milliseconds(world.pick(4_000..<26_000))) { $0.clients.deleteOrders() }
+        pass(.milliseconds(Self.dayMilliseconds))
+        for shop in Self.shops where world.nodes[shop].process != nil {
+            report.note(["\(world.nodes[shop].name) does not stop"], on: day)
+            world.kill(shop)
+        }
+        world.network.mendAll(at: world.now)
+    }
+
+    private func chooseLink(of shop: Int) -> Link {
+        if day < sites[shop].returnDay { return .down }
+        // An empty node has nothing to sell, and a restarted office cannot be synced without a word from each shop.
+        if sites[shop].isEmpty || isOfficeRestarted { return .up }
+        guard world.chance(sites[shop].isOutdated ? 0.5 : 0.08) else { return .up }
+        return world.chance(0.5) ? .down : .downAtFirst
+    }
+
+    private func open(_ shop: Int) {
+        let link: Link = chooseLink(of: shop)
+        if link != .up { setLink(of: shop, isUp: false) }
+        if link == .downAtFirst { after(.seconds(3)) { $0.setLink(of: shop, isUp: true) } }
+        start(shop)
+        sellOnceReady(in: shop, by: world.now + Self.patience)
+        // A till that acted on an outdated file would contradict its own later writes, with no single right result.
+        let errands: [ShopClients.Errand] =
+            sites[shop].isOutdated && link != .up ? [.sale, .login] : ShopClients.Errand.allCases + [.door]
+        for (turn, errand) in errands.shuffled(using: &world.generator).enumerated() {
+            after(Self.patience + .milliseconds(320 * turn + world.pick(0..<250))) { $0.clients.run(errand, in: shop) }
+        }
+        after(Self.shift) { $0.close(shop, link) }
+    }
+
+    private func sellOnceReady(in shop: Int, by deadline: EngineInstant) {
+        if world.isServing(shop) || world.now >= deadline { return clients.run(.sale, in: shop) }
+        after(.milliseconds(10)) { $0.sellOnceReady(in: shop, by: deadline) }
+    }
+
+    /// The last sale is under way when the process is stopped or killed.
+    private func close(_ shop: Int, _ link: Link) {
+        let isKilled: Bool = world.chance(0.1)
+        clients.run(.sale, in: shop)
+        if link == .up {
+            clients.noteDelivery(from: shop, through: isKilled ? day - 1 : day, wasEvicted: sites[shop].wasEvicted)
+            sites[shop] = Shop(isEmpty: false)
+        }
+        sites[shop].rescuedCount = world.nodes[shop].replica.rescuedCount
+        guard isKilled else { return world.leave(shop) }
+        world.perform(in: .microseconds(world.pick(0..<1_500))) { $0.end(shop, $0.chance(0.5) ? .killed : .powerCut) }
+    }
+
+    private func setLink(of shop: Int, isUp: Bool) {
+        world.say("the link of \(world.nodes[shop].name) is \(isUp ? "up" : "down")")
+        for other in world.nodes.indices where other != shop {
+            for (from, to) in [(shop, other), (other, shop)] {
+                if isUp { world.network.mend(from, to, at: world.now) } else { world.network.cut(from, to) }
+            }
+        }
+    }
+
+    private func start(_ site: Int) {
+        world.nodes[site].files?.declaration.next = .whole
+        world.start(site)
+    }
+
+    private func pass(_ time: Duration) { world.run(until: world.now + time) }
+
+    private func after(_ delay: Duration, _ action: @escaping (ShopStudy) -> Void) {
+        world.perform(in: delay) { [unowned self] _ in action(self) }
+    }
+}
