@@ -4,6 +4,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 
+from .connection import Connection
 from .load import Request
 from .processes import Server, wait_until
 from .records import Catalogue, Fields
@@ -103,3 +104,22 @@ class Cluster(ABC):
         self.servers[node].stop()
         del self.servers[node]
         shutil.rmtree(self._node_directory(node))
+
+
+class MajorityCluster(Cluster):
+    """A system that can change one field of `records.LARGE`, and answer when two nodes have the change."""
+
+    @abstractmethod
+    def put_large(self) -> None: ...
+
+    @abstractmethod
+    def rename_large(self, name: str) -> Connection:
+        """Returns the client's connection."""
+
+    @abstractmethod
+    def rename_request(self) -> Request:
+        """A request that gives the record a new name each time."""
+
+    @abstractmethod
+    def large(self, node: int) -> Fields | None:
+        """The record in the node's own copy."""

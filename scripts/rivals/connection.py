@@ -2,6 +2,7 @@
 import contextlib
 import io
 import socket
+import struct
 from collections.abc import Iterator
 
 from .processes import HOST
@@ -13,6 +14,7 @@ class Connection:
     def __init__(self, port: int) -> None:
         self.port = port
         self._stream: io.BufferedRWPair | None = None
+        self._socket: socket.socket | None = None
 
     @property
     def is_open(self) -> bool:
@@ -25,11 +27,20 @@ class Connection:
                 plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
                 # The file keeps the socket open.
                 self._stream = plain.makefile("rwb")
+                self._socket = plain
         try:
             yield self._stream
         except OSError:
             self.close()
             raise
+
+    def packet_bytes(self) -> int:
+        """The bytes of the open connection's IP packets so far, in both directions. See Linux's `struct tcp_info`."""
+        assert self._socket and self.is_open
+        info = self._socket.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 144)
+        sent, received, segments_out, segments_in = struct.unpack_from("QQII", info, 120)
+        has_timestamps = info[5] & 1
+        return int(sent + received + (segments_out + segments_in) * (52 if has_timestamps else 40))
 
     def close(self) -> None:
         if self._stream is not None:

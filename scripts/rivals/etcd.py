@@ -3,12 +3,13 @@ import json
 from pathlib import Path
 
 from . import protobuf
-from .cluster import JOINER, NODES, Cluster
+from .cluster import JOINER, NODES, MajorityCluster
+from .connection import Connection
 from .grpc import GRPCClient, with_prefix
 from .load import NUMBER, Request
 from .processes import HOST, free_port
 from .protobuf import Message
-from .records import NEW, PAGE_SIZE, Catalogue, Fields, encode
+from .records import LARGE, NEW, PAGE_SIZE, Catalogue, Fields, encode
 
 PUT, RANGE, TXN = (f"/etcdserverpb.KV/{method}" for method in ["Put", "Range", "Txn"])
 STATUS = "/etcdserverpb.Maintenance/Status"
@@ -16,6 +17,7 @@ MOVE_LEADER = "/etcdserverpb.Maintenance/MoveLeader"
 MEMBER_ADD, MEMBER_REMOVE = "/etcdserverpb.Cluster/MemberAdd", "/etcdserverpb.Cluster/MemberRemove"
 MAX_TXN_OPERATIONS = 128
 PREFIX = "products/"
+LARGE_KEY = f"{PREFIX}large"
 
 
 def _key(record_id: str, fields: Fields) -> str:
@@ -33,7 +35,7 @@ def _range(key: str, limit: int = 0, is_count_only: bool = False) -> bytes:
     return protobuf.encode({1: key.encode(), 2: end.encode(), 3: limit, 7: True, 9: is_count_only})
 
 
-class Etcd(Cluster):
+class Etcd(MajorityCluster):
     name = "etcd"
     promise = ("The write is on the disks of two members, in one order with all other writes. "
                "Reads are linearizable by default; those measured here are serializable, and may be stale.")
@@ -75,6 +77,21 @@ class Etcd(Cluster):
 
     def create_request(self) -> Request:
         return Request(self._ports[0], PUT, 200, with_prefix(_put(_key(NUMBER, NEW), NEW)), is_grpc=True)
+
+    def put_large(self) -> None:
+        self._call(0, PUT, _put(LARGE_KEY, LARGE))
+
+    def rename_large(self, name: str) -> Connection:
+        """etcd cannot change a part of a value."""
+        self._call(0, PUT, _put(LARGE_KEY, {**LARGE, "name": name}))
+        return self._clients[0].connection
+
+    def rename_request(self) -> Request:
+        return Request(self._ports[0], PUT, 200, with_prefix(_put(LARGE_KEY, {**LARGE, "name": NUMBER})), is_grpc=True)
+
+    def large(self, node: int) -> Fields | None:
+        pairs = self._call(node, RANGE, _range(LARGE_KEY)).messages(2)
+        return next((json.loads(pair.string(5)) for pair in pairs), None)
 
     def page_request(self, category: str) -> Request:
         return Request(self._ports[0], RANGE, 200, with_prefix(self._page_range(category)), is_grpc=True)

@@ -31,15 +31,15 @@ class GRPCClient:
     """Requests and answers must fit a stream's first window of 64 KiB."""
 
     def __init__(self, port: int) -> None:
-        self._connection = Connection(port)
+        self.connection = Connection(port)
         self._stream_id = -1
         self._send_window_bytes = FIRST_WINDOW_BYTES
         self._received_bytes = 0
 
     def call(self, path: str, message: bytes) -> bytes:
         body = with_prefix(message)
-        is_new = not self._connection.is_open
-        with self._connection.exchange() as stream:
+        is_new = not self.connection.is_open
+        with self.connection.exchange() as stream:
             if is_new:
                 self._stream_id, self._send_window_bytes, self._received_bytes = -1, FIRST_WINDOW_BYTES, 0
                 send(stream, PREFACE + _frame(SETTINGS, 0, 0, b""))

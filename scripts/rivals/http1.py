@@ -29,23 +29,23 @@ class Answer:
 
 class HTTPClient:
     def __init__(self, port: int) -> None:
-        self._connection = Connection(port)
+        self.connection = Connection(port)
         self._last_use = time.monotonic()
 
     def request(self, method: str, path: str, body: bytes = b"", authorization: str = "") -> Answer:
         if time.monotonic() - self._last_use > MAX_IDLE_SECONDS:
-            self._connection.close()
+            self.connection.close()
         self._last_use = time.monotonic()
-        lines = [f"{method} {path} HTTP/1.1", f"Host: {HOST}:{self._connection.port}"]
+        lines = [f"{method} {path} HTTP/1.1", f"Host: {HOST}:{self.connection.port}"]
         if method != "GET":
             lines += ["Content-Type: application/json", f"Content-Length: {len(body)}"]
         if authorization:
             lines.append(f"Authorization: {authorization}")
-        with self._connection.exchange() as stream:
+        with self.connection.exchange() as stream:
             send(stream, "\r\n".join([*lines, "", ""]).encode() + body)
             answer = _read_answer(stream)
         if answer.headers.get("connection") == "close":
-            self._connection.close()
+            self.connection.close()
         return answer
 
 

@@ -20,6 +20,8 @@ class Request:
     status: int
     body: bytes = b""
     is_grpc: bool = False
+    # Of an HTTP request with a body.
+    method: str = "POST"
 
     def encode(self) -> bytes:
         if self.is_grpc:
@@ -28,7 +30,7 @@ class Request:
         if not self.body:
             return f"GET {head}\r\n".encode()
         head += f"Content-Type: application/json\r\nContent-Length: {len(self.body)}\r\n"
-        return f"POST {head}\r\n".encode() + self.body
+        return f"{self.method} {head}\r\n".encode() + self.body
 
 
 @dataclass(frozen=True)

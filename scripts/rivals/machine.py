@@ -18,6 +18,12 @@ def file_system(directory: Path) -> str:
     return next((mounts[path] for path in [directory, *directory.parents] if path in mounts), "unknown file system")
 
 
+def loopback_bytes() -> int:
+    """The bytes of all IP packets on the loopback interface so far."""
+    lines = [line.partition(":") for line in Path("/proc/net/dev").read_text().splitlines()]
+    return next(int(counts.split()[0]) for name, _, counts in lines if name.strip() == "lo")
+
+
 class OtherLoad:
     """The CPU time of other programs since this object was made."""
 

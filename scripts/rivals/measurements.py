@@ -6,12 +6,14 @@ import time
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from functools import partial
+from typing import TypeVar
 
-from .cluster import JOINER, NODES, Cluster
+from .cluster import JOINER, NODES, Cluster, MajorityCluster
 from .load import LoadClient, Request
+from .machine import loopback_bytes
 from .ours import Ours
 from .processes import Failure, wait_until
-from .records import PAGE_SIZE, Catalogue
+from .records import LARGE, PAGE_SIZE, Catalogue
 from .results import Row
 
 PAGE_CONNECTIONS = 16
@@ -20,7 +22,11 @@ MIN_CATEGORIES = 2 * PAGE_CONNECTIONS
 WARM_UP_SECONDS = 0.5
 # The servers are at rest when all of them together use less than this share of one core.
 REST_CORES = 0.2
-ROWS = ["create", "majority", "visible", "page", "sync", "memory"]
+# The changes of a turn whose bytes are counted.
+COUNTED_CHANGES = 500
+ROWS = ["create", "majority", "change", "visible", "page", "sync", "memory"]
+
+SomeCluster = TypeVar("SomeCluster", bound=Cluster)
 
 
 @dataclass(frozen=True)
@@ -41,7 +47,7 @@ class Measurements:
         self._patience_seconds = 120 + settings.record_count / 500
 
     def run(self) -> list[Row]:
-        """The creates come last, since they leave each system with another number of records."""
+        """The creates follow the reads, since they leave each system with another number of records."""
         chosen = self._settings.rows
         memory = [self._memory("memory per node, idle and empty")] if "memory" in chosen else []
         for cluster in self._clusters:
@@ -54,9 +60,11 @@ class Measurements:
                    for name in ["create", "majority"] if name in chosen for count in [1, 64]]
         if memory:
             memory.append(self._memory("memory per node, after the work"))
-        return [*creates, *reversed(others), *memory]
+        # etcd keeps each version of the large record, which must not count as its memory.
+        changes = self._changes() if "change" in chosen else []
+        return [*creates, *changes, *reversed(others), *memory]
 
-    def _turns(self, row: Row, clusters: Sequence[Cluster]) -> Iterator[tuple[int, Cluster]]:
+    def _turns(self, row: Row, clusters: Sequence[SomeCluster]) -> Iterator[tuple[int, SomeCluster]]:
         """Each round begins with another system."""
         print(f"measuring {row.name}", file=sys.stderr)
         for round_index in range(self._settings.round_count):
@@ -111,6 +119,44 @@ class Measurements:
         answer_count = self._client.run([request], connection_count, seconds).answer_count
         self._drain(cluster, before + answer_count)
         return answer_count / seconds
+
+    def _changes(self) -> list[Row]:
+        traffic = Row("one field of a 16 kB record on a majority, between nodes", "bytes")
+        rate = Row("one field of a 16 kB record on a majority, 1 connection", "changes/s")
+        clusters = [cluster for cluster in self._clusters if isinstance(cluster, MajorityCluster)]
+        for cluster in clusters:
+            cluster.put_large()
+        for _, cluster in self._turns(traffic, clusters):
+            traffic.add(cluster.name, self._bytes_of_change(cluster))
+        for _, cluster in self._turns(rate, clusters):
+            load = self._client.run([cluster.rename_request()], 1, self._settings.turn_seconds)
+            rate.add(cluster.name, load.answer_count / self._settings.turn_seconds)
+            self._settle_large(cluster)
+        return [traffic, rate]
+
+    def _bytes_of_change(self, cluster: MajorityCluster) -> float:
+        """All that passes the loopback interface until the servers rest, except for the client's own connection."""
+        self._settle_large(cluster)
+        client = cluster.rename_large("first")
+        self._rest()
+        before = loopback_bytes() - client.packet_bytes()
+        for number in range(COUNTED_CHANGES):
+            cluster.rename_large(f"{number:012}")
+        self._rest()
+        after = loopback_bytes() - client.packet_bytes()
+        if not self._all_have_large(cluster, f"{COUNTED_CHANGES - 1:012}"):
+            raise Failure(f"{cluster.name} rests, and a node lacks the last change")
+        return (after - before) / COUNTED_CHANGES
+
+    def _settle_large(self, cluster: MajorityCluster) -> None:
+        # A request of the last turn may still be under way.
+        self._rest()
+        cluster.rename_large("settled")
+        cluster.wait("all nodes have the large record", partial(self._all_have_large, cluster, "settled"))
+
+    @staticmethod
+    def _all_have_large(cluster: MajorityCluster, name: str) -> bool:
+        return all(cluster.large(node) == {**LARGE, "name": name} for node in NODES)
 
     def _visible(self) -> Row:
         row = Row("POST until visible on all three, p50", "ms")

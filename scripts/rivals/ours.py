@@ -2,13 +2,15 @@
 from dataclasses import replace
 from pathlib import Path
 
-from .cluster import JOINER, NODES, Cluster
+from .cluster import JOINER, NODES, MajorityCluster
+from .connection import Connection
 from .http1 import HTTPClient
-from .load import Request
+from .load import NUMBER, Request
 from .processes import HOST, free_port, output_of
-from .records import NEW, PAGE_SIZE, Catalogue, Fields, encode
+from .records import LARGE, NEW, PAGE_SIZE, Catalogue, Fields, encode
 
 PATH = "/api/products"
+LARGE_PATH = f"{PATH}/large"
 TRANSPORTS = ["udp", "zmq"]
 CONFIGURATION = """\
 log_level: error
@@ -28,7 +30,7 @@ collections:
 COVERING_CONFIGURATION: str = CONFIGURATION.replace("[category, price]", "[category, price, name, note, created_at]")
 
 
-class Ours(Cluster):
+class Ours(MajorityCluster):
     name = "auto-cluster-sync"
     promise = "The write is on the disk of one node, and with `w=majority` on two. Reads on other nodes may be stale."
     configuration: str = CONFIGURATION
@@ -71,6 +73,20 @@ class Ours(Cluster):
     def majority_request(self) -> Request:
         """A write that misses its majority gets 202, which fails the run."""
         return replace(self.create_request(), path=f"{PATH}?w=majority")
+
+    def put_large(self) -> None:
+        self._clients[0].request("PUT", LARGE_PATH, encode(LARGE)).require(201)
+
+    def rename_large(self, name: str) -> Connection:
+        self._clients[0].request("PATCH", f"{LARGE_PATH}?w=majority", encode({"name": name})).require(200)
+        return self._clients[0].connection
+
+    def rename_request(self) -> Request:
+        return Request(self._ports[0], f"{LARGE_PATH}?w=majority", 200, encode({"name": NUMBER}), method="PATCH")
+
+    def large(self, node: int) -> Fields | None:
+        answer = self._clients[node].request("GET", LARGE_PATH).require(200, 404)
+        return {name: answer.json()[name] for name in LARGE} if answer.status == 200 else None
 
     def page_request(self, category: str) -> Request:
         return Request(self._ports[0], f"{PATH}?category={category}&sort=price&limit={PAGE_SIZE}", 200)

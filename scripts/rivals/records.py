@@ -1,5 +1,7 @@
 """The records that all systems get."""
+import base64
 import json
+import random
 from collections.abc import Iterator
 from dataclasses import dataclass
 
@@ -20,6 +22,8 @@ def encode(value: object) -> bytes:
 
 # The record of every timed write. No page has its category.
 NEW = fields("new", 350)
+# A record whose name changes. Its note has 16,000 random characters, so compression gains little.
+LARGE: Fields = {**NEW, "note": base64.b85encode(random.Random(1).randbytes(12_800)).decode()}
 
 
 @dataclass(frozen=True)
