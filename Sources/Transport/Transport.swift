@@ -121,6 +121,9 @@ public struct BroadcastOptions: Hashable, Sendable {
     public var skipping: [PeerAddress]
     /// `false`: sent only once, for messages that the next one replaces (heartbeats).
     public var isRepeated: Bool
+    /// What listeners get in place of the message: programs that are no nodes, and cannot read all that nodes can. At most
+    /// `maxMessageBytes`.
+    package var forListeners: [UInt8]?
 
     /// By default a broadcast to all peers, which the plugin may repeat.
     public init(replacing: String? = nil, skipping: [PeerAddress] = [], isRepeated: Bool = true) {

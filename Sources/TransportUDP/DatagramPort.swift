@@ -162,7 +162,7 @@ extension DatagramPort.Command {
     fileprivate var bytes: Int {
         switch self {
         case .send(let message, _, _): message.count + 64
-        case .broadcast(let message, _, _): message.count + 64
+        case .broadcast(let message, _, let options): message.count + (options.forListeners?.count ?? 0) + 64
         }
     }
 }

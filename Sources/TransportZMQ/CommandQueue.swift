@@ -141,7 +141,9 @@ extension CommandQueue.Command {
 
     fileprivate var cost: Int {
         switch self {
-        case .send(let message, _), .broadcast(let message, _): message.count + CommandQueue.commandCost
+        case .send(let message, _): message.count + CommandQueue.commandCost
+        case .broadcast(let message, let options):
+            message.count + (options.forListeners?.count ?? 0) + CommandQueue.commandCost
         }
     }
 }

@@ -22,6 +22,8 @@ final class Publisher {
         let channel: Channel
         fileprivate let audience: PeerTable.Audience
         fileprivate var packer: BroadcastPacker
+        /// The same frames for listeners, while there are any.
+        fileprivate var copies: BroadcastPacker?
     }
 
     private let shared: SharedParts
@@ -33,6 +35,8 @@ final class Publisher {
     private var nextBeat = ContinuousClock.now
     /// The remote address and the bytes of topics of each connection, by descriptor.
     private var topics: [CInt: (peer: PeerAddress, bytes: Int)] = [:]
+    /// The connections that take channel 1: those of listeners, and of nodes up to 0.5.0.
+    private var listeners: Set<CInt> = []
 
     init(_ shared: SharedParts, publisher: BoundSocket) {
         self.shared = shared
@@ -42,7 +46,11 @@ final class Publisher {
     /// Accepts subscriptions from now on. Throws `failed`.
     func watch() throws(TransportError) {
         try publisher.watch(
-            onReady: { [unowned self] in receiveSubscriptions() }, onEnd: { [unowned self] in topics[$0] = nil })
+            onReady: { [unowned self] in receiveSubscriptions() },
+            onEnd: { [unowned self] in
+                topics[$0] = nil
+                listeners.remove($0)
+            })
     }
 
     /// Number of connections that have subscribed: those of peers, and of programs that follow the cluster.
@@ -58,10 +66,14 @@ final class Publisher {
         let versions = shared.configuration.versions
         var audience = shared.peers.audience(of: channel, versions: versions)
         if !forPeers { audience.listenerCount = 0 }
-        let packer = BroadcastPacker(
-            channel: channel, version: audience.version, stream: shared.local.streamID,
-            maxFrameBytes: Self.maxFrameBytes)
-        return Batch(channel: channel, audience: audience, packer: packer)
+        func packer(isForNodes: Bool) -> BroadcastPacker {
+            BroadcastPacker(
+                channel: channel, isForNodes: isForNodes, version: audience.version, stream: shared.local.streamID,
+                maxFrameBytes: Self.maxFrameBytes)
+        }
+        return Batch(
+            channel: channel, audience: audience, packer: packer(isForNodes: true),
+            copies: channel == .replication && !listeners.isEmpty ? packer(isForNodes: false) : nil)
     }
 
     /// Adds a message. A full frame goes out.
@@ -69,16 +81,27 @@ final class Publisher {
         let skipped = shared.peers.skipped(options.skipping, on: batch.channel)
         let listenerCount = max(0, batch.audience.listenerCount - skipped.listenerCount)
         shared.traffic.noteBroadcast(message, on: batch.channel, to: listenerCount)
-        let frame = batch.packer.add(
-            message, excluding: batch.audience.deafStreams + skipped.streams, sequence: &heads[batch.channel])
-        if let frame { publish(frame) }
+        let excluded: [UInt64] = batch.audience.deafStreams + skipped.streams
+        let copy: [UInt8] = options.forListeners ?? message
+        if !batch.packer.fits(message, excluding: excluded) || batch.copies?.fits(copy, excluding: excluded) == false {
+            flush(&batch)
+        }
+        _ = batch.packer.add(message, excluding: excluded, sequence: &heads[batch.channel])
+        _ = batch.copies?.add(copy, excluding: excluded, sequence: &heads[batch.channel])
     }
 
     /// Sends the rest of a batch.
     func finish(_ batch: inout Batch) {
-        guard let frame = batch.packer.flush(sequence: &heads[batch.channel]) else { return }
-        publish(frame)
+        guard !batch.packer.isEmpty else { return }
+        flush(&batch)
         pace()
+    }
+
+    /// A frame and its copy have one number, since a beat has one head for both.
+    private func flush(_ batch: inout Batch) {
+        var sequence: UInt64 = heads[batch.channel]
+        if let frame = batch.packer.flush(sequence: &heads[batch.channel]) { publish(frame) }
+        if let frame = batch.copies?.flush(sequence: &sequence) { publish(frame) }
     }
 
     /// Lets the thread rest if batches follow each other too fast, so that the next one is larger. A thread that keeps up
@@ -106,14 +129,14 @@ final class Publisher {
         for _ in 0..<ZMQLoop.turnLimit {
             let message = socket.receive { frame in
                 let topic = frame.bytes.dropFirst()
-                let isForBeats = topic.elementsEqual([BroadcastFrame.beatChannel])
                 // The byte 0 cancels a subscription.
                 if frame.bytes.first ?? .max > 1 { shared.events.dropped(.malformed) }
-                return (frame.bytes.first == 1 ? frame.peerHost : nil, frame.descriptor, topic.count, isForBeats)
+                return (frame.bytes.first == 1 ? frame.peerHost : nil, frame.descriptor, topic.count, topic.first)
             }
-            guard let (host, descriptor, topicBytes, isForBeats) = message else { break }
+            guard let (host, descriptor, topicBytes, channel) = message else { break }
             guard let host, publisher.admit(descriptor, from: host) else { continue }
-            if isForBeats { isBeatWanted = true }
+            if topicBytes == 1, channel == BroadcastFrame.beatChannel { isBeatWanted = true }
+            if channel == nil || channel == Channel.replication.rawValue { listeners.insert(descriptor) }
             count(topicBytes, of: descriptor)
         }
     }

@@ -4,7 +4,7 @@ import Keys
 import Transport
 import TransportKit
 
-/// The broadcasts of peers: one SUB for each peer, subscribed to all topics, and replaced whenever its connection ends.
+/// The broadcasts of peers: one SUB for each peer, subscribed to both channels and to beats, and replaced whenever its connection ends.
 /// Confined to the owner thread.
 ///
 /// libzmq gives a connection up for good after some failures, a denied handshake among them, and reports that only
@@ -71,7 +71,7 @@ final class Subscriber {
         if entry.hello.stream != hello.stream { entry.failureCount = 0 }
         (entry.hello, entry.keys) = (hello, keys)
         do throws(TransportError) {
-            entry.subscription = try makeSubscription(to: publisher, of: address, stream: hello.stream, with: keys)
+            entry.subscription = try makeSubscription(to: publisher, of: address, hello, with: keys)
         } catch {
             entry.subscription = nil
             entry.retry = BackOff(after: entry.retry)
@@ -107,14 +107,15 @@ final class Subscriber {
     }
 
     private func makeSubscription(
-        to publisher: PeerAddress, of peer: PeerAddress, stream: UInt64, with keys: SocketKeys
+        to publisher: PeerAddress, of peer: PeerAddress, _ hello: Hello, with keys: SocketKeys
     ) throws(TransportError) -> Subscription {
         let subscription = Subscription(
-            to: publisher, of: peer, stream: stream,
+            to: publisher, of: peer, stream: hello.stream,
             connection: try ClientSocket(.subscriber, with: keys, in: shared.reactor),
             until: .now + shared.configuration.answerTimeout)
         do throws(TransportError) {
-            for topic in [Channel.membership.rawValue, Channel.replication.rawValue, BroadcastFrame.beatChannel] {
+            let changes: UInt8 = hello.hasNodesChannel ? BroadcastFrame.nodesChannel : Channel.replication.rawValue
+            for topic in [Channel.membership.rawValue, changes, BroadcastFrame.beatChannel] {
                 try subscription.connection.socket.set(ZMQ_SUBSCRIBE, [topic])
             }
             try subscription.connection.connect(

@@ -46,7 +46,9 @@ package final class ZMQTransport: Transport {
 
     /// Never waits. Past `maxWaitingBytes` the oldest message is dropped. See `Transport`.
     package func broadcast(_ message: [UInt8], on channel: Channel, options: BroadcastOptions) {
-        guard message.count <= maxMessageBytes else { return port.drop(.tooLarge) }
+        guard max(message.count, options.forListeners?.count ?? 0) <= maxMessageBytes else {
+            return port.drop(.tooLarge)
+        }
         port.orders.enqueue(.broadcast(message, options), on: channel)
     }
 

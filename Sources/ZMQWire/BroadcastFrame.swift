@@ -2,10 +2,10 @@ package import Transport
 
 /// A frame from an XPUB to its subscribers: one ZMTP frame. Integers are big-endian.
 ///
-///     channel    u8    0 membership, 1 replication, 2 beat; subscriptions are by this byte
+///     channel    u8    0 membership, 1 replication, 2 beat, 3 replication for nodes; subscriptions are by this byte
 ///     version    u8    2
 ///     stream     u64   id of this start of the publisher: random, not 0
-///     channels 0 and 1:
+///     channels 0, 1 and 3:
 ///     sequence   u64   number of this frame within stream and channel, from 1
 ///     messages, one or more, to the end of the frame:
 ///                      length u32, excluded count u8, that many stream ids u64, `length` bytes
@@ -32,6 +32,9 @@ package struct BroadcastFrame: Hashable, Sendable {
 
     /// The first byte of a beat.
     package static let beatChannel: UInt8 = 2
+    /// The first byte of the replication frames that nodes take. Channel 1 has frames with the same numbers, for listeners:
+    /// see `BroadcastOptions.forListeners`.
+    package static let nodesChannel: UInt8 = 3
     /// Bytes before the first message of a frame.
     package static let headerBytes = 18
     /// Maximum number of excluded streams of one message: their count is one byte.
@@ -60,7 +63,7 @@ package struct BroadcastFrame: Hashable, Sendable {
         var reader = WireReader(frame)
         let type: UInt8 = try reader.integer()
         let version: UInt8 = try reader.integer()
-        let channel = Channel(rawValue: type)
+        let channel: Channel? = type == nodesChannel ? .replication : Channel(rawValue: type)
         guard channel != nil || type == beatChannel else { throw .unsupported(.type(type)) }
         guard versions.contains(version) else { throw .unsupported(.version(version)) }
         let stream: UInt64 = try reader.integer()
@@ -140,11 +143,13 @@ package struct BroadcastPacker: Sendable {
     private var frame: [UInt8] = []
 
     /// `maxFrameBytes` must exceed the header and the maximum overhead of one message. `stream` must not be 0.
-    package init(channel: Channel, version: UInt8, stream: UInt64, maxFrameBytes: Int) {
+    /// `isForNodes`: replication goes on `BroadcastFrame.nodesChannel`.
+    package init(channel: Channel, isForNodes: Bool = false, version: UInt8, stream: UInt64, maxFrameBytes: Int) {
         precondition(stream != 0, "the stream id of a broadcast is 0")
         precondition(Self.maxMessageBytes(in: maxFrameBytes) > 0, "frames of \(maxFrameBytes) bytes hold no message")
         self.maxFrameBytes = maxFrameBytes
-        var header: [UInt8] = [channel.rawValue, version]
+        let topic: UInt8 = isForNodes && channel == .replication ? BroadcastFrame.nodesChannel : channel.rawValue
+        var header: [UInt8] = [topic, version]
         header.append(bigEndian: stream)
         header.append(bigEndian: 0 as UInt64)
         self.header = header
@@ -158,6 +163,15 @@ package struct BroadcastPacker: Sendable {
     /// Whether no message waits for its frame.
     package var isEmpty: Bool { frame.isEmpty }
 
+    /// Whether `add` would put this message into the unfinished frame.
+    package func fits(_ message: [UInt8], excluding excluded: [UInt64]) -> Bool {
+        frame.count + Self.bytes(of: message, excludedCount: excluded.count) <= maxFrameBytes
+    }
+
+    private static func bytes(of message: [UInt8], excludedCount: Int) -> Int {
+        4 + 1 + min(excludedCount, BroadcastFrame.maxExcluded) * 8 + message.count
+    }
+
     /// Adds a message to the unfinished frame. If the message does not fit, that frame is returned with the number
     /// after `sequence`, and the message begins a new one.
     ///
@@ -167,7 +181,7 @@ package struct BroadcastPacker: Sendable {
         _ message: [UInt8], excluding excluded: [UInt64] = [], sequence: inout UInt64
     ) -> [UInt8]? {
         let excluded = excluded.prefix(BroadcastFrame.maxExcluded)
-        let bytes = 4 + 1 + excluded.count * 8 + message.count
+        let bytes: Int = Self.bytes(of: message, excludedCount: excluded.count)
         precondition(
             bytes <= maxFrameBytes - BroadcastFrame.headerBytes,
             "a message of \(message.count) bytes for frames of \(maxFrameBytes)")

@@ -10,6 +10,7 @@ package import Transport
 ///     publish host  length u8 (0, 4 or 16), bytes  where its XPUB listens; 0: on the host of this connection
 ///     cluster       length u8 (1 to 64), bytes     the name of the sender's cluster
 ///     features      u8, may be missing             bit 0: it takes relays, and unicasts over links that it made
+///                                                  bit 1: it publishes `BroadcastFrame.nodesChannel`
 ///
 /// This layout never changes. Readers ignore what follows the last field, which is reserved for later versions: nodes
 /// of any two versions can tell each other that they have none in common. A port is 0 where the sender does not listen.
@@ -33,11 +34,14 @@ package struct Hello: Hashable, Sendable {
     package let cluster: ClusterName
     /// Whether the sender takes relays, and unicasts over the links that it has made itself. Older builds do not.
     package let sharesLinks: Bool
+    /// Whether the sender publishes `BroadcastFrame.nodesChannel`. Releases up to 0.5.0 do not.
+    package let hasNodesChannel: Bool
 
     /// `stream` must not be 0, `versions` must not contain 0.
     package init(
         versions: ClosedRange<UInt8> = Hello.versions, stream: UInt64, port: UInt16, publishPort: UInt16,
-        publishHost: PeerAddress.Host? = nil, cluster: ClusterName = .standard, sharesLinks: Bool = false
+        publishHost: PeerAddress.Host? = nil, cluster: ClusterName = .standard, sharesLinks: Bool = false,
+        hasNodesChannel: Bool = false
     ) {
         precondition(stream != 0, "the stream id of a hello is 0")
         precondition(versions.lowerBound > 0, "the versions of a hello are \(versions)")
@@ -48,6 +52,7 @@ package struct Hello: Hashable, Sendable {
         self.publishHost = publishHost.map { PeerAddress(host: $0, port: 0).host }
         self.cluster = cluster
         self.sharesLinks = sharesLinks
+        self.hasNodesChannel = hasNodesChannel
     }
 
     /// The highest version that the sender and `other` both speak; `nil` when there is none.
@@ -72,7 +77,7 @@ package struct Hello: Hashable, Sendable {
         let features: UInt8 = reader.isAtEnd ? 0 : try reader.integer()
         self.init(
             versions: versions, stream: stream, port: port, publishPort: publishPort, publishHost: publishHost,
-            cluster: cluster, sharesLinks: features & 1 == 1)
+            cluster: cluster, sharesLinks: features & 1 == 1, hasNodesChannel: features & 2 == 2)
     }
 
     /// Appends everything behind the type byte.
@@ -85,7 +90,8 @@ package struct Hello: Hashable, Sendable {
         bytes.append(UInt8(hostBytes.count))
         bytes += hostBytes
         Self.append(cluster, to: &bytes)
-        if sharesLinks { bytes.append(1) }
+        let features: UInt8 = (sharesLinks ? 1 : 0) | (hasNodesChannel ? 2 : 0)
+        if features != 0 { bytes.append(features) }
     }
 
     /// Appends the name of a cluster. A refusal contains it too.

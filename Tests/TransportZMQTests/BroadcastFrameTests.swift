@@ -88,7 +88,7 @@ struct BroadcastFrameTests {
 
     @Test("Unknown channels and versions are unsupported")
     func unsupported() {
-        for type in UInt8(3)...255 {
+        for type in UInt8(4)...255 {
             var frame = Self.messagesFrame
             frame[0] = type
             #expect(throws: WireError.unsupported(.type(type))) { try BroadcastFrame.decode(frame) }

@@ -23,7 +23,8 @@ extension FuzzTarget {
         let bytes = messages.reduce(0) { $0 + $1.bytes.count + 8 * $1.excluded.count }
         try require(bytes < input.count && !messages.isEmpty, "\(bytes) bytes in \(messages.count) messages")
         var packer = BroadcastPacker(
-            channel: channel, version: ZMQTransport.versions.upperBound, stream: frame.stream,
+            channel: channel, isForNodes: input[0] == BroadcastFrame.nodesChannel,
+            version: ZMQTransport.versions.upperBound, stream: frame.stream,
             maxFrameBytes: input.count + 4_096)
         var number = sequence - 1
         for message in messages {
@@ -64,7 +65,8 @@ extension RandomValues {
         let lowest = UInt8(1 + int(255))
         return Hello(
             versions: lowest...UInt8(Int(lowest) + int(256 - Int(lowest))), stream: max(1, number()), port: number(),
-            publishPort: number(), publishHost: maybe(address().host), cluster: pick(clusters), sharesLinks: bool())
+            publishPort: number(), publishHost: maybe(address().host), cluster: pick(clusters), sharesLinks: bool(),
+            hasNodesChannel: bool())
     }
 
     fileprivate mutating func linkMessage() -> LinkMessage {
