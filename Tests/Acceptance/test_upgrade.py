@@ -1,6 +1,8 @@
 """Upgrades three real nodes with a key from a release, one by one under writes, over each transport.
 The clients write todos, and records with tokens and write concern. After 0.2.0, which has no records, the test writes
 the cluster's first one. After 0.3.0, which has no counters, an integer becomes one, and the last upgrade admits `$add`.
+After 0.4.0 and 0.5.0, a client also changes the counter and the set of a large record, and one node goes back for a while.
+Deltas and compaction begin with the last upgrade, and the old release then refuses the files.
 
     --release=VERSION            a release from 0.2.0 on; default: the last one
     AUTO_CLUSTER_SYNC            the new executable; default: that of `make build`
@@ -8,20 +10,32 @@ the cluster's first one. After 0.3.0, which has no counters, an integer becomes 
 
 After a failure the nodes' logs and databases stay in the directory that the output names.
 """
-import base64, contextlib, os, pathlib, shutil, tempfile, time
+import base64, contextlib, os, pathlib, shutil, sqlite3, subprocess, tempfile, time
 
 import pytest
 from harness.writers import Clients
 from harness.record_client import COLLECTIONS
+from harness.tally_client import TallyClient
 from harness.nodes import (
-    Node, await_equal, await_whole, build_released, eventually, executable, require, run, start_cluster)
+    PATIENCE_SECONDS, Node, await_equal, await_whole, build_released, eventually, executable, require, run, start_cluster)
 
 pytestmark = pytest.mark.on_demand
 
 # Releases up to 0.3.0 have the first declaration, and later ones the second.
 PLAIN_PAGES = {"pages": {"fields": {"views": "integer", "tags": "json"}}}
-PAGES = {"pages": {"fields": {"views": "counter", "tags": "set"}, "history": "1h"}}
+PAGES = {"pages": {"fields": {"views": "counter", "tags": "set", "text": "string"}, "history": "1h"}}
+PASSERS = 300
 VISIT = {"views": {"$add": 1}, "tags": {"$add": ["seen"]}}
+
+
+def file_format(path: pathlib.Path) -> int:
+    with contextlib.closing(sqlite3.connect(f"file:{path}?mode=ro", uri=True)) as database:
+        return database.execute("PRAGMA user_version").fetchone()[0]
+
+
+def stored_records(path: pathlib.Path) -> list[bytes]:
+    with contextlib.closing(sqlite3.connect(f"file:{path}?mode=ro", uri=True)) as database:
+        return [record for record, in database.execute("SELECT bytes FROM acs_records")]
 
 
 class Upgrade:
@@ -34,7 +48,8 @@ class Upgrade:
         self.has_records, self.has_counters = version != "0.2.0", version not in ["0.2.0", "0.3.0"]
         self.ends = contextlib.ExitStack()
         self.nodes = [self.make_node(f"node-{number}") for number in range(1, 4)]
-        self.clients = Clients(self.nodes, self.has_records)
+        self.tally = TallyClient(self.nodes) if version in ["0.4.0", "0.5.0"] else None
+        self.clients = Clients(self.nodes, self.has_records, self.tally)
         self.kept: list[str] = []
 
     def make_node(self, name: str) -> Node:
@@ -51,23 +66,38 @@ class Upgrade:
                 page = {"views": 40, "tags": ["old"]}
                 eventually("a page is taken", lambda: self.nodes[0].request("PUT", "/api/pages/home", page)[0] == 201)
             past = self.write_history() if self.has_counters else []
+            if self.tally:
+                self.tally.create()
+                self.pass_elements(self.tally)
+                await_equal(self.nodes)
             self.prove("three old nodes")
             self.visit("new", self.new)
             for count, node in enumerate(self.nodes, 1):
-                if count == 3 and self.has_records and not self.has_counters:
+                if count == 3 and self.has_records:
                     # After the last upgrade the writes take a form that no old node can read.
                     self.visit("old", self.old)
+                if count == 3 and self.tally:
+                    self.check_old_form(self.tally)
+                    self.go_back(self.nodes[0])
+                    self.upgrade(self.nodes[0])
                 self.upgrade(node)
                 self.prove(f"{count} of 3 nodes are new")
-            if self.has_counters or not self.has_records:
+            if self.tally:
+                self.check_new_form(self.tally)
+            if not self.has_records:
                 self.visit("old", self.old)
             if self.has_records:
                 self.count_visits()
                 self.undo_into(past)
             else:
                 self.write_first_record()
+            if self.tally:
+                self.check_late_old_node()
+                run(self.new, "backup", self.directory / "backup.db", "--url", self.nodes[0].url)
             for node in self.nodes:
                 node.stop()
+            if self.tally:
+                self.check_refusals(self.nodes[0], self.directory / "backup.db", self.tally)
 
     def upgrade(self, node: Node) -> None:
         others = [other for other in self.nodes if other is not node]
@@ -79,6 +109,8 @@ class Upgrade:
             node.stop()
             self.await_writes(others)
             missed = self.spread(others[0], others)
+            if self.tally:
+                require({file_format(other.database) for other in others} == {8}, "a stopped old node is locked out")
             node.settings["collections"] = COLLECTIONS | PAGES
             node.start(self.new)
             node.await_synced()
@@ -86,6 +118,72 @@ class Upgrade:
             if self.has_records and not self.has_counters:
                 self.check_counters_wait(node)
             require(node.has(missed), f"{node.name} says that it is synced, and lacks a write that it has missed")
+
+    def go_back(self, node: Node) -> None:
+        with self.clients:
+            self.await_writes(self.nodes)
+            node.stop()
+            node.start(self.old)
+            node.await_synced()
+        self.prove(f"{node.name} has gone back to the old release")
+
+    def bytes_of_increment(self, tally: TallyClient) -> float:
+        """What the second node receives or fetches for an increment on the first one."""
+        metrics = "acs_transport_received_bytes_total|acs_replication_exchange_bytes_total"
+        before = self.nodes[1].total(metrics)
+        for _ in range(20):
+            tally.increment(self.nodes[0])
+            await_equal(self.nodes)
+        return (self.nodes[1].total(metrics) - before) / 20
+
+    def passed_elements(self, node: Node) -> int:
+        """The elements of `pass_elements` that the node's records still name."""
+        return sum(record.count(b"passer-") for record in stored_records(node.database))
+
+    def pass_elements(self, tally: TallyClient) -> None:
+        for operation in ["$add", "$remove"]:
+            self.nodes[0].ask("PATCH", tally.PATH, {"tags": {operation: [f"passer-{n}" for n in range(PASSERS)]}})
+
+    def check_old_form(self, tally: TallyClient) -> None:
+        size = self.bytes_of_increment(tally)
+        require(size > len(tally.TEXT), f"an increment takes only {size:.0f} bytes beside an old node")
+        for node in self.nodes:
+            require(self.passed_elements(node) == PASSERS, f"{node.name} has compacted a set beside an old node")
+        print(f"{self.transport}: beside an old node, an increment takes {size:.0f} bytes", flush=True)
+
+    def check_new_form(self, tally: TallyClient) -> None:
+        with self.clients:
+            for node in self.nodes:
+                eventually(f"{node.name} compacts the set", lambda: self.passed_elements(node) == 0)
+                require(file_format(node.database) == 9, f"{node.name} has a compacted set in a file of the old format")
+        self.prove("the set is compacted")
+        size = self.bytes_of_increment(tally)
+        require(size < len(tally.TEXT) / 4, f"an increment still takes {size:.0f} bytes")
+        print(f"{self.transport}: among new nodes, an increment takes {size:.0f} bytes", flush=True)
+
+    def check_refusals(self, node: Node, backup: pathlib.Path, tally: TallyClient) -> None:
+        """The old release leaves a file of the new format alone, even if the file has lost its header."""
+        def refuse(cause: str, *arguments: object) -> None:
+            command = [self.old, *map(str, arguments)]
+            end = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_SECONDS)
+            require(end.returncode > 0 and cause in end.stdout + end.stderr, f"no refusal: {end}")
+
+        files = {path: path.read_bytes() for path in [node.database, backup]}
+        for arguments in [
+            ("-config", node.configuration), ("check", node.database), ("adopt", node.database), ("check", backup),
+            ("restore", backup, self.directory / "restored.db"),
+        ]:
+            refuse("has schema version 9", *arguments)
+        require(all(path.read_bytes() == files[path] for path in files), "the old release has changed a file")
+        records = stored_records(node.database)
+        with contextlib.closing(sqlite3.connect(node.database)) as database:
+            database.execute("PRAGMA user_version = 0")
+        refuse("the table collection", "-config", node.configuration)
+        require(stored_records(node.database) == records, "the old release has changed records")
+        node.start_ready()
+        tally.check(node)
+        require(file_format(node.database) == 9, "the new release has not restored the header")
+        print(f"{self.transport}: the old release refuses the database and its backup", flush=True)
 
     def check_records_wait(self, node: Node) -> None:
         old = [other.name for other in self.nodes if "collections" not in other.settings]
@@ -141,11 +239,14 @@ class Upgrade:
             eventually(f"{node.name} shows {fields}", lambda: fields.items() <= node.ask("GET", "/api/pages/home").items())
 
     def write_first_record(self) -> None:
-        """An old node that comes after it is the only one that is not synced."""
         path = "/api/products/first"
         eventually("a record is taken", lambda: self.nodes[0].request("PUT", path, {"name": "First"})[0] == 201)
         for node in self.nodes:
             eventually(f"the record reaches {node.name}", lambda: node.request("GET", path)[0] == 200)
+        self.check_late_old_node()
+
+    def check_late_old_node(self) -> None:
+        """An old node that comes after a record which it cannot read is the only one that is not synced."""
         late = self.make_node("late")
         late.settings["cluster"]["seeds"] = [seed.address for seed in self.nodes]
         late.start(self.old)
@@ -156,7 +257,7 @@ class Upgrade:
             require([node.info()["synced"] for node in [*self.nodes, late]] == [True, True, True, False],
                     "the old node is not the only one that is not synced")
             time.sleep(1)
-        print(f"{self.transport}: the first record is on all new nodes, and a late old node stays apart", flush=True)
+        print(f"{self.transport}: a late old node stays apart", flush=True)
 
     def visit(self, age: str, visitor: str) -> None:
         """An empty node of one release gets its data from nodes of the other release, writes, and leaves for good."""

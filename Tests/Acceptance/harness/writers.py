@@ -3,6 +3,7 @@ import collections, concurrent.futures, json, random, threading, time
 
 from .nodes import NO_ANSWER, Node, require, todo_path
 from .record_client import RecordClient
+from .tally_client import TallyClient
 
 # Text and tick of a todo; `None`: there is no such todo.
 State = tuple[str, bool] | None
@@ -76,10 +77,12 @@ class Client:
 class Clients:
     """Three clients of todos, and two of records if the cluster has those. They write during each `with` statement."""
 
-    def __init__(self, nodes: list[Node], has_records: bool) -> None:
-        self.clients: list[Client | RecordClient] = [Client(f"client{number}", nodes) for number in range(3)]
+    def __init__(self, nodes: list[Node], has_records: bool, tally: TallyClient | None = None) -> None:
+        self.clients: list[Client | RecordClient | TallyClient] = [Client(f"client{number}", nodes) for number in range(3)]
         if has_records:
             self.clients += [RecordClient(f"writer{number}", nodes) for number in range(2)]
+        if tally:
+            self.clients.append(tally)
         self.kinds = {kind for client in self.clients for kind in client.KINDS}
         self.is_resting = threading.Event()
         self.pool = concurrent.futures.ThreadPoolExecutor(len(self.clients))
@@ -94,7 +97,7 @@ class Clients:
         for future in self.running:
             future.result()
 
-    def keep_writing(self, client: Client | RecordClient) -> None:
+    def keep_writing(self, client: Client | RecordClient | TallyClient) -> None:
         while not self.is_resting.is_set():
             client.step()
             time.sleep(0.02)
