@@ -185,7 +185,8 @@ struct ReplicationExchanges: Sendable {
             switch (role, message) {
             case (.leading, .accepted(let wallMilliseconds, let heads)):
                 if isFresh { engine.noteClock(of: other, wallMilliseconds, at: moment.time) }
-                engine.walkAccepted(by: other, heads, summary: moment.summary, at: moment.time)
+                engine.walkAccepted(
+                    by: other, heads, wallMilliseconds: wallMilliseconds, summary: moment.summary, at: moment.time)
             case (.leading, .gc(let state)): engine.noteState(state, of: other)
             case (.leading, .rows): engine.walkProgressed(with: other, at: moment.time)
             default: break
@@ -307,7 +308,7 @@ struct ReplicationExchanges: Sendable {
         var walking = Walking(
             WalkResponder(
                 node: node, isSynced: engine.isSynced, wallMilliseconds: UInt64(clamping: moment.wallMilliseconds),
-                heads: engine.storedHeads(for: leader, at: moment.time),
+                heads: engine.storedHeads(for: leader, at: moment.time), rosterNamesAll: engine.rosterNamesAll,
                 editLagMilliseconds: heldSince.map { engine.edits.lagMilliseconds(at: $0) } ?? 0, limit: walkLimit))
         let turn = try walking.received(open)
         servedWalks.insert(id)

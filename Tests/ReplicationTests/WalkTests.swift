@@ -68,7 +68,8 @@ enum WalkMessageSamples {
             .rows((0..<20).map { EncodedRow(random.row(key: ByteString("k\($0)"))) }), .rows([]),
             .wants([BucketWant(bucket: 2, keyHashes: [1, 2, 3])]), .finish, .done(isSynced: true),
             .done(isSynced: false), .done(.init(isSynced: true, hasAll: false)),
-            .done(.init(isSynced: true, hasAll: true, hasSkipped: true)), .accepted(wallMilliseconds: .max),
+            .done(.init(isSynced: true, hasAll: true, hasSkipped: true)),
+            .done(.init(isSynced: false, hasAll: true, rosterNamesAll: true)), .accepted(wallMilliseconds: .max),
             .digests(
                 BucketDigests(bucket: 9, entries: (0..<9).map { .init(keyHash: 9 << 48 | $0 / 2, rowHash: $0) })
                     .parts(of: 3)),

@@ -6,7 +6,7 @@ extension ReplicationEngine {
     func caughtUpUntil(with replicas: [NodeID], at now: EngineInstant) -> EngineInstant? {
         var earliest: EngineInstant = now
         for node in replicas where table.has(node) {
-            guard let walked = waits.walkedAt[node] else { return nil }
+            guard let walked = comparisons.until(node) else { return nil }
             earliest = min(earliest, walked)
         }
         return earliest
@@ -31,6 +31,6 @@ extension ReplicationEngine {
     }
 
     private func hasWalked(with node: NodeID, since began: EngineInstant) -> Bool {
-        waits.walkedAt[node].map { $0 >= began } ?? false
+        comparisons.until(node).map { $0 >= began } ?? false
     }
 }

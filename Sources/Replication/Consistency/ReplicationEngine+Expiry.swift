@@ -2,54 +2,109 @@ internal import Transport
 
 /// Decides when expired records become tombstones. See DESIGN.md, "Expiry".
 extension ReplicationEngine {
-    /// The proof that no replica has renewed the records which expired up to a time.
+    /// When this node sweeps.
     struct Sweep: Sendable {
         /// The store's earliest expiry, as of the present input.
         var nextExpiry: Int64?
-        var ownClock: SteadyClock = SteadyClock()
-        var began: EngineInstant?
-        /// `nil`: no proof is under way.
-        var upTo: Int64?
-        /// The replicas whose data as of `began` is here.
-        var compared: Set<NodeID> = []
+        fileprivate var ownClock = SteadyClock()
+        /// The wait for nodes with lower ids, before this one walks.
+        fileprivate var due = Turn()
+        /// The same before it writes tombstones. Several nodes may get their last comparison at once.
+        fileprivate var proved = Turn()
+        /// Since when this node compares itself with all peers anew.
+        fileprivate var began: EngineInstant?
+        fileprivate var notBefore: EngineInstant = .zero
+
+        var isDue: Bool { due.waiting != nil }
+    }
+
+    /// Measures for how long no other node has done the store's earliest work.
+    fileprivate struct Turn: Sendable {
+        var waiting: (work: Int64, since: EngineInstant)?
+
+        /// `work`: its wall time; `nil`: there is none.
+        mutating func hasCome(for work: Int64?, after patience: Duration, at now: EngineInstant) -> Bool {
+            guard let work else {
+                waiting = nil
+                return false
+            }
+            let since: EngineInstant = waiting.flatMap { work <= $0.work ? $0.since : nil } ?? now
+            waiting = (work, since)
+            return now - since >= patience
+        }
     }
 
     /// Another replica's time may be at the other end of the allowed skew, and its renewal may wait for its disk.
     private static let sweepMarginMilliseconds: Int64 = 3_000
     /// A sweep costs a walk with each replica.
-    private static let sweepInterval: Duration = .seconds(5)
+    private static let sweepPause: Duration = .seconds(2)
 
     /// Call this before each input. Milliseconds since 1970; `nil`: no record has a time to live.
     package mutating func noteExpiry(_ earliest: Int64?) { sweep.nextExpiry = earliest }
 
-    /// Runs with each regular heartbeat, and after each walk.
-    mutating func advanceSweep(at now: EngineInstant) -> [Effect] {
-        let ownTime = sweep.ownClock.time(wallMilliseconds: gc.wallMilliseconds, at: now)
-        guard let earliest = sweep.nextExpiry, isSynced || !uses(.sweepProof), uses(.sweep),
-            case let replicas = otherReplicas.map(\.nodeID).filter({ uses(.sweepProof) || table.has($0) }),
-            replicas.allSatisfy({ table.has($0) && own.id.origin < $0 }),
-            let time = (replicas.isEmpty ? ownTime : agreedTime(at: now)).map({ $0 - Self.sweepMarginMilliseconds })
-        else {
-            sweep.upTo = nil
-            return []
-        }
-        if sweep.upTo == nil, earliest <= time, sweep.began.map({ now - $0 >= Self.sweepInterval }) ?? true {
-            (sweep.began, sweep.upTo, sweep.compared) = (now, time, [])
-        }
-        guard let upTo = sweep.upTo else { return [] }
-        let open = replicas.filter { !sweep.compared.contains($0) }.compactMap { table[$0] }
-        guard open.isEmpty else { return begin(request(.sweep, with: open, until: now), at: now).map(Effect.walk) }
-        sweep.upTo = nil
-        return [.sweep(upTo: min(upTo, time))]
+    /// The replicas that need a comparison before the store's earliest work can be done.
+    var awaitedBySweep: Set<NodeID> {
+        guard let earliest = sweep.nextExpiry else { return [] }
+        return comparisons.lacking { Self.sweepLimit($0.wallMilliseconds) >= max(earliest, 0) }
+            .union(gc.others.ids.filter { !comparisons.has($0) && uses(.sweepProof) })
     }
 
-    /// All that `node` had at `began` is here.
-    mutating func noteSweepWalk(with node: NodeID, since began: EngineInstant) {
-        if sweep.upTo != nil, sweep.began.map({ $0 <= began }) == true { sweep.compared.insert(node) }
+    /// Returns the time up to which the store is to sweep now, or else the peers to walk with.
+    mutating func advanceSweep(at now: EngineInstant) -> (upTo: Int64?, open: [ReplicationPeer]) {
+        let ownTime: Int64 = sweep.ownClock.time(wallMilliseconds: gc.wallMilliseconds, at: now)
+        guard let earliest = sweep.nextExpiry, isSynced || !uses(.sweepProof), uses(.sweep),
+            case let time = comparisons.isEmpty ? ownTime : agreedTime(at: now) ?? slowestTime(at: now),
+            earliest <= Self.sweepLimit(time), case let rank = sweepRank, rank == 0 || uses(.comparedUntil)
+        else {
+            restSweep()
+            return (nil, [])
+        }
+        let awaited: Set<NodeID> = awaitedBySweep
+        let passTime: Duration = .seconds(5) + .milliseconds(100) * table.count
+        let mayWalk: Bool = sweep.due.hasCome(for: earliest, after: passTime * rank, at: now)
+        let maySweep: Bool = sweep.proved.hasCome(
+            for: awaited.isEmpty ? earliest : nil, after: Self.sweepPause * rank, at: now)
+        guard now >= sweep.notBefore else { return (nil, []) }
+        // While a replica is down, the turn of every node comes. A large cluster cannot afford those walks.
+        let isInVain: Bool = isLarge && !awaited.allSatisfy(table.has)
+        sweep.began = mayWalk && !isInVain ? sweep.began ?? now : nil
+        if let began = sweep.began {
+            func until(_ peer: ReplicationPeer) -> EngineInstant { comparisons.until(peer.nodeID) ?? .zero }
+            let open: [ReplicationPeer] = peers.filter { awaited.contains($0.nodeID) || until($0) < began }
+            // A peer that has just died does not hold up the work that is proved.
+            guard maySweep, open.isEmpty || now - began >= Self.sweepPause else {
+                return (nil, open.sorted { until($0) < until($1) })
+            }
+        }
+        guard maySweep else { return (nil, []) }
+        restSweep()
+        sweep.notBefore = now + Self.sweepPause
+        return (Self.sweepLimit(min(time, comparisons.wallMilliseconds)), [])
+    }
+
+    private mutating func restSweep() {
+        sweep.due = Turn()
+        sweep.proved = Turn()
+        sweep.began = nil
+    }
+
+    private static func sweepLimit(_ wallMilliseconds: Int64) -> Int64 {
+        max(wallMilliseconds, 0) - sweepMarginMilliseconds
+    }
+
+    /// The number of peers that may sweep, and go first.
+    private var sweepRank: Int {
+        peers.count { $0.nodeID < own.id.origin && (isLarge || table.state($0.nodeID).report.isSynced) }
+    }
+
+    /// The earliest time that any present clock shows. It counts where no majority agrees.
+    func slowestTime(at now: EngineInstant) -> Int64 {
+        let wall: Int64 = gc.wallMilliseconds
+        return wall + peers.reduce(0) { min($0, clocks.offset(of: $1.nodeID, wallMilliseconds: wall, at: now) ?? 0) }
     }
 
     /// The earliest time that the clocks of the present nodes allow; `nil`: no majority of them agrees.
-    private func agreedTime(at now: EngineInstant) -> Int64? {
+    func agreedTime(at now: EngineInstant) -> Int64? {
         guard uses(.sweepClock) else { return gc.wallMilliseconds }
         return clocks.earliestAgreed(wallMilliseconds: gc.wallMilliseconds, at: now) { [table] in table.has($0) }
     }

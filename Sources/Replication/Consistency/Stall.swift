@@ -30,17 +30,21 @@ package struct Stall: Hashable, Sendable {
     ///
     /// - Parameters:
     ///   - absent: the names of the replicas that it does not reach.
+    ///   - uncompared: those of them that the sweep waits for; `nil`: all.
     ///   - replicaCount: all replicas, the node included; `nil`: it does not know its cluster.
     ///   - nextExpiry: see `Moment.nextExpiry`.
     ///   - absence: why the replica of a name is absent.
     package static func all(
-        absent: [String], replicaCount: Int?, nextExpiry: Int64?, wallMilliseconds: Int64,
+        absent: [String], uncompared: [String]? = nil, replicaCount: Int?, nextExpiry: Int64?, wallMilliseconds: Int64,
         absence: (String) -> Absence = { _ in .down }
     ) -> [Self] {
         let hasMajority: Bool = WriteConcern.majority.isMet(by: (replicaCount ?? 0) - absent.count, of: replicaCount)
         let isSweepLate: Bool = nextExpiry.map { $0 < wallMilliseconds - sweepPatienceMilliseconds } ?? false
         let works: [Work] = (hasMajority ? [] : [.majority]) + (isSweepLate ? [.sweep] : [])
-        return works.map { Self(work: $0, cause: cause(absent, absence, knowsCluster: replicaCount != nil)) }
+        return works.map { work in
+            let names: [String] = work == .sweep ? uncompared ?? absent : absent
+            return Self(work: work, cause: cause(names, absence, knowsCluster: replicaCount != nil))
+        }
     }
 
     private static func cause(_ absent: [String], _ absence: (String) -> Absence, knowsCluster: Bool) -> String {
@@ -49,7 +53,7 @@ package struct Stall: Hashable, Sendable {
                 "this node does not know its cluster yet; it has to meet its seeds, so take those that are gone out of cluster.seeds on every node"
         }
         guard !absent.isEmpty else {
-            return "every replica has to be synced, and most clocks have to agree; waiting writes by SQL hold it up too"
+            return "one synced node has to meet every replica; a slow clock and waiting writes by SQL hold it up too"
         }
         return Absence.allCases.compactMap { kind -> String? in
             let names: [String] = absent.filter { absence($0) == kind }.sorted()
@@ -67,8 +71,10 @@ extension ReplicationEngine {
     package func stalls(wallMilliseconds: Int64) -> [Stall] {
         guard isReady, !isLeaving else { return [] }
         let replicas: [Roster.Replica] = otherReplicas
+        let absent: [Roster.Replica] = replicas.filter { !table.has($0.nodeID) }
+        let awaited: Set<NodeID> = absent.isEmpty ? [] : awaitedBySweep
         return Stall.all(
-            absent: replicas.filter { !table.has($0.nodeID) }.map(\.name),
+            absent: absent.map(\.name), uncompared: absent.filter { awaited.contains($0.nodeID) }.map(\.name),
             replicaCount: knowsCluster ? replicas.count + 1 : nil, nextExpiry: sweep.nextExpiry,
             wallMilliseconds: wallMilliseconds, absence: absence(of:))
     }

@@ -29,8 +29,6 @@ struct Waits: Sendable {
     var relayed: [NodeID: UInt64] = [:]
     /// See `listConfirmedHeads`. It is stored only to reuse its memory.
     private(set) var confirmedHeads: [UInt64] = []
-    /// For each peer, the furthest `WalkUnderWay.reach` of the walks that this node has led.
-    var walkedAt: [NodeID: EngineInstant] = [:]
     var debts: [NodeID: Debt] = [:]
     /// The number of this node's stream in the last question for confirmations.
     var askedHead: UInt64 = 0
@@ -47,5 +45,5 @@ struct Waits: Sendable {
 
     mutating func confirm(upTo head: UInt64, by node: NodeID) { confirmed[node] = max(confirmed[node] ?? 0, head) }
 
-    mutating func forget(_ node: NodeID) { (confirmed[node], walkedAt[node], debts[node]) = (nil, nil, nil) }
+    mutating func forget(_ node: NodeID) { (confirmed[node], debts[node]) = (nil, nil) }
 }

@@ -86,13 +86,12 @@ extension ReplicationEngine {
         guard versions.hasGC, peer.versions.hasGC else { return nil }
         let purpose = walks[peer.nodeID]?.purpose ?? .repair
         // These walks prove something of one replica, and its address may have changed hands.
-        let isNamed: Bool = purpose != .repair || [.sweep, .token, .confirmation].contains(walks[peer.nodeID]?.reason)
-        // A walk for any reason counts for the sweep and the catch-ups that began before it.
-        let isAwaited: Bool = sweep.upTo != nil || waits.entries.contains { $0.wait == .caughtUp }
+        let isNamed: Bool =
+            purpose != .repair || [.sweep, .visit, .token, .confirmation].contains(walks[peer.nodeID]?.reason)
         return WalkErrand(
             purpose: purpose, seniority: copies.seniority, donor: isNamed ? peer.nodeID : nil,
             version: versions.upperBound, mayResume: mayResume(with: peer),
-            asksForEdits: isAwaited && configuration.awaitsEdits)
+            asksForEdits: walks[peer.nodeID]?.isComparison == true && configuration.awaitsEdits)
     }
 
     mutating func askCopy(at now: EngineInstant) -> [Effect] {

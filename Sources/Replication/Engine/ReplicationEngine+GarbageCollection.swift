@@ -26,9 +26,13 @@ extension ReplicationEngine {
         (gc.tombstoneCount, gc.wallMilliseconds) = (tombstoneCount, wallMilliseconds)
         gc.rescuedCount = rescuedCount
         let hasNewRoster: Bool = state.roster != gc.state.roster
+        if hasNewRoster { noteUnseenExits(in: state.roster, at: now) }
         defer {
             gc.state = state
-            if hasNewRoster { listReplicas() }
+            if hasNewRoster {
+                listReplicas()
+                trackReplicas(at: now)
+            }
         }
         if state.isFull, !gc.state.isFull { return [.emit(.rosterFull)] + noteChange(to: state, at: now) }
         return noteChange(to: state, at: now)

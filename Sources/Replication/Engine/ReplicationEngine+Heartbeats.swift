@@ -97,6 +97,7 @@ extension ReplicationEngine {
         if !table.state(node).report.isHeard, greetsPeers {
             own.hastenHeartbeat(to: now + configuration.connectHeartbeatDelay)
         }
+        let hasOpened: Bool = heartbeat.isReady && !table.state(node).report.isReady
         let isUpToDate = streams[node]?.window.head == heartbeat.head && merges.isEmpty
         // A heartbeat that has waited behind a merge, or through a pause, says nothing about the peer's present data.
         let isEqualNow = isFresh && heartbeat.summary == summary
@@ -120,6 +121,7 @@ extension ReplicationEngine {
         effects += lookAgain(at: node, at: now)
         if isReady, heartbeat.isSynced, isEqualNow { effects += takeWord(since: now, summary) }
         effects += judgeProof()
+        if hasOpened, !isLarge { effects += advanceComparisons(at: now) }
         // The first sync may have waited for this heartbeat.
         effects += advanceSync(summary, at: now) + reconcile(with: heartbeat, at: now)
         return effects + advanceHandOver(summary, at: now)

@@ -14,14 +14,22 @@ extension ReplicationEngine {
     /// What the proof waits for, besides seeds; empty while it holds.
     package var awaited: [Awaited] {
         guard !proof.holds else { return [] }
-        let running = peers.compactMap { peer -> Awaited? in
+        let lacking: Set<NodeID> = comparisons.lacking(\.namesAll)
+        func isAwaited(_ node: NodeID) -> Bool {
+            guard missesOnlyReplicas, !comparisons.isEmpty else { return true }
+            return lacking.contains(node)
+        }
+        let running = peers.filter { isAwaited($0.nodeID) }.compactMap { peer -> Awaited? in
             let state = table.state(peer.nodeID)
-            guard !proof.covers(state.standing) || state.report.missesNodes else { return nil }
+            let isCompared: Bool =
+                proof.covers(state.standing) && (!missesOnlyReplicas || comparisons.until(peer.nodeID) != nil)
+            guard !isCompared || state.report.missesNodes else { return nil }
             let name = gc.keeper.name(of: peer.nodeID) ?? "\(peer.address)"
-            return proof.covers(state.standing) ? .nodesKnown(to: name) : .comparison(with: name)
+            return isCompared ? .nodesKnown(to: name) : .comparison(with: name)
         }
         let old = awaitedOldMembers.map { gc.keeper.name(of: $0) ?? "\($0)" }.sorted()
-        return missingReplicas.map { .replica($0.name) } + running + old.map { .comparison(with: $0) }
+        return missingReplicas.filter { isAwaited($0.nodeID) }.map { .replica($0.name) } + running
+            + old.map { .comparison(with: $0) }
     }
 
     /// Whether a proof is still to be given, for which `setSurroundings` has to tell the state of the seeds.
@@ -42,15 +50,23 @@ extension ReplicationEngine {
     /// This node may lack rows: its store has found damage, or has joined a cluster with a history of its own.
     package mutating func voidProof(at now: EngineInstant) {
         proof.void(at: now)
+        comparisons.void(at: now)
         heldHeads = HeldHeads(since: now)
     }
 
     /// Gives the proof if this node has compared itself with every node that it can know of.
     mutating func judgeProof() -> [Effect] {
-        guard isReady, !proof.holds, !surroundings.isAsking, hasComparedWithPeers, !missesNodes, !peersMissNodes
-        else { return [] }
-        return giveProof()
+        guard isReady, !proof.holds, !surroundings.isAsking else { return [] }
+        return (hasComparedWithPeers && !missesNodes && !peersMissNodes) || hasComparedInTurns ? giveProof() : []
     }
+
+    private var hasComparedInTurns: Bool {
+        missesOnlyReplicas && !comparisons.isEmpty && uses(.comparedUntil) && uses(.sweepProof)
+            && comparisons.lacking(\.namesAll).isEmpty
+    }
+
+    /// Whether every node that this one waits for is a known replica.
+    var missesOnlyReplicas: Bool { knowsCluster && surroundings.seeds == .met && awaitedOldMembers.isEmpty }
 
     /// All data that a peer had at `began` is here, and the peer has said that it is synced.
     mutating func takeWord(since began: EngineInstant, _ summary: TreeSummary) -> [Effect] {
@@ -106,7 +122,7 @@ extension ReplicationEngine {
 
 /// A reason why a node is not synced yet. Each case has the name of a member.
 package enum Awaited: Hashable, Sendable {
-    /// A replica of the roster does not run.
+    /// A replica of the roster does not run, and no comparison with it counts.
     case replica(String)
     /// The member runs, and no comparison with it has ended well.
     case comparison(with: String)

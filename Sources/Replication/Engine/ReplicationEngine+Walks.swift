@@ -15,10 +15,16 @@ extension ReplicationEngine {
     }
 
     /// The peer has accepted the walk that `.walk` asked for. `heads`: how far its answer goes in each stream.
+    /// `wallMilliseconds`: the reading of its clock; 0: there is none.
     package mutating func walkAccepted(
-        by node: NodeID, _ heads: [ReplicationMessage.StreamHead], summary: TreeSummary, at now: EngineInstant
+        by node: NodeID, _ heads: [ReplicationMessage.StreamHead], wallMilliseconds: UInt64 = 0, summary: TreeSummary,
+        at now: EngineInstant
     ) {
-        walks.update(node) { $0.heads = heads }
+        walks.update(node) {
+            $0.heads = heads
+            let wall: Int64 = min(Int64(clamping: wallMilliseconds), HybridTime.maxMilliseconds)
+            if wall > 0 { $0.donorEpoch = wall - now.wholeMilliseconds }
+        }
         guard readiness.sync?.isAsking(node) == true else { return }
         // The answer brings most discarded changes. Only the others are holes.
         if awaitsDonor(summary) { streams.skipToEnds() }
@@ -76,12 +82,10 @@ extension ReplicationEngine {
         if outcome.isComplete, let start, start.origin == node {
             heldHeads.noteWalk(with: start, since: walk.began)
             if uses(.earlierStarts) { heldHeads.holdStarts(before: start) }
-            if let reach = walk.reach(of: outcome) {
-                if table.has(node) { waits.walkedAt[node] = max(waits.walkedAt[node] ?? reach, reach) }
-                noteSweepWalk(with: node, since: reach)
-            }
+            noteComparison(with: node, by: walk, outcome, at: now)
+            effects += judgeProof()
         }
-        return effects + gcWalkEnded(with: node, outcome, of: walk, at: now) + advanceSweep(at: now)
+        return effects + gcWalkEnded(with: node, outcome, of: walk, at: now) + advanceComparisons(at: now)
     }
 
     /// A walk that a peer led with this node has ended well. `began`: when it began.
@@ -153,11 +157,14 @@ extension ReplicationEngine {
     /// Begins the walks of a request that may begin now, and returns their peers.
     mutating func begin(_ request: WalkRequest, at now: EngineInstant) -> [ReplicationPeer] {
         var request: WalkRequest = request
-        if [.comparison, .round, .sweep, .confirmation].contains(request.reason) {
+        if [.comparison, .round, .sweep, .visit, .confirmation].contains(request.reason) {
             request.candidates.removeAll { isLoading($0.nodeID, at: now) }
         }
         let begun = walks.begin(request, streams, at: now)
         for peer in begun {
+            let isWanted: Bool =
+                wantedComparisons.contains(peer.nodeID) || waits.entries.contains { $0.wait == .caughtUp }
+            walks.update(peer.nodeID) { $0.isComparison = isWanted }
             walks.update(peer.nodeID) { [edits, head = own.head] in ($0.edits, $0.ownHead) = (edits, head) }
         }
         if request.reason != .copy { stats.startedWalks += begun.count }

@@ -71,6 +71,9 @@ package struct ReplicationEngine: Sendable {
     var waits = Waits()
     var heldHeads = HeldHeads()
     var sweep = Sweep()
+    var comparisons = Comparisons()
+    /// A walk with one of these peers is to count as a comparison, whatever its reason.
+    var wantedComparisons: Set<NodeID> = []
     var stalled: [Stall.Work: (since: EngineInstant, isReported: Bool)] = [:]
 
     /// `start` must be greater at each start of this node; the store gives it. `seed`: for all random choices.
@@ -108,6 +111,7 @@ package struct ReplicationEngine: Sendable {
             Occupancy("clocks of others", clocks.count, limit: PeerClocks.limit),
             Occupancy("tellers of hearsay", toldHeads.count, limit: ToldHeads.maxTellers),
             Occupancy("waiting requests", waits.entries.count, limit: Wait.maxCount),
+            Occupancy("exits of replicas", comparisons.exitCount, limit: Comparisons.maxExits),
             Occupancy("held heads", heldHeads.count, limit: HeldHeads.limit),
             Occupancy("incomplete messages", reassembly.count, limit: Reassembly.limit),
             Occupancy("walks led", walks.count, limit: configuration.maxLedWalks),
@@ -141,7 +145,7 @@ package struct ReplicationEngine: Sendable {
             effects += lookForObstacles(at: now)
             effects += regularHeartbeat(summary, at: now)
             effects += tellFirstPeer(summary, at: now) + advanceGC(at: now) + askCopy(at: now)
-            effects += advanceSweep(at: now) + reportStalls(at: now)
+            effects += advanceComparisons(at: now) + reportStalls(at: now)
             if let progress = syncProgress(summary) { effects.append(.emit(.syncProgressed(progress))) }
         }
         effects += advanceSync(summary, at: now) + judgeProof()
@@ -164,6 +168,7 @@ package struct ReplicationEngine: Sendable {
         }
         let change = table.replace(with: newPeers, own: own.id.origin, at: now)
         listReplicas()
+        trackReplicas(at: now)
         // Another disk may have that id at the new address, if a database was copied.
         for peer in confirming where table[peer.nodeID]?.address != peer.address {
             waits.confirmed[peer.nodeID] = nil

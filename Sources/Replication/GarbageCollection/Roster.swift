@@ -62,6 +62,9 @@ package struct Roster: Hashable, Sendable {
     /// Whether some node has left for good, or was evicted.
     package var hasFormerReplicas: Bool { entries.values.contains(where: \.isOut) }
 
+    /// The nodes that are out, in no order.
+    var formerIDs: [NodeID] { entries.compactMap { $1.isOut ? $0 : nil } }
+
     /// Whether the node is in or out.
     package func knows(_ node: NodeID) -> Bool { entries[node] != nil }
 

@@ -22,6 +22,8 @@ enum WalkReason: Hashable, Sendable, CaseIterable {
     case token
     /// The peer may have renewed a record that has expired here.
     case sweep
+    /// The peer takes turns with other replicas, and may soon be gone.
+    case visit
     /// A request waits for all that the peer has.
     case catchUp
     /// A token or a write concern waits for messages of the peer that do not come.
@@ -38,6 +40,7 @@ enum WalkReason: Hashable, Sendable, CaseIterable {
         case .token: return outcome.isComplete
         case .confirmation: return outcome.isComplete && outcome.isHandedOver
         case .sweep, .catchUp: return outcome.isComplete && outcome.peerEditLagMilliseconds == 0
+        case .visit: return Self.sweep.isServed(by: outcome) && outcome.namesAll
         // Only the peer's next heartbeat tells.
         case .mark: return false
         }
@@ -77,7 +80,11 @@ extension WalkReason {
             WalkRule(maxWalks: 3, stagger: .milliseconds(400), backoff: .milliseconds(200) ... .milliseconds(200))
         case .token:
             WalkRule(maxWalks: 2, stagger: .milliseconds(250), backoff: .milliseconds(200) ... .seconds(2))
-        case .sweep: WalkRule(maxWalks: limit, isBackground: true, backoff: .seconds(2) ... .seconds(2))
+        case .sweep:
+            WalkRule(
+                maxWalks: limit, isBackground: true, pause: .milliseconds(20), backoff: .seconds(2) ... .seconds(2))
+        // Walks with peers that have just died may take all places in the background. An old release may miss for ever.
+        case .visit: WalkRule(maxWalks: 2, pause: .milliseconds(20), backoff: .milliseconds(250) ... .seconds(600))
         case .catchUp: WalkRule(maxWalks: 4, pause: .milliseconds(20), backoff: .milliseconds(100) ... .seconds(1))
         case .confirmation: WalkRule(maxWalks: 4, backoff: .milliseconds(200) ... .seconds(5))
         case .round: WalkRule(maxWalks: 4, backoff: .seconds(2) ... .seconds(2))

@@ -21,6 +21,10 @@ struct WalkUnderWay: Hashable, Sendable {
     var edits: EditBarrier?
     /// This node's head at the beginning; `nil`: the peer has gone or moved, so its confirmation has lapsed.
     var ownHead: UInt64?
+    /// The walk asks for the peer's edits, and so counts for `Comparisons`.
+    var isComparison: Bool = false
+    /// What the peer's wall clock showed at the engines' zero, at least.
+    var donorEpoch: Int64?
 
     init(of followed: FollowedStream?, for request: WalkRequest, at now: EngineInstant) {
         (reason, rule, purpose) = (request.reason, request.rule, request.purpose)
@@ -35,6 +39,7 @@ struct WalkUnderWay: Hashable, Sendable {
 
     /// The time up to which a complete walk has brought the peer's writes, its edits included; `nil`: there is none.
     func reach(of outcome: WalkOutcome) -> EngineInstant? {
+        guard isComparison else { return nil }
         let uptime: Duration = (began - EngineInstant.zero) - .milliseconds(outcome.peerEditLagMilliseconds)
         return outcome.peerEditLagMilliseconds == .max || uptime < .zero ? nil : EngineInstant.zero + uptime
     }

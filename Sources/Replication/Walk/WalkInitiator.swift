@@ -76,6 +76,7 @@ package struct WalkInitiator: Walk {
     /// that a node with a full disk can still send its rows.
     package mutating func storeFailed() -> WalkTurn? {
         guard case .meeting = state else { return nil }
+        outcome.lacksRoster = true
         state = .summing
         return WalkTurn(then: .ask(.topSums))
     }
@@ -207,6 +208,7 @@ package struct WalkInitiator: Walk {
     private mutating func end(_ done: WalkMessage.Done) -> WalkTurn {
         (outcome.isPeerSynced, outcome.hasPeerAll) = (done.isSynced, done.hasAll)
         (outcome.isPeerBehind, outcome.hasPeerRoster) = (done.isBehind, done.hasRoster)
+        outcome.namesAll = (done.rosterNamesAll || done.isSynced) && visit.hasTerms && !outcome.lacksRoster
         outcome.peerEditLagMilliseconds = done.editLagMilliseconds
         if done.hasSkipped { outcome.hasSkipped = true }
         outcome.isBehind = visit.isGuest

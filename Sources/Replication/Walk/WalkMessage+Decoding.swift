@@ -66,7 +66,7 @@ extension WalkMessage {
             message = .done(
                 Done(
                     isSynced: flags & 1 != 0, hasAll: flags & 2 == 0, isBehind: flags & 4 != 0,
-                    hasRoster: flags & 8 != 0, hasSkipped: flags & 32 != 0,
+                    hasRoster: flags & 8 != 0, hasSkipped: flags & 32 != 0, rosterNamesAll: flags & 64 != 0,
                     editLagMilliseconds: flags & 16 != 0 ? try reader.integer(UInt32.self) : 0))
         case 10:
             let wallMilliseconds = try reader.integer(UInt64.self)

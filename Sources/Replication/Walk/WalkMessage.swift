@@ -32,7 +32,8 @@ package import Transport
 /// In version 4 a donor may compress `rows`: see `WalkMessage+Compression`.
 ///
 /// If the terms ask for edits and some still wait, `done` has bit 4, and ends with their lag: u32 in ms. Bit 5 says that
-/// the donor has left a row out. Releases up to 0.5.0 neither set nor read it.
+/// the donor has left a row out, and bit 6 that its roster has every node that it waits for. Releases up to 0.5.0 neither
+/// set nor read these bits.
 ///
 /// Each message has the first version with its layout. `refusal`, and `open` up to its highest version, have this layout in
 /// every version. A node opens in version 2 if the peer's tags name that version.
@@ -107,6 +108,8 @@ package enum WalkMessage: Hashable, Sendable {
         package var hasRoster = false
         /// See `WalkOutcome.hasSkipped`.
         package var hasSkipped: Bool = false
+        /// See `ReplicationEngine.rosterNamesAll`.
+        package var rosterNamesAll: Bool = false
         /// See `EditBarrier.lagMilliseconds`, as of the arrival of `open`. It is 0 unless the terms ask for edits.
         package var editLagMilliseconds: UInt32 = 0
     }
@@ -205,7 +208,9 @@ package enum WalkMessage: Hashable, Sendable {
             let hasLag: Bool = done.editLagMilliseconds > 0
             var bytes: [UInt8] = Self.header(7)
             bytes.append(
-                UInt8(bits: done.isSynced, !done.hasAll, done.isBehind, done.hasRoster, hasLag, done.hasSkipped))
+                UInt8(
+                    bits: done.isSynced, !done.hasAll, done.isBehind, done.hasRoster, hasLag, done.hasSkipped,
+                    done.rosterNamesAll))
             if hasLag { bytes.append(bigEndian: done.editLagMilliseconds) }
             return bytes
         case .accepted(let wallMilliseconds, let heads):

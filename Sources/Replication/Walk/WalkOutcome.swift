@@ -8,10 +8,14 @@ package struct WalkOutcome: Hashable, Sendable {
     package var peerEditLagMilliseconds: UInt32 = 0
     /// This side still lacks the floor of the other one.
     package var isBehind = false
-    /// The donor lacks this side's floor. Set for the initiator only, like the next three.
+    /// The donor lacks this side's floor. Set for the initiator only, like the next five.
     package var isPeerBehind = false
     /// The donor has stored this side's roster.
     package var hasPeerRoster = false
+    /// This side could not store the donor's roster.
+    var lacksRoster: Bool = false
+    /// This side's roster now has every node that the donor waits for.
+    var namesAll: Bool = false
     /// Todos that the donor refused, and that are among the rescued ones now.
     package var rescuedCount = 0
     /// Todos that the donor refused, and that this side keeps, since it doubts the donor's floor.

@@ -29,6 +29,7 @@ package struct WalkResponder: Walk {
 
     private let node: NodeID
     private let isSynced: Bool
+    private let rosterNamesAll: Bool
     private let wallMilliseconds: UInt64
     private let heads: [ReplicationMessage.StreamHead]
     private let editLagMilliseconds: UInt32
@@ -48,10 +49,11 @@ package struct WalkResponder: Walk {
     /// this node's wall clock. `heads`: how far streams have come, counting only changes in the store.
     package init(
         node: NodeID, isSynced: Bool, wallMilliseconds: UInt64 = 0, heads: [ReplicationMessage.StreamHead] = [],
-        editLagMilliseconds: UInt32 = 0, limit: WalkLimit = WalkLimit()
+        rosterNamesAll: Bool = false, editLagMilliseconds: UInt32 = 0, limit: WalkLimit = WalkLimit()
     ) {
         self.node = node
         self.heads = heads
+        self.rosterNamesAll = rosterNamesAll
         self.editLagMilliseconds = editLagMilliseconds
         self.isSynced = isSynced
         self.wallMilliseconds = wallMilliseconds
@@ -243,7 +245,8 @@ package struct WalkResponder: Walk {
         state = .over
         let done = WalkMessage.Done(
             isSynced: isSynced, hasAll: outcome.isWhole && !hosting.hasUntoldRefusals, isBehind: hosting.isBehind,
-            hasRoster: hosting.hasRoster, hasSkipped: outcome.hasSkipped, editLagMilliseconds: editLagMilliseconds)
+            hasRoster: hosting.hasRoster, hasSkipped: outcome.hasSkipped, rosterNamesAll: rosterNamesAll,
+            editLagMilliseconds: editLagMilliseconds)
         outcome.isBehind = hosting.isBehind
         if !hosting.hasTerms { outcome.refusedCount = 0 }
         return WalkTurn(sending: messages + [WalkMessage.done(done).encoded()], then: .finished(outcome))

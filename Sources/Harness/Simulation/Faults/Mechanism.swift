@@ -154,6 +154,8 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case sweepProof
     /// A sweep goes by the time that most clocks agree on.
     case sweepClock
+    /// A comparison counts after its peer has gone, and any node that has met all others sweeps.
+    case comparedUntil
     /// A node that may not know all replicas confirms no majority, and evicts nobody.
     case knownCluster
     /// A node with a part of a donor's rows stays closed.
