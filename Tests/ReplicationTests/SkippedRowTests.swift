@@ -1,0 +1,70 @@
+@testable import ACSReplication
+import ACSTestSupport
+import Testing
+import Transport
+
+@Suite("A walk that has left a row out proves nothing")
+struct SkippedRowTests {
+    /// A walk in which one bucket differs. Returns the outcomes of the initiator and the donor.
+    private func walk(initiatorSkips: Bool, donorSkips: Bool) throws -> [WalkOutcome] {
+        var sides: [any Walk] = [WalkInitiator(node: NodeID(1)), WalkResponder(node: NodeID(2), isSynced: true)]
+        var inboxes: [[[UInt8]]] = [[], []]
+        var turns: [WalkTurn] = [sides[0].begin(), sides[1].begin()]
+        for step in 0..<100 {
+            let side: Int = step % 2
+            let sums: [UInt64] = [UInt64(side + 1)] + [UInt64](repeating: 0, count: 255)
+            inboxes[1 - side] += turns[side].messages
+            turns[side].messages = []
+            switch turns[side].next {
+            case .receive where !inboxes[side].isEmpty:
+                turns[side] = try sides[side].received(WalkMessage.decode(inboxes[side].removeFirst()))
+            case .ask(.topSums):
+                let top = TopSums(
+                    summary: TreeSummary(root: UInt128(side + 1), count: 1), sums: sums,
+                    cluster: ClusterIdentity(madeAt: 1, key0: 1, key1: 2))
+                turns[side] = try sides[side].answered(.topSums(top))
+            case .ask(.bucketSums): turns[side] = try sides[side].answered(.bucketSums([sums]))
+            case .ask(.digests):
+                var digests = BucketDigests(bucket: 0, entries: [])
+                digests.hasSkipped = initiatorSkips
+                turns[side] = try sides[side].answered(.digests([digests]))
+            case .ask(.compare):
+                var batch = RowBatch(bucketCount: 1)
+                batch.hasSkipped = donorSkips
+                turns[side] = try sides[side].answered(.compare(Comparison(ours: batch, wanted: [])))
+            default: break
+            }
+        }
+        return turns.compactMap { if case .finished(let outcome) = $0.next { outcome } else { nil } }
+    }
+
+    @Test("the side that may lack the row knows it", arguments: [false, true], [false, true])
+    func sides(initiatorSkips: Bool, donorSkips: Bool) throws {
+        let outcomes: [WalkOutcome] = try walk(initiatorSkips: initiatorSkips, donorSkips: donorSkips)
+        try #require(outcomes.count == 2)
+        #expect(outcomes.map(\.isComplete) == [!donorSkips, !initiatorSkips])
+        #expect(outcomes[0].isHandedOver == !initiatorSkips)
+        #expect(outcomes[0].isProof == !(initiatorSkips || donorSkips))
+    }
+
+    @Test("it closes no gap, and gives neither proof, head nor catch-up", arguments: [false, true])
+    func engine(donorSkips: Bool) throws {
+        let outcome: WalkOutcome = try #require(try walk(initiatorSkips: false, donorSkips: donorSkips).first)
+        let stream = StreamID(origin: NodeID(2), start: 2)
+        var node = TestedEngine(nodeID: NodeID(1))
+        _ = node.open(isSynced: false, at: .zero)
+        node.knows([2])
+        _ = node.setPeers([ReplicationPeer(nodeID: NodeID(2), address: address(1))], at: .zero)
+        node.engine.streams.reopen(stream, head: 0)
+        node.engine.streams.update(NodeID(2)) { $0.noteEnd(5) }
+        _ = node.engine.begin(.caughtUp, id: 1, at: .zero)
+        _ = node.engine.advanceWaits(at: .zero)
+        node.walkAccepted(by: NodeID(2), [.init(stream: stream, head: 5)], at: .zero)
+        _ = node.walkFinished(with: NodeID(2), outcome, at: .zero)
+        _ = node.engine.advanceWaits(at: .zero)
+        #expect(node.engine.openGapCount == (donorSkips ? 1 : 0))
+        #expect(node.engine.isSynced == !donorSkips)
+        #expect(node.engine.heldHeads.holdsStarts(before: stream) == !donorSkips)
+        #expect(node.engine.hasWaits == donorSkips)
+    }
+}
