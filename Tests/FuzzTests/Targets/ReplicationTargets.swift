@@ -141,6 +141,7 @@ extension RandomValues {
             return ReplicationMessage.encode(
                 .init(
                     stream: stream, head: number(), summary: summary, isReady: bool(), isSynced: bool(),
+                    versionClaim: bool() ? SeenVersions.Claim(version: UInt8(int(8)), replicaSum: number()) : nil,
                     witness: bool() ? number() : nil, others: others)
             )
         }
