@@ -141,9 +141,11 @@ node:
     # full: acknowledged writes survive a power cut. normal: faster; a power cut may take the last writes of this node.
     # The other nodes still have them, unless the cut took theirs too.
     synchronous: full
-    # Seconds between collections of tombstones, the marks that deletes leave. A tombstone stays at least this long, and
-    # until every node of the cluster has it. Give all nodes the same value.
+    # Seconds between collections of tombstones, the marks that deletes leave. Give all nodes the same value.
     collection_interval: 10
+    # How long a node remembers a delete. Within that time, restored and evicted nodes merge like members. If only
+    # collection_interval is set, it is that interval. Give all nodes the same value: the shortest one counts.
+    tombstone_retention: 7d
     # Seconds that a query may work for one page or one count. A query that takes longer gets 503.
     query_timeout: 2
 

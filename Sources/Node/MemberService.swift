@@ -169,6 +169,7 @@ final class MemberService: Sendable {
         replication.awaitsEdits = true
         replication.syncTimeout = cluster.syncTimeout
         replication.gcInterval = settings.database.gcInterval
+        replication.tombstoneRetention = settings.database.tombstoneRetention
         replication.memberRetention = cluster.memberRetention
         replication.maxMessageBytes = transport.maxMessageBytes
         let core = NodeCore(

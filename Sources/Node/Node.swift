@@ -130,7 +130,9 @@ public final class Node: Sendable {
         }
         guard let store = opened else { return await release(transport) }
         logger.note(store.outsideChanges)
-        let schedule = UpkeepSchedule(gcInterval: standsAlone ? settings.database.gcInterval : nil)
+        let schedule = UpkeepSchedule(
+            gcInterval: standsAlone ? settings.database.gcInterval : nil,
+            tombstoneRetention: settings.database.tombstoneRetention)
         let upkeep = Upkeep(
             store: store, schedule: schedule, standsAlone: standsAlone, passes: scrubPasses, logger: logger)
         async let _ = upkeep.run()

@@ -85,6 +85,7 @@ struct GarbageCollectionTests {
         try other.run("DELETE FROM todos")
         try await store.repair(after: nil)
         func hasFreePages() throws -> Bool { try other.rows("PRAGMA freelist_count") != ["0"] }
+        _ = try await store.collect(.survey(age: .zero))
         #expect(try await store.shrink(isRepeated: false) && store.gc.tombstoneCount == 1_500)
         #expect(try hasFreePages())
         _ = try await store.collectAlone(age: .zero)

@@ -12,8 +12,10 @@ package struct NodeSettings: Sendable {
         package var path = "./todos.db"
         /// When a commit counts as done.
         package var synchronous = StoreConfiguration.Synchronous.full
-        /// Time between rounds of garbage collection, and the least age of a collected tombstone.
+        /// Time between rounds of garbage collection.
         package var gcInterval: Duration = .seconds(10)
+        /// The least age of a collected tombstone.
+        package var tombstoneRetention: Duration = .seconds(7 * 86_400)
         /// SQLite may work this long for one page, or for one count.
         package var queryTimeout: Duration = .seconds(2)
         /// The collections that get a table.

@@ -10,6 +10,7 @@ struct GCStatus: Sendable, Equatable {
         named: "Collection",
         [
             .required("tombstones", count.noted("Marks of deleted todos and records that are not collected yet.")),
+            .optional("overdue", Schema.boolean.noted("Whether some of them have outlasted `tombstone_retention`.")),
             .optional("floor", time.noted("The latest delete that was collected.")),
             .required(
                 "roster", Schema.array(of: name).noted("The members that must have a tombstone before it is collected.")
@@ -45,6 +46,7 @@ struct GCStatus: Sendable, Equatable {
         }
         json = .object(ifAny: [
             "tombstones": .integer(tombstoneCount),
+            "overdue": .boolean(tombstoneCount > 0 && state.hasOverdueTombstones),
             "floor": state.floor.isEmpty ? nil : .string(Timestamp.format(state.floor.time.milliseconds)),
             "roster": .array(state.roster.replicas.map(\.name).sorted().map { .string($0) }),
             "held_up_by": .array(holdups), "rescued": .integer(figures.rescuedCount),

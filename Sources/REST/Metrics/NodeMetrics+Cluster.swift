@@ -1,6 +1,7 @@
 internal import ACSCluster
 internal import ACSMembership
 internal import ACSReplication
+internal import ACSStore
 internal import AutoClusterSyncNode
 internal import Transport
 
@@ -137,9 +138,10 @@ extension NodeMetrics {
         ) { $0.lags },
         .metric(
             "acs_replication_holdup_start_time_seconds", .gauge, by: ["peer", "id", "cause"],
-            "Since when the collection of tombstones has to wait for this member, in seconds since 1970. cause is down, or behind for a running member whose comparisons fail. No value for other members."
+            "Since when the collection of tombstones has to wait for this member, in seconds since 1970. cause is down, or behind for a running member whose comparisons fail. No value for other members, or while no tombstone has outlasted its retention."
         ) { figures in
-            figures.replication.holdups.map {
+            guard let gc = figures.database?.gc, gc.tombstoneCount > 0, gc.state.hasOverdueTombstones else { return [] }
+            return figures.replication.holdups.map {
                 Sample(
                     [$0.replica.name, "\($0.replica.nodeID)", $0.cause.rawValue], Double($0.sinceMilliseconds) / 1_000)
             }

@@ -78,8 +78,10 @@ package struct ReplicationConfiguration: Hashable, Sendable {
     /// Origins whose streams are followed at the same time.
     package var maxStreams = 4_096
 
-    /// Time between rounds of garbage collection, and the least age of a tombstone that is collected.
+    /// Time between rounds of garbage collection.
     package var gcInterval: Duration = .seconds(10)
+    /// The least age of a tombstone that is collected; `nil`: `gcInterval`.
+    package var tombstoneRetention: Duration?
     /// A replica that is down for this long is evicted; `nil`: only an operator evicts.
     package var memberRetention: Duration?
     /// How long a node that leaves for good waits for the confirmation of a peer.

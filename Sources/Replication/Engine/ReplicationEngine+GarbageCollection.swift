@@ -89,7 +89,8 @@ extension ReplicationEngine {
         _ request: GCRequest, _ answer: GCAnswer?, at now: EngineInstant
     ) -> [Effect] {
         if case .amend = request { return [] }
-        return gc.collector.answered(answer, at: now).map { [.collect($0)] } ?? advanceRound(at: now)
+        if case .survey = request { return [] }
+        return gc.collector.answered(answer, age: dueAge, at: now).map { [.collect($0)] } ?? advanceRound(at: now)
     }
 
     /// Runs with each regular heartbeat.
@@ -109,9 +110,10 @@ extension ReplicationEngine {
             case let replicas = gc.others.ids, replicas.allSatisfy(table.has)
         else {
             gc.collector.rest(at: now)
-            return []
+            guard gc.tombstoneCount > 0, versions.hasGC, !isLeaving else { return [] }
+            return gc.collector.survey(age: dueAge, at: now).map { [.collect($0)] } ?? []
         }
-        switch gc.collector.advance(replicas, gc.state, at: now) {
+        switch gc.collector.advance(replicas, gc.state, age: dueAge, at: now) {
         case .wait: return []
         case .ask(let request): return [.collect(request)]
         case .walk(let nodes, let purpose):
@@ -122,6 +124,13 @@ extension ReplicationEngine {
             gc.collector.walksBegan(with: begun.map(\.nodeID))
             return begun.map(Effect.walk)
         }
+    }
+
+    /// The age from which a tombstone is collected. A retention of one interval or less waits for no late delete.
+    private var dueAge: Duration {
+        let retention: Duration = configuration.tombstoneRetention ?? configuration.gcInterval
+        guard retention > configuration.gcInterval else { return retention }
+        return gc.state.delays.dueAge(retention: retention, at: gc.wallMilliseconds)
     }
 
     /// A node that may lack rows of a replica must not raise the floor over them.
@@ -150,9 +159,9 @@ extension ReplicationEngine {
         table.versions.replicaSum = replicas.reduce(local.rawValue) { $0 ^ $1.nodeID.rawValue }
     }
 
-    /// Reports a replica once, when tombstones wait for it and it has missed three rounds.
+    /// Reports a replica once, when overdue tombstones wait for it and it has missed three rounds.
     private mutating func reportHoldups(at now: EngineInstant) -> [Effect] {
-        guard gc.tombstoneCount > 0, isReady else {
+        guard gc.tombstoneCount > 0, gc.state.hasOverdueTombstones, isReady else {
             gc.reportedHoldups = []
             return []
         }

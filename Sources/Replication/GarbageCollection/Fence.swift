@@ -4,8 +4,8 @@ package import Transport
 package protocol FencedRows {
     associatedtype Failure: Error
 
-    /// Hands over tombstones without a stamp after `time`, until `take` returns `false`.
-    func tombstones(upTo time: HybridTime, _ take: (EncodedRow) -> Bool) throws(Failure)
+    /// Hands over tombstones without a stamp after `time`, the earliest stored first, until `take` returns `false`.
+    func tombstones(of kind: RowKey.Kind, upTo time: HybridTime, _ take: (EncodedRow) -> Bool) throws(Failure)
 
     /// Removes and returns the row with this key if it meets the condition. A todo goes to the rescued ones, and so
     /// does a record that has not expired.
@@ -94,13 +94,19 @@ package struct Fence: Sendable {
     }
 
     /// Notes a merge of `row` that has changed `stored`.
-    package mutating func noteMerge(of row: RowHeader, over stored: RowHeader?, _ trust: Trust, at wall: WallReading) {
-        if let stored {
-            guard stored.presenceStamp != row.presenceStamp else { return }
-            guard stored.presenceStamp < row.presenceStamp else { return bury(row, at: wall) }
-            bury(stored, at: wall)
+    package mutating func noteMerge(of row: EncodedRow, over stored: EncodedRow?, _ trust: Trust, at wall: WallReading)
+    {
+        let header: RowHeader = row.header
+        if let stored, case let old = stored.header {
+            guard old.presenceStamp != header.presenceStamp else { return }
+            guard old.presenceStamp < header.presenceStamp else { return bury(header, at: wall) }
+            bury(old, at: wall)
+            // A sweep dates its tombstones back. They are not late, since all copies expire by themselves.
+            if header.isDeleted, stored.record?.isAlive(at: wall.milliseconds) ?? !old.isDeleted {
+                state.delays.note(from: header.presenceStamp.time.milliseconds, until: wall.milliseconds)
+            }
         }
-        if !trust.hasAwaited, !row.isDeleted, awaited.covers(row) { ticket.arrivals += 1 }
+        if !trust.hasAwaited, !header.isDeleted, awaited.covers(header) { ticket.arrivals += 1 }
     }
 
     /// Notes that a delete or a later create has ended this row.
@@ -137,7 +143,7 @@ package struct Fence: Sendable {
         case .amend(let roster, let absences, let versions):
             state.roster.join(roster)
             state.versions = versions ?? state.versions
-            state.absences = absences ?? state.absences
+            if let absences { replaceAbsences(with: absences, at: wall) }
         case .meet(let peer):
             // The retention of a replica that this node has never met counts from the peer's time.
             state.absences.join(peer.absences.filter { !state.roster.knows($0.origin) })
@@ -147,9 +153,8 @@ package struct Fence: Sendable {
                 return try collect(prepared.proposal, since: prepared.ticket, &rows)
             }
         case .bury(let buried): state.buried.join(buried)
-        case .select(let age):
-            let limit = min(wall.milliseconds, Stamp.maxMilliseconds - 1) - age.wholeNanoseconds / 1_000_000
-            return .selected(try select(upTo: HybridTime(milliseconds: limit, counter: .max), rows, at: wall))
+        case .select(let age): return .selected(try select(age: age, maxCount: Selection.maxCount, rows, at: wall))
+        case .survey(let age): _ = try select(age: age, maxCount: 1, rows, at: wall)
         case .prepare(let proposal, let ticket):
             prepared = (proposal, ticket)
             // The round of an earlier proposal may have succeeded elsewhere.
@@ -171,21 +176,40 @@ package struct Fence: Sendable {
         return .done(removed: [])
     }
 
-    private func select<Rows: FencedRows>(upTo time: HybridTime, _ rows: Rows, at wall: WallReading) throws(Rows
-        .Failure) -> Selection
-    {
-        var (selection, bytes) = (Selection(ticket: ticket, wall: wall, timelyBuried: timelyBuried), 0)
-        var count = 0
-        try rows.tombstones(upTo: time) { tombstone in
-            // A proposal is one message, so a tombstone with that many later fields stays.
-            guard tombstone.record == nil || tombstone.bytes.count <= EncodedRow.maxPartBytes else { return true }
-            selection.tombstones.append(tombstone)
-            bytes += tombstone.bytes.count
-            // Records may expire in masses, and each round holds up the writes of all replicas.
-            count += tombstone.record == nil ? 1 : 8
-            selection.isFull = count >= Selection.maxCount || bytes >= Selection.maxBytes
-            return !selection.isFull
+    /// A replica that is back gets this node's deletes only now.
+    private mutating func replaceAbsences(with absences: VersionVector, at wall: WallReading) {
+        for absence in state.absences.stamps
+        where absences[absence.origin] == nil && !state.roster.isOut(absence.origin) {
+            state.delays.note(from: absence.time.milliseconds, until: wall.milliseconds)
         }
+        state.absences = absences
+    }
+
+    private mutating func select<Rows: FencedRows>(age: Duration, maxCount: Int, _ rows: Rows, at wall: WallReading)
+        throws(Rows.Failure) -> Selection
+    {
+        let now: Int64 = min(wall.milliseconds, Stamp.maxMilliseconds - 1)
+        var selection = Selection(ticket: ticket, wall: wall, timelyBuried: timelyBuried)
+        var bytes: Int = 0
+        var count: Int = 0
+        for kind in [RowKey.Kind.todo, .record] where !selection.isFull {
+            var youngCount: Int = 0
+            try rows.tombstones(of: kind, upTo: HybridTime(milliseconds: now, counter: .max)) { tombstone in
+                guard .milliseconds(now - tombstone.header.latestStamp.time.milliseconds) >= age else {
+                    youngCount += 1
+                    return youngCount < Selection.maxYoungCount
+                }
+                // A proposal is one message, so a tombstone with that many later fields stays.
+                guard kind == .todo || tombstone.bytes.count <= EncodedRow.maxPartBytes else { return true }
+                selection.tombstones.append(tombstone)
+                bytes += tombstone.bytes.count
+                // Records may expire in masses, and each round holds up the writes of all replicas.
+                count += kind == .todo ? 1 : 8
+                selection.isFull = count >= maxCount || bytes >= Selection.maxBytes
+                return !selection.isFull
+            }
+        }
+        state.hasOverdueTombstones = !selection.tombstones.isEmpty
         return selection
     }
 
@@ -247,6 +271,7 @@ package struct Fence: Sendable {
     private mutating func raise(to floor: Floor) {
         expect(floor)
         state.floor.join(floor)
+        state.hasOverdueTombstones = false
         ticket.removals += 1
         prepared = nil
     }

@@ -10,6 +10,8 @@ package enum GCRequest: Hashable, Sendable {
     case bury(VersionVector)
     /// Choose tombstones of at least this age for a round.
     case select(age: Duration)
+    /// No round can begin. Only note whether a tombstone has this age.
+    case survey(age: Duration)
     /// This replica has all that the leader had. Keep the proposal until the leader has collected.
     case prepare(Proposal, Fence.Ticket)
     /// All replicas have the tombstones. Remove them, and raise the floor.
@@ -21,6 +23,17 @@ package enum GCRequest: Hashable, Sendable {
     case dispute([EncodedRow])
     /// A whole walk has ended that began at this ticket. Take over the donor's floor.
     case enter(Floor, Fence.Ticket)
+
+    /// The request for a store that is short of disk space. The delete of a small row frees none until its tombstone goes.
+    package var withoutRetention: GCRequest {
+        switch self {
+        case .select(let age): .select(age: min(age, Self.ageWithoutRetention))
+        case .survey(let age): .survey(age: min(age, Self.ageWithoutRetention))
+        default: self
+        }
+    }
+
+    private static let ageWithoutRetention: Duration = .seconds(10)
 }
 
 /// The answer to a `GCRequest`.
@@ -39,6 +52,8 @@ package struct Selection: Hashable, Sendable {
     /// Limits of one round. Its transaction takes about as long as that of a large merge.
     static let maxCount = 8_192
     static let maxBytes = 384 << 10
+    /// The search ends after so many tombstones that are too young. Those behind them have arrived even later.
+    static let maxYoungCount: Int = 256
 
     /// Empty if no tombstone is old enough.
     package internal(set) var tombstones: [EncodedRow] = []

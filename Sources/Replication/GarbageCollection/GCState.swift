@@ -21,6 +21,10 @@ package struct GCState: Hashable, Sendable {
     package internal(set) var proposed = HybridTime.zero
     /// The versions of replication that the replicas speak. Walks do not carry them.
     var versions = SeenVersions()
+    /// Walks do not carry them.
+    var delays = DeleteDelays()
+    /// Whether the last look has found a tombstone beyond its retention. It is neither stored nor sent.
+    package internal(set) var hasOverdueTombstones: Bool = false
     /// A hash of roster and floor. Walks exchange the states only if their digests differ.
     private(set) var digest: UInt64 = 0
     /// A hash of the floor and the roster's amendments, for heartbeats; 0: there are none.
@@ -48,7 +52,7 @@ package struct GCState: Hashable, Sendable {
         case .floor: floor != other.floor
         case .buried: buried != other.buried
         case .absences: absences != other.absences || versions != other.versions
-        case .proposed: proposed != other.proposed
+        case .proposed: proposed != other.proposed || delays != other.delays
         }
     }
 
@@ -66,13 +70,20 @@ package struct GCState: Hashable, Sendable {
     }
 
     /// The bytes of one part on disk. Earlier releases refuse a file with another part, and ignore the end of a part. So
-    /// `versions` follows the absences.
-    package func stored(_ part: Part) -> [UInt8] { encoded(part) + (part == .absences ? versions.encoded : []) }
+    /// `versions` follows the absences, and `delays` the proposed time.
+    package func stored(_ part: Part) -> [UInt8] {
+        switch part {
+        case .roster, .floor, .buried: encoded(part)
+        case .absences: encoded(part) + versions.encoded
+        case .proposed: encoded(part) + delays.encoded
+        }
+    }
 
     /// Replaces one part. Throws for bytes that neither `encoded` nor `stored` has made.
     package mutating func decode(_ part: Part, from bytes: [UInt8]) throws {
         var reader = ByteReader(bytes)
         try decode(part, from: &reader)
+        if part == .proposed, !reader.isAtEnd { delays = try DeleteDelays(from: &reader) }
         if part == .absences, !reader.isAtEnd { versions = try SeenVersions(from: &reader) }
     }
 

@@ -24,6 +24,7 @@ struct GarbageCollector: Sendable {
     private var phase = Phase.waiting(since: .zero)
     /// Own rounds that were stuck since the floor last rose.
     private var stuckCount = 0
+    private var lastSurvey = EngineInstant.zero
     /// Running replicas whose walks prove nothing, and since when.
     private(set) var failing: [NodeID: EngineInstant] = [:]
 
@@ -32,15 +33,15 @@ struct GarbageCollector: Sendable {
         self.interval = interval
     }
 
-    /// `replicas`: all but this node. All of them must be peers.
-    mutating func advance(_ replicas: [NodeID], _ state: GCState, at now: EngineInstant) -> Step {
+    /// `replicas`: all but this node. All of them must be peers. `age`: that of a tombstone which is due.
+    mutating func advance(_ replicas: [NodeID], _ state: GCState, age: Duration, at now: EngineInstant) -> Step {
         switch phase {
         case .selecting, .collecting: return .wait
         case .waiting(let since):
             let rank = replicas.count { $0 < node } + 3 * stuckCount
             guard now - since >= interval * (1 + 1.7 * Double(rank)) else { return .wait }
             phase = .selecting
-            return .ask(.select(age: interval))
+            return .ask(.select(age: age))
         case .walking(var round):
             switch round.advance(replicas, state, leader: node, at: now) {
             case .walk(let nodes, let purpose):
@@ -62,16 +63,23 @@ struct GarbageCollector: Sendable {
     }
 
     /// The store has answered the request of `.ask`; `nil`: it has failed. Returns the next request.
-    mutating func answered(_ answer: GCAnswer?, at now: EngineInstant) -> GCRequest? {
+    mutating func answered(_ answer: GCAnswer?, age: Duration, at now: EngineInstant) -> GCRequest? {
         switch (phase, answer) {
         case (.selecting, .selected(let selection)) where !selection.tombstones.isEmpty:
             phase = .walking(Round(selection, at: now))
         case (.collecting(hasMore: true), .done):
             phase = .selecting
-            return .select(age: interval)
+            return .select(age: age)
         default: phase = .waiting(since: now)
         }
         return nil
+    }
+
+    /// For the time in which no round can begin. Asks once in an interval whether tombstones are overdue.
+    mutating func survey(age: Duration, at now: EngineInstant) -> GCRequest? {
+        guard now - lastSurvey >= interval else { return nil }
+        lastSurvey = now
+        return .survey(age: age)
     }
 
     /// Gives up the round, and begins the wait anew. A request to the store keeps its place.

@@ -48,7 +48,7 @@ package struct VersionVector: Hashable, Sendable {
         return vector
     }
 
-    private var stamps: [Stamp] { times.map { Stamp(time: $1, origin: $0) }.sorted { $0.origin < $1.origin } }
+    var stamps: [Stamp] { times.map { Stamp(time: $1, origin: $0) }.sorted { $0.origin < $1.origin } }
 
     func append(to bytes: inout [UInt8]) {
         bytes.append(bigEndian: UInt16(times.count))

@@ -41,17 +41,25 @@ package struct UpkeepSchedule: Sendable {
     /// For a process that was suspended during a job.
     private static let longestPause = Duration.seconds(120)
     private static let maxRoundsPerSecond = 4
+    /// So many new tombstones between two looks are a mass delete, which frees more pages first.
+    private static let manyDeletes: Int = 100
 
     private let gcInterval: Duration?
+    private let tombstoneRetention: Duration?
     private var due = Deadlines()
     private var isAfterScrub = false
     private var isShrinkRepeated = false
     private var roundCount = 0
     /// A change of either may have freed pages.
     private var last = (floor: Floor(), rescuedCount: 0)
+    private var lastTombstoneCount: Int = 0
 
-    /// `gcInterval`: `nil` for a member of a cluster, whose core leads the rounds.
-    package init(gcInterval: Duration?) { self.gcInterval = gcInterval }
+    /// `gcInterval`: `nil` for a member of a cluster, whose core leads the rounds. `tombstoneRetention`: by default the
+    /// interval.
+    package init(gcInterval: Duration?, tombstoneRetention: Duration? = nil) {
+        self.gcInterval = gcInterval
+        self.tombstoneRetention = tombstoneRetention
+    }
 
     /// Whether the tree is not known to be right yet.
     package var isProving: Bool { due.prove != nil }
@@ -63,6 +71,12 @@ package struct UpkeepSchedule: Sendable {
 
     /// The job to run now.
     package mutating func nextJob(_ store: Status, at now: EngineInstant) -> Job? {
+        // A delete frees the pages of its values long before its tombstone goes.
+        let deleteCount: Int = store.tombstoneCount - lastTombstoneCount
+        lastTombstoneCount = store.tombstoneCount
+        if deleteCount > (due.shrink == nil ? 0 : Self.manyDeletes), due.shrink != .zero {
+            due.shrink = Self.tick(now, after: .seconds(10))
+        }
         if last != (store.floor, store.rescuedCount) {
             // A busy garbage collection frees more pages first.
             (last, due.shrink) = ((store.floor, store.rescuedCount), Self.tick(now, after: .seconds(1)))
@@ -71,7 +85,9 @@ package struct UpkeepSchedule: Sendable {
         due.advanceTables = store.hasTableWork ? due.advanceTables ?? now : nil
         func isDue(_ deadline: EngineInstant?) -> Bool { deadline.map { $0 <= now } ?? false }
         if isDue(due.repair) { return isDue(due.scrub) ? .scrub : .repair(isAfterScrub: isAfterScrub) }
-        if let age = gcInterval, store.tombstoneCount > 0, isDue(due.collect) { return .collect(age: age) }
+        if let gcInterval, store.tombstoneCount > 0, isDue(due.collect) {
+            return .collect(age: tombstoneRetention ?? gcInterval)
+        }
         if isDue(due.shrink) { return .shrink(isRepeated: isShrinkRepeated) }
         if isDue(due.advanceTables) { return .advanceTables }
         return isDue(due.prove) ? .prove : nil
@@ -94,7 +110,7 @@ package struct UpkeepSchedule: Sendable {
         case (.collect, .unfinished):
             roundCount = (roundCount + 1) % Self.maxRoundsPerSecond
             if roundCount == 0 { due.collect = Self.tick(now) }
-        case (.collect(let age), _): (due.collect, roundCount) = (now + age, 0)
+        case (.collect, _): (due.collect, roundCount) = (now + (gcInterval ?? .zero), 0)
         case (.shrink, .done): (due.shrink, isShrinkRepeated) = (nil, false)
         case (.shrink, .unfinished): (due.shrink, isShrinkRepeated) = (Self.tick(now, after: .seconds(1)), true)
         case (.shrink, .failed): due.shrink = Self.tick(now, after: .seconds(59))

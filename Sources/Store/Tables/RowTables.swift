@@ -54,14 +54,13 @@ final class RowTables {
     }
 
     /// See `FencedRows`. The earliest stored come first, and damaged ones are left out.
-    func tombstones(upTo time: HybridTime, _ take: (EncodedRow) -> Bool) throws(StoreError) {
-        for rows in [todos.oldTombstones, records.oldTombstones] {
-            defer { rows.statement.reset() }
-            try rows.statement.bind(Int64(clamping: time.rawValue), at: 1)
-            while try rows.next() {
-                guard let row = rows.verifiedRow(), row.header.latestStamp.time <= time else { continue }
-                guard take(row) else { return }
-            }
+    func tombstones(of kind: RowKey.Kind, upTo time: HybridTime, _ take: (EncodedRow) -> Bool) throws(StoreError) {
+        let rows: RowScanner = kind == .todo ? todos.oldTombstones : records.oldTombstones
+        defer { rows.statement.reset() }
+        try rows.statement.bind(Int64(clamping: time.rawValue), at: 1)
+        while try rows.next() {
+            guard let row = rows.verifiedRow(), row.header.latestStamp.time <= time else { continue }
+            guard take(row) else { return }
         }
     }
 }

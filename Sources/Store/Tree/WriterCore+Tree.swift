@@ -10,8 +10,8 @@ extension WriterCore {
     func shrink(isRepeated: Bool) throws(StoreError) -> Bool {
         try takeOutsideChanges()
         // The collection of these asks for another try, which has less to copy while writes wait.
-        let tombstoneCount: Int = news.shared.gc.tombstoneCount
-        if !isRepeated, tombstoneCount > max(Self.fewTombstones, rowCount / 4) { return true }
+        let (gc, tombstoneCount): (GCState, Int) = news.shared.gc
+        if !isRepeated, gc.hasOverdueTombstones, tombstoneCount > max(Self.fewTombstones, rowCount / 4) { return true }
         if state.tree.isOutgrown(rowCount: rowCount) { saveTree() }
         return try database.shrink(isRepeated: isRepeated)
     }

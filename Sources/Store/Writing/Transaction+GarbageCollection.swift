@@ -2,15 +2,18 @@ internal import ACSReplication
 internal import Transport
 
 extension Transaction: FencedRows {
-    func tombstones(upTo time: HybridTime, _ take: (EncodedRow) -> Bool) throws(StoreError) {
-        try database.rows.tombstones(upTo: time, take)
+    func tombstones(of kind: RowKey.Kind, upTo time: HybridTime, _ take: (EncodedRow) -> Bool) throws(StoreError) {
+        try database.rows.tombstones(of: kind, upTo: time, take)
     }
 
     /// See `Store.collectAlone`.
     mutating func collectAlone(age: Duration, as nodeID: NodeID) throws(StoreError) -> Bool {
         let state = state.fence.state
-        guard state.roster.replicas.allSatisfy({ $0.nodeID == nodeID }),
-            case .selected(let selection) = try collect(.select(age: age)),
+        guard state.roster.replicas.allSatisfy({ $0.nodeID == nodeID }) else {
+            _ = try collect(.survey(age: age))
+            return false
+        }
+        guard case .selected(let selection) = try collect(.select(age: age)),
             let proposal = selection.proposal(after: state, by: nodeID)
         else { return false }
         _ = try collect(.collect(proposal, selection.ticket))

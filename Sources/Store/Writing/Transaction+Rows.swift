@@ -56,7 +56,7 @@ extension Transaction {
         if room?.admitsMerges == false, !merged.header.isDeleted, merged.body != old?.encoded.body { return .lacksRoom }
         if let old { try keepConflicts(of: old.encoded, with: theirs, in: merged) }
         guard merged.body != old?.encoded.body else { return .known }
-        noteMerge(of: header, over: stored, trust, at: wall)
+        noteMerge(of: encoded, over: old?.encoded, trust, at: wall)
         if let old, state.fence.rescues(old.encoded, endedBy: merged, on: nodeID, at: wall) { try rescue(old) }
         try write(merged, over: old, from: header.latestStamp.origin)
         if isWritten { changes.local.append(merged) }
@@ -68,7 +68,7 @@ extension Transaction {
         guard !header.isDeleted, database.rows.storage(of: header.key.kind).canHold(row),
             !state.fence.refuses(header, over: nil, trust)
         else { return false }
-        noteMerge(of: header, over: nil, trust, at: wall)
+        noteMerge(of: row, over: nil, trust, at: wall)
         return true
     }
 
@@ -85,10 +85,10 @@ extension Transaction {
 
     /// A merge of `row` changes the stored one.
     private mutating func noteMerge(
-        of row: RowHeader, over stored: RowHeader?, _ trust: Fence.Trust, at wall: WallReading
+        of row: EncodedRow, over stored: EncodedRow?, _ trust: Fence.Trust, at wall: WallReading
     ) {
         state.fence.noteMerge(of: row, over: stored, trust, at: wall)
-        context.clock.observe(row.latestStamp.time, at: wall)
+        context.clock.observe(row.header.latestStamp.time, at: wall)
     }
 
     // MARK: Garbage collection
@@ -96,6 +96,7 @@ extension Transaction {
     mutating func collect(_ request: GCRequest) throws(StoreError) -> GCAnswer {
         var next: Fence = state.fence
         let endedCount: Int = changes.ended.count
+        let request: GCRequest = room?.admitsBuild(share: 0) == false ? request.withoutRetention : request
         let answer: GCAnswer = try next.carryOut(request, on: &self, at: wallReading)
         if case .enter = request, !state.fence.missedFloor.isEmpty, next.state.floor.time > state.fence.state.floor.time
         {

@@ -156,7 +156,8 @@ function emblem(print) {
 
 /** A tone and a sentence for each kind of pending work. */
 function waits(info) {
-    const { tombstones = 0, held_up_by: holdups = [], rescued = 0 } = info.collection ?? {};
+    const { overdue = true, rescued = 0 } = info.collection ?? {};
+    const { tombstones = 0, held_up_by: holdups = [] } = (overdue && info.collection) || {};
     const lagging = info.members.filter((member) => member.lag >= notableLagSeconds);
     const pending = [
         info.unreachable && ["bad", `No other node reaches this node at ${info.unreachable}.`],

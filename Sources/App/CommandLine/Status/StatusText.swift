@@ -142,17 +142,20 @@ struct StatusText {
             lines.append("about \(count.counted("write")) by SQL, to be taken over and replicated")
         }
         let gc = info.object("collection")
+        // Nodes up to 0.5.0 have no retention, and do not tell.
+        let isOverdue: Bool = gc.boolean("overdue") ?? true
         let counts = [
             (info.integer("held_back"), "held-back row", "for a repair: another program has spoilt the data"),
             (
                 gc.integer("rescued"), "rescued row",
                 "for a decision: see 'auto-cluster-sync rescued'"
             ),
-            (gc.integer("tombstones"), "tombstone", "for the next collection"),
+            (isOverdue ? gc.integer("tombstones") : nil, "tombstone", "for the next collection"),
         ]
         for case (let count?, let noun, let purpose) in counts where count > 0 {
             lines.append("\(count.counted(noun)), \(purpose)")
         }
+        guard isOverdue else { return lines }
         for holdup in gc.objects("held_up_by") {
             let (cause, since) = (holdup.string("cause") ?? "", Self.date(holdup.string("since") ?? ""))
             lines.append("the collection of tombstones, for \(Self.name(holdup)): \(cause) since \(since)")

@@ -47,6 +47,7 @@ extension World {
     private func noteRound(_ proposal: Proposal, of leader: SimulatedNode) {
         stats.rounds += 1
         checkVersions(inRoundOf: leader)
+        checkRetention(of: proposal)
         say("\(leader.name) collects \(proposal.tombstones.map(\.key))")
         // This round of an old file may pass for one that it has forgotten, whose deleted rows it still has.
         if excuses.isRewound(leader.nodeID) {
@@ -86,6 +87,16 @@ extension World {
                     && (proposal.floor.covers(create.stamp) || !isAheadAndOut(create.stamp.origin, on: leader))
             }
             graveyard.bury(tombstone.todo, with: held, under: proposal.floor)
+        }
+    }
+
+    /// While all clocks are right, no tombstone goes before its retention has passed.
+    private func checkRetention(of proposal: Proposal) {
+        guard let tombstoneRetention, astray.isEmpty else { return }
+        let latest: Int64 = nodes.map { $0.clock.milliseconds(at: now) }.max() ?? 0
+        for tombstone in proposal.tombstones.map(\.header)
+        where .milliseconds(latest - tombstone.presenceStamp.time.milliseconds) < tombstoneRetention {
+            violate(.tombstones, "that of \(tombstone.key.text) goes within its retention")
         }
     }
 
@@ -165,9 +176,9 @@ extension World {
     }
 
     /// After the healing: the operator evicts the nodes that are gone, and all tombstones go. Those of a clock that was
-    /// ahead wait for their time.
+    /// ahead wait for their time, and a long retention outlasts the run.
     func checkTombstones() {
-        guard hasQuickGC else { return }
+        guard hasQuickGC, tombstoneRetention ?? .zero < .seconds(30) else { return }
         upgradeAll()
         let limit = present.map { min(reading($0).milliseconds, $0.clock.milliseconds(at: now)) }.min() ?? 0
         func isCollected() -> Bool {

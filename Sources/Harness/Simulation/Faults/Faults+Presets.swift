@@ -205,6 +205,7 @@ extension Faults {
     }
 
     private static let chaos = Faults {
+        $0.keptDeletes = 0.3
         $0.smallPages = 0.5
         $0.records = 0.5
         $0.sets = 0.5

@@ -113,6 +113,8 @@ package struct Faults: Hashable, Sendable {
 
     /// Probability for each run that rounds of GC are 1 s apart. Clients then also delete todos for good.
     package var quickGC = 0.0
+    /// Probability for each run that tombstones have a retention: 15 s in half of these runs, and a week in the others.
+    package var keptDeletes: Double = 0
     /// Probability for each run that nodes evict a replica that is down for 2 s.
     package var shortRetention = 0.0
     /// A node is down or cut off, is evicted, and comes back with its database.
@@ -204,6 +206,7 @@ package struct Faults: Hashable, Sendable {
         "gone-seeds": \.goneSeeds,
         "lonely-starts": \.lonelyStarts, "short-memory": \.shortMemory, "early-splits": \.earlySplits,
         "host-names": \.hostNames, "quick-collection": \.quickGC, "short-retention": \.shortRetention,
+        "kept-deletes": \.keptDeletes,
         "evictions": \.evictions, "retirements": \.retirements, "late-changes": \.lateChanges,
         "old-versions": \.oldVersions, "upgrades": \.upgrades, "old-nodes": \.oldNodes,
         "snapshots": \.snapshots, "silent-seeds": \.silentSeeds, "replacements": \.replacements,
@@ -215,7 +218,7 @@ package struct Faults: Hashable, Sendable {
     package static let shares: Set<String> = [
         "loss", "duplication", "corruption", "tails", "donor-deaths", "early-splits", "host-names", "short-memory",
         "gone-seeds", "old-versions", "records", "small-pages", "load-crashes", "sets",
-        "wrong-clocks", "any-clock", "quick-collection", "short-retention", "late-changes",
+        "wrong-clocks", "any-clock", "quick-collection", "short-retention", "late-changes", "kept-deletes",
     ]
 
     init(_ set: (inout Faults) -> Void) { set(&self) }

@@ -180,6 +180,8 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case collectedKeys
     /// A node rescues a record whose end a create only presumes, with `StoreKind.memory`.
     case presumedEnds
+    /// A tombstone stays for its retention, and not only for one interval.
+    case tombstoneRetention
     /// A create ends an expired record that its node has never seen, with `StoreKind.memory`.
     case unseenExpiry
 }

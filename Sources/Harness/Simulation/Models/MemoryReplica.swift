@@ -276,7 +276,7 @@ package struct MemoryReplica: Replica, Sendable {
             let isNews = merged.bytes != old?.bytes
             outcome.isNews.append(isNews)
             guard isNews else { continue }
-            fence.noteMerge(of: header, over: old?.header, trust, at: wall)
+            fence.noteMerge(of: encoded, over: old, trust, at: wall)
             clock.observe(header.latestStamp.time, at: wall)
             outcome.noteNews(header.latestStamp, over: old?.header.latestStamp, at: wall)
             if let old, !without.contains(.presumedEnds), fence.rescues(old, endedBy: merged, on: nodeID, at: wall) {
@@ -406,10 +406,11 @@ extension MemoryReplica: FencedRows {
         return fence.carryOut(request, on: &self, at: wall)
     }
 
-    /// In key order.
-    package func tombstones(upTo time: HybridTime, _ take: (EncodedRow) -> Bool) {
-        for key in tombstoneKeys.sorted() {
-            if let row = self[key], row.header.latestStamp.time <= time, !take(row) { return }
+    /// The oldest come first.
+    package func tombstones(of kind: RowKey.Kind, upTo time: HybridTime, _ take: (EncodedRow) -> Bool) {
+        let headers: [RowHeader] = tombstoneKeys.compactMap { $0.kind == kind ? self[$0]?.header : nil }
+        for header in headers.sorted(by: { ($0.latestStamp, $0.key) < ($1.latestStamp, $1.key) }) {
+            guard header.latestStamp.time <= time, let row = self[header.key], take(row) else { return }
         }
     }
 

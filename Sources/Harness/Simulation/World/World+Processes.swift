@@ -122,6 +122,7 @@ extension World {
         if options.without.contains(.standing) { replication.obstaclePatience = .seconds(86_400) }
         if hasSmallPages { (replication.walkLimit.pageBytes, replication.walkLimit.readAheadBytes) = (256, 256) }
         if hasQuickGC { replication.gcInterval = .seconds(1) }
+        replication.tombstoneRetention = options.without.contains(.tombstoneRetention) ? nil : tombstoneRetention
         if hasShortRetention { replication.memberRetention = .seconds(2) }
         if options.without.contains(.roster) { replication.memberRetention = .zero }
         if options.without.contains(.heads) { replication.maxHeads = 0 }

@@ -126,6 +126,8 @@ package final class World {
     private(set) var hasQuickGC = false
     /// See `Faults.shortRetention`.
     private(set) var hasShortRetention = false
+    /// See `Faults.keptDeletes`.
+    var tombstoneRetention: Duration?
     /// See `Faults.smallPages`.
     private(set) var hasSmallPages: Bool = false
 
@@ -158,6 +160,10 @@ package final class World {
         // A generator of its own leaves the other choices of a seed as they are.
         var pages: SeededGenerator = SeededGenerator(seed: seed ^ 0x7061_6765_7321)
         hasSmallPages = Double.random(in: 0..<1, using: &pages) < options.faults.smallPages
+        tombstoneRetention = options.replication.tombstoneRetention
+        if Double.random(in: 0..<1, using: &pages) < options.faults.keptDeletes {
+            tombstoneRetention = .seconds(Bool.random(using: &pages) ? 15 : 7 * 86_400)
+        }
     }
 
     /// Chooses the clocks that may be wrong. Fewer than half of them, so that the others can show which; in some runs
