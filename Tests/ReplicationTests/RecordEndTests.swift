@@ -28,7 +28,9 @@ struct RecordEndTests {
     }
 
     private func isRescued(_ record: UserRecord, from other: UserRecord) -> Bool {
-        Fence().rescues(EncodedRow(record), endedBy: EncodedRow(record.merged(with: other)), on: NodeID(1), at: wall)
+        Fence().rescues(
+            EncodedRow(record), endedBy: EncodedRow(other), in: EncodedRow(record.merged(with: other)), on: NodeID(1),
+            at: wall)
     }
 
     @Test("an expired record ends without a trace, also on a node that only merges")

@@ -158,7 +158,7 @@ struct RecordWritingTests {
         #expect(lost.conflicts(with: winner, in: merged, floor).map(\.lost) == [lost[Product.name]])
         #expect(winner.conflicts(with: lost, in: merged, floor) == [], "an arriving copy may be of a collected record")
         let rejoining = lost.conflicts(with: winner, in: merged, Floor(), missed: floor)
-        #expect(rejoining.map(\.lost) == [lost[Product.name]], "a rejoining node does not rescue this record")
+        #expect(rejoining == [] && lost.losesOldValues(to: winner, in: merged) { floor.covers($0) }, "it is rescued")
     }
 
     @Test("an element conflicts with its removal, and not with another add of it")

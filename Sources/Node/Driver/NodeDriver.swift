@@ -211,7 +211,7 @@ package actor NodeDriver {
     private func feed(_ input: NodeCore.Input) async {
         for merge in take(input) {
             do {
-                let outcome = try await store.merge(merge.rows)
+                let outcome = try await store.merge(merge.rows, from: .unknown)
                 await feed(.merged(merge.token, outcome))
             } catch {
                 log.noteStoreFailure(error, at: clock.now)

@@ -112,16 +112,21 @@ extension Conflict {
 extension UserRecord {
     /// The values of both versions that are lost in their merge. This version is the stored one, and `floor` is
     /// that of its node. The node has applied all deletes under its floor, so none of those ends the stored version.
-    /// Those under `missed` may, if the end is presumed; the version is rescued then. See `Fence.missedFloor`.
+    /// Those under `missed` may; the version is rescued then. See `Fence.pendingFloor`.
     package func conflicts(with other: UserRecord, in merged: UserRecord, _ floor: Floor, missed: Floor = Floor())
         -> [Conflict]
     {
-        losses(to: other, in: merged, merged.isEndPresumed ? missed : Floor())
-            + other.losses(to: self, in: merged, floor)
+        losses(to: other, in: merged) { missed.covers($0) } + other.losses(to: self, in: merged) { floor.covers($0) }
+    }
+
+    /// Whether a conflict would list an old value of a life that the winner lacks.
+    func losesOldValues(to winner: UserRecord, in merged: UserRecord, isOld: (Field) -> Bool) -> Bool {
+        let all: [Conflict] = losses(to: winner, in: merged) { _ in false }
+        return !all.isEmpty && all != losses(to: winner, in: merged, isOld: isOld)
     }
 
     /// Records travel whole. So a side that has replaced a write of some node has seen all its earlier writes too.
-    private func losses(to winner: UserRecord, in merged: UserRecord, _ floor: Floor) -> [Conflict] {
+    private func losses(to winner: UserRecord, in merged: UserRecord, isOld: (Field) -> Bool) -> [Conflict] {
         guard !winner.marks.isEmpty, !isDeleted else { return [] }
         var latest: [ArraySlice<UInt8>: Stamp] = [:]
         for (own, all) in [(fields, merged.fields), (entries, merged.entries)] {
@@ -133,8 +138,7 @@ extension UserRecord {
                     field.entryKind != .element || all.shown(field.name)?.value != field.value
                 else { continue }
                 // The marks of a collected tombstone are gone, and every replica had seen this write before.
-                let isCollected: Bool =
-                    field.life < winner.since && max(winner.since, stamp).time <= floor.time && floor.covers(field.life)
+                let isCollected: Bool = isOld(field) && !winner.has(life: min(field.life, presence.stamp))
                 if !isCollected { latest[field.fieldName] = max(stamp, latest[field.fieldName] ?? stamp) }
             }
         }

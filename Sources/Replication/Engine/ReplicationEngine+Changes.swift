@@ -98,7 +98,7 @@ extension ReplicationEngine {
         if outcome.passedOverCount > 0 { waits.passedOverAt = now }
         stats.fencedRows += outcome.refused.count
         // The fence also refuses todos that nobody has deleted, if their writer was evicted. A walk tells which they are.
-        let hasRefused: Bool = outcome.refused.contains { !$0.isDeleted }
+        let hasRefused: Bool = outcome.postponedCount > 0 || outcome.refused.contains { !$0.isDeleted }
         for message in messages where message.rows.upperBound <= outcome.isNews.count {
             let newsCount = outcome.isNews[message.rows].count { $0 }
             if hasRefused, newsCount < message.rows.count { noteLost(message, at: now) }

@@ -51,7 +51,7 @@ extension ReplicationEngine {
         // Another database may answer at the peer's address. Its own head comes first.
         let start: StreamID? = walk.heads.first?.stream
         // Todos that the fence has refused are not here, so their holes stay until the peer has given them up.
-        let isAdmitted: Bool = outcome.refusedCount == 0
+        let isAdmitted: Bool = outcome.refusedCount == 0 && outcome.postponedCount == 0
         if start?.origin ?? node == node, isAdmitted { streams.update(node) { $0.walkEnded(walk) } }
         if !outcome.isWhole { waits.passedOverAt = now }
         if outcome.isWhole, isAdmitted {

@@ -30,7 +30,21 @@ package struct Fence: Sendable {
     package struct Trust: Sendable {
         fileprivate let hasFloor: Bool
         fileprivate let hasAwaited: Bool
+        /// The sender's floor, unless this replica is known to have it.
+        fileprivate let lacked: Floor?
     }
+
+    /// What a store does with a row of a peer.
+    package enum Verdict: Sendable {
+        case merge
+        /// The row may be deleted, and its sender has to give it up.
+        case refuse
+        /// The stored row may be deleted. Both stay apart until the sender has judged it in a walk.
+        case postpone
+    }
+
+    /// Two writes that cross on a sound link are younger than this when they meet.
+    private static let crossingMilliseconds: Int64 = 1_000
 
     /// The durable part.
     package private(set) var state: GCState
@@ -71,10 +85,34 @@ package struct Fence: Sendable {
 
     /// `floor`: the sender's floor before it read the rows. A broadcast may be of any age, and counts as without one.
     package func trust(in floor: Floor) -> Trust {
-        Trust(hasFloor: floor.includes(state.floor), hasAwaited: floor.includes(awaited))
+        Trust(
+            hasFloor: floor.includes(state.floor), hasAwaited: floor.includes(awaited),
+            lacked: floor.isUnknown || !state.floor.includes(floor) ? floor : nil)
     }
 
-    /// Whether `row` stays out. `stored`: the row with its key.
+    /// Keeps a life that may be deleted apart from the other lives of its key. `merged`: the merge of both rows.
+    package func judge(
+        _ row: EncodedRow, over stored: EncodedRow?, in merged: EncodedRow, _ trust: Trust, at wall: WallReading
+    ) -> Verdict {
+        if !trust.hasFloor, row.addsLife(under: state.floor, to: stored, in: merged) { return .refuse }
+        guard let stored, let floor = trust.lacked else { return .merge }
+        // Lives that are together already gain nothing by waiting, and a part of a record may lack some.
+        if let theirs = row.record, stored.record?.has(life: theirs.presence.stamp) == true { return .merge }
+        guard floor.isUnknown else {
+            return !row.header.isDeleted && stored.addsLife(under: floor, to: row, in: merged) ? .postpone : .merge
+        }
+        guard let ours = stored.record, let theirs = row.record, let merged = merged.record else { return .merge }
+        func isOld(_ stamp: Stamp) -> Bool { stamp.time.milliseconds < wall.milliseconds - Self.crossingMilliseconds }
+        let isDoubtful: Bool =
+            ours.addsLife(to: theirs, in: merged, isOld: isOld)
+            || ours.losesOldValues(to: theirs, in: merged) { isOld($0.stamp) }
+        return isDoubtful ? .postpone : .merge
+    }
+
+    /// The floor that this replica has met and has yet to adopt; otherwise an empty one.
+    package var pendingFloor: Floor { state.floor == awaited ? Floor() : awaited }
+
+    /// Whether `row` stays out, since it may be collected and no living row has its key. Ask this before `judge`.
     package func refuses(_ row: RowHeader, over stored: RowHeader?, _ trust: Trust) -> Bool {
         guard !trust.hasFloor, state.floor.covers(row) else { return false }
         guard let stored else { return true }
@@ -83,11 +121,18 @@ package struct Fence: Sendable {
 
     /// Whether the store keeps a rescued copy of `stored`, which a merge turns into `merged`. No sweep has waited for an
     /// evicted node, so the tombstone may end a renewal that the sweep has not seen. And a create may end a life
-    /// that nobody has deleted.
-    package func rescues(_ stored: EncodedRow, endedBy merged: EncodedRow, on node: NodeID, at wall: WallReading)
+    /// that nobody has deleted. And values under the pending floor lose to `row` without a conflict.
+    package func rescues(
+        _ stored: EncodedRow, endedBy row: EncodedRow, in merged: EncodedRow, on node: NodeID, at wall: WallReading
+    )
         -> Bool
     {
-        guard let stored = stored.record, let merged = merged.record else { return false }
+        guard let stored = stored.record, let row = row.record, let merged = merged.record else { return false }
+        if !row.marks.isEmpty, state.floor != awaited, stored.mayBeAlive(at: wall),
+            stored.losesOldValues(to: row, in: merged, isOld: { awaited.covers($0) })
+        {
+            return true
+        }
         guard merged.isDeleted else { return stored.isCutShort(in: merged, at: wall) }
         return state.roster.isOut(node) && stored.mayBeAlive(at: wall)
             && stored.fields.shown(UserRecord.expiryName).map { $0.stamp > merged.presence.stamp } == true
@@ -97,6 +142,7 @@ package struct Fence: Sendable {
     package mutating func noteMerge(of row: EncodedRow, over stored: EncodedRow?, _ trust: Trust, at wall: WallReading)
     {
         let header: RowHeader = row.header
+        if !trust.hasAwaited, row.addsLife(under: awaited, to: stored, in: row) { ticket.arrivals += 1 }
         if let stored, case let old = stored.header {
             guard old.presenceStamp != header.presenceStamp else { return }
             guard old.presenceStamp < header.presenceStamp else { return bury(header, at: wall) }
@@ -229,10 +275,15 @@ package struct Fence: Sendable {
     {
         var kept = refused
         var expired: Set<RowKey> = []
+        var hasRemovedLives: Bool = false
         defer { refused = kept }
         let removed: [RowHeader] = try remove(named, &rows) { [awaited] stored, named in
             let header = stored.header
-            guard header.presenceStamp == named.header.presenceStamp, awaited.covers(header) else { return false }
+            let lives: Set<Stamp> = stored.record?.earlierLives ?? []
+            guard header.presenceStamp == named.header.presenceStamp,
+                awaited.covers(header) || lives.contains(where: { awaited.covers($0) })
+            else { return false }
+            if !lives.isEmpty { hasRemovedLives = true }
             if !header.isDeleted, !stored.mayBeAlive(at: wall) { expired.insert(header.key) }
             guard header.isDeleted, kept.count < 2 * Selection.maxCount, stored.bytes.count <= 1_024 else {
                 return true
@@ -240,6 +291,8 @@ package struct Fence: Sendable {
             kept[stored.key] = stored
             return false
         }
+        // The donor may have one of several lives. Another walk must bring it before the floor covers it.
+        if hasRemovedLives { ticket.arrivals += 1 }
         return .done(removed: removed.map { expired.contains($0.key) ? EncodedRow(naming: $0).header : $0 })
     }
 

@@ -14,6 +14,15 @@ package struct Floor: Hashable, Sendable {
     private var rounds = VersionVector()
     /// Covers the collected deletes, and the creates that they ended.
     private(set) var stamps = VersionVector()
+    /// See `unknown`.
+    private(set) var isUnknown: Bool = false
+
+    /// Stands for the floor of a broadcast's writer. It is empty, but the writer's own may not be.
+    package static let unknown: Floor = {
+        var floor = Floor()
+        floor.isUnknown = true
+        return floor
+    }()
 
     /// The floor of a replica that has collected nothing.
     package init() {}
@@ -35,6 +44,9 @@ package struct Floor: Hashable, Sendable {
 
     /// Whether a todo that was created at this stamp is covered.
     package func covers(_ create: Stamp) -> Bool { stamps.covers(create) }
+
+    /// Whether a collected delete may have seen this write.
+    func covers(_ field: UserRecord.Field) -> Bool { field.stamp.time <= time && covers(field.life) }
 
     mutating func join(_ other: Self) {
         time = max(time, other.time)

@@ -10,6 +10,8 @@ package struct MergeOutcome: Hashable, Sendable {
     package var passedOverCount: Int
     /// Rows that the `Fence` has kept out.
     package var refused: [RowHeader] = []
+    /// Rows that a later walk has to bring again: see `Fence.Verdict.postpone`.
+    package var postponedCount: Int = 0
 
     /// Creates a result, by default without rows that are ahead or were left out.
     package init(isNews: [Bool], aheadCount: Int = 0, furthestAhead: Stamp? = nil, passedOverCount: Int = 0) {

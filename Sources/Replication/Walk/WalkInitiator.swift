@@ -217,7 +217,8 @@ package struct WalkInitiator: Walk {
     }
 
     private mutating func enter() -> WalkTurn {
-        guard outcome.isWhole, outcome.keptCount == 0, let request = visit.nextEnding(mayEnter: outcome.hasPeerAll)
+        guard outcome.isWhole, outcome.keptCount == 0, outcome.postponedCount == 0,
+            let request = visit.nextEnding(mayEnter: outcome.hasPeerAll)
         else {
             state = .over
             return WalkTurn(then: .finished(outcome))

@@ -23,6 +23,8 @@ package struct WalkOutcome: Hashable, Sendable {
     /// Todos of the other side that this side's fence has refused. A peer of version 1 cannot give them up, and is not
     /// counted.
     package var refusedCount = 0
+    /// See `MergeOutcome.postponedCount`. This side then stays behind.
+    package var postponedCount: Int = 0
     /// Why this side has refused the walk; `nil`: it has not.
     package var refusal: WalkMessage.Refusal?
     /// Rows that were news here.
@@ -69,6 +71,7 @@ package struct WalkOutcome: Hashable, Sendable {
         mergedCount += merge.isNews.count { $0 }
         aheadCount += merge.aheadCount
         passedOverCount += merge.passedOverCount
+        postponedCount += merge.postponedCount
         refusedCount += merge.refused.count { !$0.isDeleted }
         if let stamp = merge.furthestAhead { furthestAhead = max(furthestAhead ?? stamp, stamp) }
     }

@@ -33,7 +33,7 @@ extension Transaction {
         guard let ours = stored.record, let theirs = theirs.record, let merged = merged.record, !merged.marks.isEmpty
         else { return }
         let conflicts: [Conflict] = ours.conflicts(
-            with: theirs, in: merged, state.fence.state.floor, missed: state.fence.missedFloor)
+            with: theirs, in: merged, state.fence.state.floor, missed: state.fence.pendingFloor)
         guard !conflicts.isEmpty, case let name = ours.key.collection else { return }
         // A node that does not declare the collection may be the only one that meets the conflict.
         let layout: CollectionLayout? = collections.first { $0.name == name }

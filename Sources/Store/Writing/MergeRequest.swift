@@ -61,6 +61,9 @@ final class MergeRequest {
             case .refused:
                 part.isNews.append(false)
                 part.refused.append(header)
+            case .postponed:
+                part.isNews.append(false)
+                part.postponedCount += 1
             case .passedOver:
                 part.isNews.append(false)
                 part.passedOverCount += 1
@@ -76,6 +79,7 @@ final class MergeRequest {
         } else {
             outcome.isNews += part.isNews
             outcome.refused += part.refused
+            outcome.postponedCount += part.postponedCount
             outcome.aheadCount += part.aheadCount
             outcome.passedOverCount += part.passedOverCount
             outcome.furthestAhead = [outcome.furthestAhead, part.furthestAhead].compactMap { $0 }.max()

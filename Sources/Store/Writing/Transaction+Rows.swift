@@ -28,7 +28,7 @@ extension Transaction {
         /// The row has changed something. `over`: the greatest stamp of the row that it
         /// replaced; `nil`: there was none.
         case news(over: Stamp?)
-        case known, passedOver, refused
+        case known, passedOver, refused, postponed
         /// The row is news and no delete, and the disk is nearly full.
         case lacksRoom
     }
@@ -53,11 +53,18 @@ extension Transaction {
         guard !state.fence.refuses(header, over: stored, trust) else { return .refused }
         let (theirs, isWritten): (EncodedRow, Bool) = encoded.meeting(old?.encoded, at: wall)
         let merged: EncodedRow = old?.encoded.merged(with: theirs) ?? theirs
+        switch state.fence.judge(theirs, over: old?.encoded, in: merged, trust, at: wall) {
+        case .merge: break
+        case .refuse: return .refused
+        case .postpone: return .postponed
+        }
         if room?.admitsMerges == false, !merged.header.isDeleted, merged.body != old?.encoded.body { return .lacksRoom }
         if let old { try keepConflicts(of: old.encoded, with: theirs, in: merged) }
         guard merged.body != old?.encoded.body else { return .known }
         noteMerge(of: encoded, over: old?.encoded, trust, at: wall)
-        if let old, state.fence.rescues(old.encoded, endedBy: merged, on: nodeID, at: wall) { try rescue(old) }
+        if let old, state.fence.rescues(old.encoded, endedBy: theirs, in: merged, on: nodeID, at: wall) {
+            try rescue(old)
+        }
         try write(merged, over: old, from: header.latestStamp.origin)
         if isWritten { changes.local.append(merged) }
         return .news(over: stored?.latestStamp)
@@ -66,7 +73,8 @@ extension Transaction {
     /// Whether `insert` takes this row of a peer, whose key the file lacks. If so, its merge is noted.
     mutating func admitNew(_ row: EncodedRow, _ header: RowHeader, _ trust: Fence.Trust, at wall: WallReading) -> Bool {
         guard !header.isDeleted, database.rows.storage(of: header.key.kind).canHold(row),
-            !state.fence.refuses(header, over: nil, trust)
+            !state.fence.refuses(header, over: nil, trust),
+            state.fence.judge(row, over: nil, in: row, trust, at: wall) == .merge
         else { return false }
         noteMerge(of: row, over: nil, trust, at: wall)
         return true

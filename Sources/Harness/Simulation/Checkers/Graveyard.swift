@@ -17,6 +17,8 @@ struct Graveyard {
     /// rescued a write to them, or the only floor over them was thrown away. They still have to be equal everywhere.
     /// A create or a delete after the stamp ends the contest.
     private(set) var contested: [ByteString: (upTo: Stamp, excuse: Excuse)] = [:]
+    /// The keys whose collected delete went with a disk or a snapshot. No other contest lets deleted values return.
+    private(set) var lostDeletes: Set<ByteString> = []
     /// Each round: its floor, the keys of its tombstones, and the databases that took part and have not been damaged or
     /// replaced since.
     var rounds: [(floor: Floor, keys: Set<ByteString>, databases: Set<NodeID>)] = []
@@ -43,6 +45,7 @@ struct Graveyard {
     /// The contest reaches up to the stamp, and up to the collected delete.
     mutating func contest(_ key: ByteString, upTo stamp: Stamp, _ excuse: Excuse) {
         let end: Stamp = max(stamp, contested[key]?.upTo ?? stamp, graves[key]?.tombstone.latestStamp ?? stamp)
+        if excuse != .unknownCreate, excuse != .rescued { lostDeletes.insert(key) }
         contested[key] = (end, contested[key]?.excuse ?? excuse)
     }
 

@@ -11,7 +11,10 @@ extension World {
             checkCreate(encoded.todo, on: node)
             noteStored(encoded.todo, on: node)
         case (.merge(_, let rows, _), .merged(let outcome)), (.walkMerge(_, let rows, _, _), .merged(let outcome)):
-            for (row, isNews) in zip(rows, outcome.isNews) where isNews { noteStored(row.todo, on: node) }
+            for (row, isNews) in zip(rows, outcome.isNews) where isNews {
+                noteStored(row.todo, on: node)
+                checkLives(of: row, on: node)
+            }
         case (.adopt, _): noteAdoption(on: node)
         case (.collect(.select, _), _): node.roundBeganAt = now
         case (.collect(.collect(let proposal, _), _), .collected(.done)): noteRound(proposal, of: node)
@@ -122,13 +125,25 @@ extension World {
         guard let grave = graveyard.graves[row.key], create.stamp <= grave.tombstone.latestStamp,
             node.replica.visible(row.key)?.presence == row.presence
         else { return }
-        if let floor = graveyard.buried[create] {
-            if node.floorBeforeCommit.includes(floor), !graveyard.isContested(row.key, create.stamp) {
-                violate(.resurrection, "\(node.name) takes \(row.key) back")
-            }
-        } else {
-            graveyard.contest(row.key, upTo: row.latestStamp, .unknownCreate)
+        if graveyard.buried[create] == nil { graveyard.contest(row.key, upTo: row.latestStamp, .unknownCreate) }
+        if isBuried(create, on: node) { violate(.resurrection, "\(node.name) takes \(row.key) back") }
+    }
+
+    /// A database has merged a record. It must not show values of a life that its floor has ended.
+    private func checkLives(of row: EncodedRow, on node: SimulatedNode) {
+        guard let record = row.record, graveyard.graves[row.key.text] != nil else { return }
+        let old: [UserRecord.Field] = (record.fields + record.entries).filter {
+            isBuried(Graveyard.Create(key: row.key.text, stamp: $0.life), on: node)
         }
+        guard !old.isEmpty, let stored = node.replica.rows[row.key.text]?.record, !stored.isDeleted,
+            (stored.fields + stored.entries).contains(where: old.contains)
+        else { return }
+        violate(.resurrection, "\(node.name) takes deleted values of \(row.key.text) back")
+    }
+
+    private func isBuried(_ create: Graveyard.Create, on node: SimulatedNode) -> Bool {
+        guard let floor = graveyard.buried[create], node.floorBeforeCommit.includes(floor) else { return false }
+        return !graveyard.lostDeletes.contains(create.key) || !graveyard.isContested(create.key, create.stamp)
     }
 
     /// A guest has given up a row. A node that every round has waited for has no todo to give up.

@@ -182,6 +182,8 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case presumedEnds
     /// A tombstone stays for its retention, and not only for one interval.
     case tombstoneRetention
+    /// A life that a collected delete may have ended merges with no other life, with `StoreKind.memory`.
+    case oldLives
     /// A create ends an expired record that its node has never seen, with `StoreKind.memory`.
     case unseenExpiry
 }

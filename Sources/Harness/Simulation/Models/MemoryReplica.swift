@@ -137,7 +137,7 @@ package struct MemoryReplica: Replica, Sendable {
         guard let old = old?.record, let theirs = theirs.record, let merged = merged.record,
             !without.contains(.conflicts)
         else { return }
-        for conflict in old.conflicts(with: theirs, in: merged, fence.state.floor, missed: fence.missedFloor)
+        for conflict in old.conflicts(with: theirs, in: merged, fence.state.floor, missed: fence.pendingFloor)
         where self[conflict.ownKey] == nil {
             writtenByMerges += write([conflict.create(forMilliseconds: Things.historyMilliseconds)], at: wall).map(
                 \.new)
@@ -271,6 +271,12 @@ package struct MemoryReplica: Replica, Sendable {
             let (theirs, isWritten): (EncodedRow, Bool) = encoded.meeting(
                 without.contains(.unseenExpiry) ? nil : old, at: wall)
             var merged = old.map { $0.bytes == theirs.bytes ? $0 : $0.merged(with: theirs) } ?? encoded.compacted
+            let verdict: Fence.Verdict = fence.judge(theirs, over: old, in: merged, trust, at: wall)
+            guard verdict == .merge || without.contains(.oldLives) else {
+                outcome.isNews.append(false)
+                if verdict == .refuse { outcome.refused.append(header) } else { outcome.postponedCount += 1 }
+                continue
+            }
             if without.contains(.fieldDrop) { merged = merged.keepingFields(of: old) }
             keepConflicts(of: old, with: theirs, in: merged, wall)
             let isNews = merged.bytes != old?.bytes
@@ -279,7 +285,9 @@ package struct MemoryReplica: Replica, Sendable {
             fence.noteMerge(of: encoded, over: old, trust, at: wall)
             clock.observe(header.latestStamp.time, at: wall)
             outcome.noteNews(header.latestStamp, over: old?.header.latestStamp, at: wall)
-            if let old, !without.contains(.presumedEnds), fence.rescues(old, endedBy: merged, on: nodeID, at: wall) {
+            if let old, !without.contains(.presumedEnds),
+                fence.rescues(old, endedBy: theirs, in: merged, on: nodeID, at: wall)
+            {
                 rescued[old.key] = old.record
             }
             if isWritten { writtenByMerges.append(merged) }
