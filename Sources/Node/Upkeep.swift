@@ -102,7 +102,7 @@ struct Upkeep: Sendable {
         var clock = SteadyClock()
         while await SecondTick.next() {
             let now = clock.time(wallMilliseconds: store.wallMilliseconds, at: SecondTick.now)
-            guard let earliest = store.nextExpiry else { continue }
+            guard let earliest = store.nextSweep else { continue }
             try? await store.reportExpiries()
             guard standsAlone, earliest <= now, store.gc.state.roster.replicas.allSatisfy({ $0.nodeID == store.nodeID })
             else { continue }

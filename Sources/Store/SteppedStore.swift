@@ -38,8 +38,8 @@ package final class SteppedStore {
     package var rescuedCount: Int { opened.rows.shared.rescuedCount }
     /// See `Store.recordVersion`.
     package var recordVersion: UInt8 { opened.rows.shared.recordVersion }
-    /// See `Store.nextExpiry`.
-    package var nextExpiry: Int64? { opened.rows.shared.nextExpiry }
+    /// See `Store.nextSweep`.
+    package var nextSweep: Int64? { opened.rows.shared.nextSweep }
     /// See `Store.isBulkLoading`.
     package var isBulkLoading: Bool { opened.rows.shared.resumeKey != nil }
     /// See `Store.outsideChanges`.
@@ -148,6 +148,9 @@ package final class SteppedStore {
                 attempts += transaction.changes.local[count...].map { row in
                     Attempt(before: before.first { $0.encoded.key == row.key }?.encoded, after: row)
                 }
+                let sweptCount: Int = transaction.changes.local.count
+                _ = try transaction.compact(transaction.context.compactions.due(upTo: time)[...], upTo: time)
+                attempts += transaction.changes.local[sweptCount...].map { Attempt(before: nil, after: $0) }
             })
     }
 

@@ -6,6 +6,9 @@ extension Store {
     /// memory.
     package var nextExpiry: Int64? { rows.shared.nextExpiry }
 
+    /// The earliest time for which `sweep` has work: an expiry or a compaction. Read from memory.
+    package var nextSweep: Int64? { rows.shared.nextSweep }
+
     /// The wall time by which reads judge expiry.
     package var wallMilliseconds: Int64 { wallClock().milliseconds }
 
@@ -26,7 +29,8 @@ extension Store {
         }
     }
 
-    /// Replaces the records that expired up to this time by tombstones. Works in parts: see `Pace`.
+    /// Replaces the records that expired up to this time by tombstones, and compacts counters and sets.
+    /// Works in parts: see `Pace`.
     package func sweep(upTo time: Int64) async throws(StoreError) {
         var place: ExpiryPlace? = ExpiryPlace(milliseconds: .min)
         while let start = place, !Task.isCancelled {
@@ -35,6 +39,14 @@ extension Store {
                 try transaction.sweep(after: start, upTo: time)
             }
             if place != nil { try? await Pace.rest(since: began) }
+        }
+        var keys: ArraySlice<RowKey> = try await chore { $0.context.compactions.due(upTo: time)[...] }
+        while !keys.isEmpty, !Task.isCancelled {
+            let began: ContinuousClock.Instant = .now
+            keys = try await write { [keys] (transaction) throws(StoreError) in
+                try transaction.compact(keys, upTo: time)
+            }
+            if !keys.isEmpty { try? await Pace.rest(since: began) }
         }
     }
 

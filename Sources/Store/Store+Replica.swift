@@ -18,8 +18,8 @@ extension Store {
         package let damageCount: Int
         /// See `Store.recordVersion`.
         package let recordVersion: UInt8
-        /// See `Store.nextExpiry`.
-        package let nextExpiry: Int64?
+        /// See `Store.nextSweep`.
+        package let nextSweep: Int64?
     }
 
     /// Read from memory in one step. An older root with a newer `damageCount` would pass for the repair of the damage.

@@ -27,6 +27,8 @@ package struct StoreConfiguration: Sendable {
     package var commonVersion: @Sendable () -> UInt8 = { ReplicationMessage.versions.upperBound }
     /// Whether a comparison has proved that the file has the cluster's data: see `ShareWriter`. Must return at once.
     package var isProved: @Sendable () -> Bool = { true }
+    /// When a sweep compacts a record. Must return at once.
+    package var compaction: @Sendable () -> Compaction = { .standard }
     /// The file has all writes that any replica made up to this wall time; 0: that is not known. Must return at once.
     package var caughtUpTo: @Sendable () -> Int64 = { 0 }
     /// The wall time. It may jump.

@@ -53,6 +53,12 @@ extension RecordRules {
         case .overQuota(let most):
             NodeError(.full, "the limit for the records of one user is \(most); delete some first")
         case .tooLarge: NodeError(.full, "the set \(name) is full: it may have \(FieldValue.maxBytes) bytes as JSON")
+        case .awaitsReplicas(let names):
+            NodeError(
+                .full,
+                "\(name) is full: a record's counters and sets may have \(UserRecord.maxWrittenEntryCount) entries, "
+                    + "and old ones go only once every replica was reached; start or evict "
+                    + names.prefix(10).joined(separator: ", "))
         case .tooManyEntries:
             NodeError(
                 .full,

@@ -9,6 +9,55 @@ extension Node {
     /// From this many entries on, the log warns, and a compaction of the collection takes the record.
     private static let crowdedEntryCount: Int = CollectionSize.crowdedEntryCount
 
+    /// Other clients may fill a record again before a write has its turn.
+    private static let maxRetryCount: Int = 64
+
+    /// Repeats the writes that have found their records full before a sweep could compact them. It fetches the writes of all
+    /// replicas first, and so lets the writes compact.
+    func retryCompacting(
+        _ asked: [RecordWrite], _ mode: RecordWrite.Mode, after first: [RecordOutcome], for user: UserID?
+    )
+        async throws(NodeError) -> [RecordOutcome]
+    {
+        var writes: [RecordWrite] = asked
+        var outcomes: [RecordOutcome] = first
+        for _ in 0..<Self.maxRetryCount {
+            var full: [Int] = []
+            for index in outcomes.indices {
+                // A write must not overtake a later one that has succeeded.
+                guard let key = outcomes[index].compactable,
+                    !(index..<outcomes.count).contains(where: { writes[$0].key == key && !outcomes[$0].isFailure }),
+                    let time = try await row(key)?.header.latestStamp.time, time != writes[index].compactsUpTo
+                else { continue }
+                writes[index].compactsUpTo = time
+                full.append(index)
+            }
+            guard !full.isEmpty else { break }
+            let absent: [String] = try await catchUp()
+            guard absent.isEmpty else {
+                for index in full {
+                    guard case .rejected(let rejection) = outcomes[index], rejection.cause == .tooManyEntries else {
+                        continue
+                    }
+                    outcomes[index] = .rejected(FieldRejection(rejection.name, .awaitsReplicas(absent)))
+                }
+                break
+            }
+            let again: [RecordWrite] = mode == .separate ? full.map { writes[$0] } : writes
+            let store: Store = try servingStore
+            let result: Result<[RecordOutcome], StoreError> = await withUnsafeContinuation { task in
+                store.submit(again, mode: mode, for: user) { task.resume(returning: $0) }
+            }
+            let new: [RecordOutcome] = try result.mapError { NodeError(ofWrite: $0) }.get()
+            if mode == .separate {
+                for (index, outcome) in zip(full, new) { outcomes[index] = outcome }
+            } else {
+                outcomes = new
+            }
+        }
+        return outcomes
+    }
+
     /// Compacts the record with this id. Returns whether there is one.
     package func compact(_ id: String, by rules: RecordRules, isDryRun: Bool) async throws(NodeError) -> Bool {
         guard !isDryRun else { return try await row(rules.key(id)) != nil }
@@ -20,7 +69,7 @@ extension Node {
         ids: [String], next: String?
     ) {
         let page: [Item] = try await records(of: rules.declaration.name, after: last, maxBytes: 4 << 20)
-        let keys: [RowKey] = page.filter { $0.record?.entries.count ?? 0 >= Self.crowdedEntryCount }.map(\.key)
+        let keys: [RowKey] = page.filter { $0.record?.entryCount ?? 0 >= Self.crowdedEntryCount }.map(\.key)
         if !isDryRun { _ = try await write(each: keys.map { RecordWrite(.compact, $0) }, by: rules) }
         return (keys.map(\.id), page.last?.key.id)
     }
@@ -35,13 +84,18 @@ extension Node {
             case .created(let written) where written.bytes.count >= Self.crowdedEntryCount: row = written
             default: continue
             }
-            guard let count = row.record?.entries.count, count >= Self.crowdedEntryCount,
+            guard let count = row.record?.entryCount, count >= Self.crowdedEntryCount,
                 crowdings.update({ $0.note(row.key.collection, at: SecondTick.now) }) != nil
             else { continue }
             logger.log(
                 .warning,
-                "A record's counters and sets have a quarter of the entries that it can hold: run 'auto-cluster-sync compact'",
+                "A record's counters and sets have a quarter of the entries that it can hold. They compact themselves once every replica was reached: see 'auto-cluster-sync status'",
                 [.collection: row.key.collection, .count: count])
         }
     }
+}
+
+extension RecordOutcome {
+    /// See `FieldRejection.compactable`.
+    var compactable: RowKey? { if case .rejected(let rejection) = self { rejection.compactable } else { nil } }
 }

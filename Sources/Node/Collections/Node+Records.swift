@@ -103,7 +103,10 @@ extension Node {
                 confirmWrites(in: store, concerns) { task.resume(returning: (result, $0)) }
             }
         }
-        let outcomes: [RecordOutcome] = try result.mapError { NodeError(ofWrite: $0) }.get()
+        var outcomes: [RecordOutcome] = try result.mapError { NodeError(ofWrite: $0) }.get()
+        if outcomes.contains(where: { $0.compactable != nil }) {
+            outcomes = try await retryCompacting(writes, mode, after: outcomes, for: user)
+        }
         noteCrowding(in: outcomes)
         return (outcomes, confirmation)
     }
@@ -143,7 +146,7 @@ extension RecordOutcome {
 }
 
 extension NodeError {
-    fileprivate init(ofWrite error: StoreError) {
+    init(ofWrite error: StoreError) {
         switch error {
         case .tooLarge(_, FieldValue.maxBytes):
             let message: String = "expected at most \(FieldValue.maxBytes) bytes in a patched value"

@@ -204,7 +204,7 @@ package actor NodeDriver {
         return Moment(
             time: time, wallMilliseconds: wall, summary: state.summary, cluster: state.cluster,
             gc: state.gc, tombstoneCount: state.tombstoneCount, rescuedCount: state.rescuedCount,
-            damageCount: state.damageCount, recordVersion: state.recordVersion, nextExpiry: state.nextExpiry)
+            damageCount: state.damageCount, recordVersion: state.recordVersion, nextExpiry: state.nextSweep)
     }
 
     /// Hands one input to the core, and awaits the merges that it asks for.

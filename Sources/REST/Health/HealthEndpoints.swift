@@ -95,10 +95,13 @@ extension Schema {
                         .noted("What the node needs to become synced.")),
                 .optional(
                     "stalls",
-                    array(of: string().example("the sweep of expired records: start node-3"))
-                        .noted(
-                            "What needs an operator: a failed reload, little disk space, repeated crashes, an unreachable majority or a late sweep."
-                        )),
+                    array(
+                        of: string().example(
+                            "the sweep of expired records and of old entries in sets and counters: start node-3")
+                    )
+                    .noted(
+                        "What needs an operator: a failed reload, little disk space, repeated crashes, an unreachable majority or a late sweep."
+                    )),
                 .optional("cut_off", cutOff.noted("Present while the node reaches no other replica.")),
                 .optional(
                     "dial_out_only",

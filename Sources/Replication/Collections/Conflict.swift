@@ -129,12 +129,13 @@ extension UserRecord {
     private func losses(to winner: UserRecord, in merged: UserRecord, isOld: (Field) -> Bool) -> [Conflict] {
         guard !winner.marks.isEmpty, !isDeleted else { return [] }
         var latest: [ArraySlice<UInt8>: Stamp] = [:]
+        let dropped = DroppedEntries(merged.notes)
         for (own, all) in [(fields, merged.fields), (entries, merged.entries)] {
             for field in own.shown where field.stamp != .least {
                 let stamp: Stamp = field.stamp
                 guard !winner.marks.contains(where: { $0.origin == stamp.origin && $0 >= stamp }),
                     all.shown(field.name).map({ $0.stamp.origin != stamp.origin || $0.stamp < stamp }) ?? true,
-                    field.name != Self.expiryName, field.entryKind != .offset,
+                    field.name != Self.expiryName, field.entryKind != .offset, !field.isNote, !dropped.contains(field),
                     field.entryKind != .element || all.shown(field.name)?.value != field.value
                 else { continue }
                 // The marks of a collected tombstone are gone, and every replica had seen this write before.

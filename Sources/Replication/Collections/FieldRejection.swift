@@ -6,6 +6,8 @@ package struct FieldRejection: Error, Hashable, Sendable {
         case above(Int64)
         /// The record has `UserRecord.maxWrittenEntryCount` entries.
         case tooManyEntries
+        /// The same, and a compaction waits for the replicas with these names.
+        case awaitsReplicas([String])
         /// The set would be larger than `FieldValue.maxBytes`.
         case tooLarge
         /// A new record needs a value.
@@ -24,6 +26,8 @@ package struct FieldRejection: Error, Hashable, Sendable {
     package let name: ArraySlice<UInt8>
     /// What is wrong with it.
     package let cause: Cause
+    /// The record, if it is full and a compaction would drop some of its entries.
+    package var compactable: RowKey?
 
     /// See the properties.
     package init(_ name: ArraySlice<UInt8>, _ cause: Cause) { (self.name, self.cause) = (name, cause) }

@@ -70,6 +70,8 @@ package struct RecordWrite: Sendable {
     package var resolver: (any WriteResolver)?
     /// The write fails if it lets `UserRecord.contentBytes` grow beyond this.
     package var maxContentBytes: Int?
+    /// The node has all that any replica wrote to the record up to this time, and an update compacts it first.
+    package var compactsUpTo: HybridTime?
     /// `nil`: only the id has to be new.
     package var uniqueKey: UniqueKey?
     /// In an atomic transaction, a create fails if so many living records of the collection have this value.

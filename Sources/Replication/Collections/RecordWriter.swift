@@ -130,12 +130,20 @@ extension RecordWriter {
         }
         guard !changes.values.isEmpty || !changes.operations.isEmpty else { return (.unchanged(living), nil) }
         let stamp: Stamp = try stamp(after: record.latestStamp.time)
+        let terms: WriteTerms = terms(for: write.key)
+        let start: UserRecord = write.compactsUpTo.flatMap { record.compacted(upTo: $0, terms.compaction) } ?? record
+        func full(_ cause: FieldRejection) -> RecordOutcome {
+            var rejection: FieldRejection = cause
+            if terms.compaction != .off, start.hasNeedlessEntries { rejection.compactable = record.key }
+            return .rejected(rejection)
+        }
         let new: UserRecord?
-        do { new = try record.applying(changes, at: stamp, terms(for: write.key)) } catch {
-            return write.action == .restore ? try renew(record, by: write) : (.rejected(error), nil)
+        do { new = try start.applying(changes, at: stamp, terms) } catch {
+            guard write.action != .restore else { return try renew(record, by: write) }
+            return (error.cause == .tooManyEntries ? full(error) : .rejected(error), nil)
         }
         guard let new else { return (.unchanged(living), nil) }
-        if let rejection = write.sizeRejection(from: record, to: new) { return (.rejected(rejection), nil) }
+        if let rejection = write.sizeRejection(from: record, to: new) { return (full(rejection), nil) }
         let row: EncodedRow = try encoded(new)
         return (.updated(row), row)
     }

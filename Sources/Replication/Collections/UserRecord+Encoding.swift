@@ -3,7 +3,7 @@ internal import Transport
 /// The encoding of a record, after its kind; see `RowCodec`. Integers are big-endian. A *size* is a u8 below 255, or 255
 /// and a u32 from 255 on.
 ///
-///     flags        u8    bit 0 created (else deleted), bit 1 the form of version 4; the others zero
+///     flags        u8    bit 0 created (else deleted), bit 1 the form of version 4, bit 2 it has an `EntryNote`
 ///     key          u16 length, bytes (UTF-8): see `RowKey.text`
 ///     presence     stamp
 ///     created at   u64, milliseconds since 1970 in two's complement    only when created
@@ -28,6 +28,8 @@ internal import Transport
 extension UserRecord {
     private static let stampFlag: UInt8 = 0x80
     private static let maxFieldOverheadBytes = 5 + 2 + 2 * 16 + 5
+
+    private var notesFlag: UInt8 { hasNotes ? 4 : 0 }
 
     /// The size of the encoding, at most.
     var maxBodyBytes: Int {
@@ -56,7 +58,7 @@ extension UserRecord {
 
     func appendBody(to bytes: inout [UInt8]) {
         let hasLives: Bool = wireVersion >= ReplicationMessage.livesVersion
-        bytes.append((isDeleted ? 0 : 1) | (hasLives ? 2 : 0))
+        bytes.append((isDeleted ? 0 : 1) | (hasLives ? 2 : 0) | notesFlag)
         bytes.append(bigEndian: UInt16(key.text.utf8.count))
         bytes.append(contentsOf: key.text.utf8)
         presence.stamp.append(to: &bytes)
@@ -99,7 +101,7 @@ extension UserRecord {
     /// Refuses every form that `appendBody` does not write. Names and values are slices of the reader's bytes.
     convenience init(body reader: inout ByteReader) throws {
         let flags = try reader.integer(UInt8.self)
-        guard flags < 4, let text = ByteString(utf8: try reader.slice(Int(try reader.integer(UInt16.self)))) else {
+        guard flags < 8, let text = ByteString(utf8: try reader.slice(Int(try reader.integer(UInt16.self)))) else {
             throw RowCodec.Failure.invalid
         }
         let stamp = try Stamp(from: &reader)
@@ -120,7 +122,7 @@ extension UserRecord {
             key: RowKey(.record, text), presence: Register(presence, stamp), since: since, fields: fields,
             entries: entries, marks: marks)
         guard self.since == since, self.marks == marks, self.fields == fields, self.entries == entries,
-            (flags & 2 != 0) == (wireVersion >= ReplicationMessage.livesVersion)
+            flags & 4 == notesFlag, (flags & 2 != 0) == (wireVersion >= ReplicationMessage.livesVersion)
         else { throw RowCodec.Failure.invalid }
     }
 
@@ -151,6 +153,11 @@ extension UserRecord {
         }
         return all
     }
+}
+
+extension EncodedRow {
+    /// See `UserRecord.hasNotes`. It decodes no packed row.
+    package var hasNotes: Bool { bytes.first == RowKey.Kind.record.rawValue && bytes[bytes.startIndex + 1] & 4 != 0 }
 }
 
 extension [UInt8] {

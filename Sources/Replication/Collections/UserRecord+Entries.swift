@@ -37,7 +37,8 @@ extension UserRecord {
     func value(of name: ArraySlice<UInt8>, base: Field?) -> FieldValue {
         let plain: FieldValue = base?.value ?? .null
         let shares: ArraySlice<Field> = entries.shown(.share, of: name)
-        let change: Int128 = shares.reduce(0) { $0 + Int128(contribution(of: $1, base: base)) }
+        let summed = Int128(summedContribution(to: name, base: base))
+        let change: Int128 = shares.reduce(summed) { $0 + Int128(contribution(of: $1, base: base)) }
         let elements: [Field] = entries.shown(.element, of: name).filter { $0.stamp >= base?.stamp ?? .least }
         // A field that was declared with both types shows the one that was written last.
         if let last = elements.lazy.map({ $0.stamp }).max(), change == 0 || shares.allSatisfy({ $0.stamp < last }) {
@@ -61,6 +62,7 @@ extension UserRecord.Field {
     var suffix: ArraySlice<UInt8> { name.dropFirst(fieldName.count + 1) }
 
     var isValidEntry: Bool {
+        guard !isNote else { return EntryNote(self)?.admits(value) == true }
         guard let kind = entryKind, RowKey.isFieldName(fieldName), value.bytes.count <= 8 else { return false }
         return kind == .element ? suffix.count <= StringSet.maxElementBytes : suffix.count == 8
     }

@@ -17,7 +17,7 @@ extension UserRecord {
 
         var latestStamp: Stamp { max(stamp, life) }
 
-        fileprivate func precedes(_ other: Self) -> Bool {
+        func precedes(_ other: Self) -> Bool {
             let order: Int = name.order(to: other.name)
             guard order == 0 else { return order < 0 }
             return (life, stamp) == (other.life, other.stamp)
@@ -79,6 +79,11 @@ extension [UserRecord.Field] {
 
     /// The first register of this name.
     package func shown(_ name: ArraySlice<UInt8>) -> Element? { firstIndex(named: name).map { self[$0] } }
+
+    /// The registers of this name.
+    func all(named name: ArraySlice<UInt8>) -> ArraySlice<Element> {
+        firstIndex(named: name).map { first in self[first...].prefix { $0.name == name } } ?? []
+    }
 
     /// The first register of each entry of this kind and field.
     func shown(_ kind: UserRecord.EntryKind, of field: ArraySlice<UInt8>) -> ArraySlice<Element> {

@@ -10,11 +10,17 @@ package struct WriteTerms: Sendable {
     package var collectedUpTo: HybridTime
     /// Whether the collection keeps history. A record that has marks keeps getting them in any case.
     package var keepsHistory: Bool
+    /// `off` until every replica can carry notes.
+    package var compaction: Compaction
 
     /// See the properties.
-    package init(hasLives: Bool = true, writer: UInt64, collectedUpTo: HybridTime = .zero, keepsHistory: Bool = false) {
+    package init(
+        hasLives: Bool = true, writer: UInt64, collectedUpTo: HybridTime = .zero, keepsHistory: Bool = false,
+        compaction: Compaction = .off
+    ) {
         (self.hasLives, self.writer) = (hasLives, writer)
         (self.collectedUpTo, self.keepsHistory) = (collectedUpTo, keepsHistory)
+        self.compaction = compaction
     }
 }
 
@@ -96,6 +102,7 @@ extension UserRecord {
                 let offset: ArraySlice<UInt8> = EntryKind.offset.name(name, share.suffix)
                 new.append(Field(name: offset, value: share.value, stamp: stamp, life: share.life))
             }
+            if hasNotes { new += offsetsOfSums(of: name, at: stamp) }
         }
         for (name, operation) in changes.operations {
             switch operation {
@@ -109,7 +116,8 @@ extension UserRecord {
             after: self,
             replacing: { plain.compactMap { fields.shown($0.name) } + new.compactMap { entries.shown($0.name) } },
             by: stamp, terms)
-        let result: UserRecord = writing(plain, entries: new, marks: marks)
+        let seen: [Field] = new.isEmpty ? [] : seenNotes(for: new, at: stamp, life: life, terms.compaction)
+        let result: UserRecord = writing(plain, entries: seen.isEmpty ? new : new + seen, marks: marks)
         try checkRoom(for: new, in: result, isRestoring: changes.isRestoring)
         return result
     }
@@ -147,13 +155,14 @@ extension UserRecord {
     private func checkRoom(for new: [Field], in result: UserRecord, isRestoring: Bool) throws(FieldRejection) {
         var grown: Set<ArraySlice<UInt8>> = []
         var bases: [ArraySlice<UInt8>: StringSet] = [:]
+        let count: Int = result.entryCount
         for entry in new where entry.entryKind != .offset {
             let name: ArraySlice<UInt8> = entry.fieldName
-            if result.entries.count > Self.maxWrittenEntryCount, entries.shown(entry.name) == nil {
+            if count > Self.maxWrittenEntryCount, entries.shown(entry.name) == nil {
                 let base: StringSet = bases[name] ?? fields.shown(name).flatMap { StringSet($0.value) } ?? StringSet()
                 bases[name] = base
                 guard isRestoring || entry.value == .null && base[entry.suffix],
-                    result.entries.count <= Self.maxEntryCount - Self.maxWrittenEntryCount
+                    count <= Self.maxEntryCount - Self.maxWrittenEntryCount
                 else { throw FieldRejection(name, .tooManyEntries) }
             }
             if !isRestoring, entry.entryKind == .element, grown.insert(name).inserted,

@@ -20,7 +20,7 @@ package final class UserRecord: Hashable, Sendable {
     package let since: Stamp
     /// The plain values. See `Field.reduced` for their order.
     package let fields: [Field]
-    /// The shares of counters and the elements of sets. See `EntryKind`.
+    /// The shares of counters and the elements of sets. See `EntryKind`. Notes follow them: see `EntryNote`.
     package let entries: [Field]
     /// For each node, its latest write to this record that a later write has seen and replaced. Ascending by node.
     package let marks: [Stamp]
@@ -35,10 +35,10 @@ package final class UserRecord: Hashable, Sendable {
         marks: [Stamp] = []
     ) {
         let start: Stamp = presence.value == .deleted ? presence.stamp : min(since ?? presence.stamp, presence.stamp)
+        let plain: [Field] = Field.reduced(fields, since: start, maxNameCount: Self.maxFieldCount)
         self.init(
-            key: key, presence: presence, since: start,
-            validFields: Field.reduced(fields, since: start, maxNameCount: Self.maxFieldCount),
-            entries: Field.reduced(entries, since: start, maxNameCount: Self.maxEntryCount), marks: Self.reduced(marks))
+            key: key, presence: presence, since: start, validFields: plain,
+            entries: DroppedEntries.reduce(entries, fields: plain, since: start), marks: Self.reduced(marks))
     }
 
     init(
@@ -91,7 +91,8 @@ package final class UserRecord: Hashable, Sendable {
 
     /// The first version of replication that can carry the record.
     package var wireVersion: UInt8 {
-        since == presence.stamp && entries.isEmpty && marks.isEmpty && fields.allSatisfy { $0.life == $0.stamp }
+        guard !hasNotes else { return ReplicationMessage.deltasVersion }
+        return since == presence.stamp && entries.isEmpty && marks.isEmpty && fields.allSatisfy { $0.life == $0.stamp }
             ? ReplicationMessage.recordsVersion : ReplicationMessage.livesVersion
     }
 
@@ -121,7 +122,7 @@ package final class UserRecord: Hashable, Sendable {
     package var values: [RecordWrite.Value] {
         var names: [ArraySlice<UInt8>] = fields.shown.map(\.name)
         if !entries.isEmpty {
-            names = Set(names + entries.map(\.fieldName)).sorted { $0.lexicographicallyPrecedes($1) }
+            names = Set(names + entries[..<entryCount].map(\.fieldName)).sorted { $0.lexicographicallyPrecedes($1) }
         }
         return names.map { ($0, self[$0]) }.filter { $0.value != .null }
     }
@@ -163,7 +164,7 @@ package final class UserRecord: Hashable, Sendable {
         }
         return UserRecord(
             key: key, presence: Register(presence.value, stamp), since: start, fields: fields.map(moved),
-            entries: entries.map(moved), marks: marks.map(move))
+            entries: Self.restampingCuts(in: entries.map(moved), move), marks: marks.map(move))
     }
 }
 

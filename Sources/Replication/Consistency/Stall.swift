@@ -6,7 +6,7 @@ package struct Stall: Hashable, Sendable {
     package enum Work: String, Sendable, CaseIterable {
         /// Writes with the concern `majority`.
         case majority
-        /// The removal of expired records.
+        /// The removal of expired records, and compaction.
         case sweep
     }
 
@@ -22,7 +22,7 @@ package struct Stall: Hashable, Sendable {
     package var description: String {
         switch work {
         case .majority: "writes with w=majority, since no majority is in reach: \(cause)"
-        case .sweep: "the sweep of expired records: \(cause)"
+        case .sweep: "the sweep of expired records and of old entries in sets and counters: \(cause)"
         }
     }
 

@@ -64,6 +64,6 @@ extension Statement {
     /// 0 for NULL, and for a damaged record.
     fileprivate borrowing func entryCount(_ column: Int32) -> Int {
         guard !isNull(column), let row = decodedRecord(column) else { return 0 }
-        return row.record?.entries.count ?? 0
+        return row.record?.entryCount ?? 0
     }
 }

@@ -78,7 +78,8 @@ struct RecordChange {
         {
             return create.origin
         }
-        let skipped: Stamp? = seen.unseen(new.marks).first { $0.time > ended && !seen.reaches(beyond: time, $0.origin) }
+        let replaced: [Stamp] = new.marks + new.entries.filter(\.dropsEntries).map(\.stamp)
+        let skipped: Stamp? = seen.unseen(replaced).first { $0.time > ended && !seen.reaches(beyond: time, $0.origin) }
         return skipped?.origin ?? (new.marks.isEmpty || hasMissedDelete || old == nil && new.isDeleted ? origin : nil)
     }
 
@@ -131,6 +132,7 @@ extension UserRecord {
         let earliest: Register<Presence> = Register(presence.value, min(since, create))
         return UserRecord(
             key: key, presence: presence.stamp.isUpTo(time) ? presence : earliest, since: since,
-            fields: fields.filter(isEarly), entries: entries.filter(isEarly))
+            fields: fields.filter(isEarly),
+            entries: entries.filter { isEarly($0) && (!$0.isCut || latestStamp.isUpTo(time)) })
     }
 }

@@ -97,7 +97,8 @@ struct OpenedStore {
                 onOutsideChanges: configuration.onOutsideChanges))
         self.rows = IndexedRows(shared: shared)
         streamStart = opening.streamStart
-        shared.nextExpiry = try? core.database.rows.records.nextExpiry()
+        shared.noteWork(
+            expiry: try? core.database.rows.records.nextExpiry(), compaction: core.context.compactions.earliest)
         try core.declareCollections()
         try? core.endBulkLoadIfDue()
         // Each reader parses the schema. That is final now, and the writer has freed the memory of its comparison.

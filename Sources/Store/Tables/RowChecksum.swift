@@ -49,6 +49,9 @@ struct RowClaim {
 }
 
 extension EncodedRow {
-    /// Differs between versions of a row, and is the same on every node.
-    package var version: UInt64 { UInt64(bitPattern: RowChecksum.of(self)) }
+    /// Differs between versions of a row, and is the same on every node. A compaction does not change it.
+    package var version: UInt64 {
+        guard hasNotes, let record else { return UInt64(bitPattern: RowChecksum.of(self)) }
+        return UInt64(bitPattern: RowChecksum.of(record.lastingBytes))
+    }
 }

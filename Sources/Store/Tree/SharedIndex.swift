@@ -19,6 +19,7 @@ final class SharedIndex: @unchecked Sendable {
     private var mistyped: [String: Int] = [:]
     private var aside: [String] = []
     private var earliestExpiry: Int64?
+    private var earliestSweep: Int64?
     private var lastBulkKey: RowKey?
     /// The end of the bulk load was asked for. No other one begins.
     let isBulkLoadOver: AtomicFlag = AtomicFlag()
@@ -54,10 +55,16 @@ final class SharedIndex: @unchecked Sendable {
     var rowCount: Int { lock.withLock { index.tree.count } }
     var rescuedCount: Int { lock.withLock { rescued } }
 
-    var nextExpiry: Int64? {
-        get { lock.withLock { earliestExpiry } }
-        set { lock.withLock { earliestExpiry = newValue } }
+    var nextExpiry: Int64? { lock.withLock { earliestExpiry } }
+    var nextSweep: Int64? { lock.withLock { earliestSweep } }
+
+    func noteWork(expiry: Int64?, compaction: Int64?) {
+        lock.withLock {
+            earliestExpiry = expiry
+            earliestSweep = compaction.map { min($0, expiry ?? $0) } ?? expiry
+        }
     }
+
     /// See `TopSums.resumeKey`.
     var resumeKey: RowKey? {
         get { lock.withLock { lastBulkKey } }
@@ -83,7 +90,7 @@ final class SharedIndex: @unchecked Sendable {
             Store.ReplicaState(
                 summary: index.tree.summary, cluster: ownCluster, gc: fence.state, tombstoneCount: tombstoneCount,
                 rescuedCount: rescued, damageCount: damage.last - damage.first, recordVersion: heldVersion,
-                nextExpiry: earliestExpiry)
+                nextSweep: earliestSweep)
         }
     }
 

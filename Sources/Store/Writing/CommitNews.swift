@@ -15,6 +15,7 @@ struct CommitNews {
         /// `nil`: they have not changed.
         var mistypedCounts: [String: Int]?
         var nextExpiry: Int64?
+        var nextCompaction: Int64?
         var spoiltCount: Int
         var changes: Transaction.Changes
         var duration: Duration = .zero
@@ -56,7 +57,7 @@ struct CommitNews {
         if let counts = item.mistypedCounts { shared.mistypedCounts = counts }
         if let tables = item.changes.asideTables { shared.asideTables = tables }
         if let names = item.changes.undeclared { shared.undeclared.value = names }
-        shared.nextExpiry = item.nextExpiry
+        shared.noteWork(expiry: item.nextExpiry, compaction: item.nextCompaction)
         if let key = item.changes.lastBulkKey { shared.resumeKey = key }
         shared.apply(item.changes.tree, item.fence, rescuedCount: item.rescuedCount, spoiltCount: item.spoiltCount)
         publish(ofCommit: item.changes.outside)

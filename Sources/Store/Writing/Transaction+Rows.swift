@@ -12,7 +12,8 @@ extension Transaction {
         WriteTerms(
             hasLives: admits(ReplicationMessage.livesVersion),
             writer: context.shareWriter.writer(isProved: context.configuration.isProved()),
-            collectedUpTo: state.fence.collectedUpTo(key), keepsHistory: state.history.limits(of: key) != nil)
+            collectedUpTo: state.fence.collectedUpTo(key), keepsHistory: state.history.limits(of: key) != nil,
+            compaction: compaction)
     }
 
     /// The row with this key, as the transaction sees it. See `RowStorage.load`.
@@ -202,6 +203,10 @@ extension Transaction {
         -> RowReference
     {
         let reference: RowReference = try database.rows.storage(of: row.key.kind).store(row, replacing: old)
+        if row.hasNotes, let before = old?.encoded.record, row.record?.isCompaction(of: before) == true {
+            noteStored(StoredRow(reference: reference, encoded: row), over: old)
+            return reference
+        }
         if let record = row.record {
             let living: RowReference = record.isDeleted ? old?.reference ?? reference : reference
             try show(record, after: old?.encoded.record, key: record.key, id: living.id)
@@ -224,12 +229,20 @@ extension Transaction {
         }
     }
 
-    /// Notes a change for the tree, and for readers. These know a record until its expiry was reported.
-    private mutating func noteChange(from old: StoredRow?, to new: StoredRow?, origin: NodeID?) {
+    /// Notes a change for the tree and the sweep.
+    private mutating func noteStored(_ new: StoredRow?, over old: StoredRow?) {
         func entry(_ row: StoredRow) -> TreeIndex.Entry {
             TreeIndex.Entry(digest: state.cluster.hasher.digest(row.encoded), reference: row.reference)
         }
         changes.tree.append(RowChange(old: old.map(entry), new: new.map(entry)))
+        if new?.encoded.hasNotes == true || old?.encoded.hasNotes == true, let key = (new ?? old)?.encoded.key {
+            context.compactions.note(new?.encoded.record, for: key, context.configuration.compaction())
+        }
+    }
+
+    /// The same for a change that readers may see. These know a record until its expiry was reported.
+    private mutating func noteChange(from old: StoredRow?, to new: StoredRow?, origin: NodeID?) {
+        noteStored(new, over: old)
         if let record = new?.encoded.record {
             if state.recordVersion < ReplicationMessage.deltasVersion {
                 state.recordVersion = max(state.recordVersion, record.wireVersion)

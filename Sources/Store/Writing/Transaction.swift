@@ -103,12 +103,13 @@ struct Transaction {
             mistypedCounts = try database.connection.mistypedCounts()
             changes.undeclared = try database.connection.undeclaredCollections(besides: collections)
         }
+        context.compactions.settle()
         return CommitNews.Item(
             cluster: state.cluster, fence: state.fence, recordVersion: state.recordVersion, tableWork: state.tableWork,
             rescuedCount: changes.hasRescuedChanged || isReloaded ? try database.connection.rescuedCount() : nil,
             mistypedCounts: mistypedCounts,
             nextExpiry: changes.hasExpiryChanged || isReloaded
                 ? try database.rows.records.nextExpiry() : shared.nextExpiry,
-            spoiltCount: state.tree.spoilt.count, changes: changes)
+            nextCompaction: context.compactions.earliest, spoiltCount: state.tree.spoilt.count, changes: changes)
     }
 }

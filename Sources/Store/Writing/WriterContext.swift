@@ -9,6 +9,7 @@ final class WriterContext {
     /// A time that was given out once is never given out again.
     var clock: HybridClock
     var shareWriter: ShareWriter
+    var compactions = CompactionQueue()
     /// Readers of changes know of all expiries up to here.
     var reportedExpiry: ExpiryPlace
     /// How often all rows were read.

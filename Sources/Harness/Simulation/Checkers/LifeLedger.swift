@@ -94,6 +94,6 @@ extension UserRecord {
     /// The registers of the latest write.
     var written: [Field] {
         let stamp: Stamp = latestStamp
-        return (fields + entries).filter { $0.stamp == stamp }
+        return (fields + entries).filter { $0.stamp == stamp && !$0.isNote }
     }
 }

@@ -123,5 +123,6 @@ extension UserRecord {
     /// Whether the record has this write, or a later one that replaces it.
     func holds(_ write: Field) -> Bool {
         (fields + entries).contains { $0.name == write.name && $0.life >= write.life && $0.stamp >= write.stamp }
+            || hasDropped(write)
     }
 }

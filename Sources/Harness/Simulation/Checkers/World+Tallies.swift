@@ -114,7 +114,7 @@ extension World {
                 total -= amount
             }
         }
-        return found
+        return found.union(writes.filter { record?.hasDropped($0.share) == true }.map(\.amount))
     }
 
     /// A fault has hit the key, and the record has values from the damaged copy, which has lost its stamps.

@@ -43,7 +43,7 @@ final class MemoryDatabase: NodeDatabase {
         get { replica.knowledge }
         set { replica.knowledge = newValue }
     }
-    var nextExpiry: Int64? { replica.expiries.values.min() }
+    var nextExpiry: Int64? { [replica.expiries.values.min(), replica.compactions.earliest].compactMap { $0 }.min() }
 
     var isBulkLoading: Bool { replica.resumeKey != nil }
 

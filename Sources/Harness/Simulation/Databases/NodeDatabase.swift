@@ -103,6 +103,7 @@ protocol NodeDatabase: Replica, AnyObject {
 struct StoreKnowledge: Sendable {
     var commonVersion: UInt8 = ReplicationMessage.versions.upperBound
     var isProved: Bool = true
+    var compaction: Compaction = .standard
 
     /// At the start of a process.
     static let none: StoreKnowledge = StoreKnowledge(commonVersion: 0, isProved: false)

@@ -143,6 +143,7 @@ final class SQLiteDatabase: NodeDatabase {
         configuration.collections = declaration.next.layouts
         configuration.commonVersion = { [told] in told.value.commonVersion }
         configuration.isProved = { [told] in told.value.isProved }
+        configuration.compaction = { [told] in told.value.compaction }
         configuration.onChanges = { [conflictKeys] changes in
             let keys: [RowKey] = changes[.record]?.compactMap(\.new?.key).filter(Conflict.isKey) ?? []
             conflictKeys.update { $0 += keys.map(\.text) }
@@ -193,7 +194,7 @@ final class SQLiteDatabase: NodeDatabase {
 
     var damageCount: Int { store?.damageCount ?? 0 }
 
-    var nextExpiry: Int64? { store?.nextExpiry }
+    var nextExpiry: Int64? { store?.nextSweep }
     var isBulkLoading: Bool { store?.isBulkLoading == true }
     /// See `VirtualDisk.writtenBytes`.
     var writtenBytes: Int { disk.writtenBytes }
@@ -346,7 +347,7 @@ final class SQLiteDatabase: NodeDatabase {
                 for row in attempts.compactMap(\.after) { contents.noteChange(of: row.key.text) }
                 switch result {
                 case .success: note(request, .swept(attempts.compactMap { $0.before?.record }))
-                case .failure(let error): note(request, .failed(error), attempts)
+                case .failure(let error): note(request, .failed(error), attempts.filter { $0.before != nil })
                 }
             }
         case .save(let members):

@@ -174,6 +174,10 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case lives
     /// A process without a proof adds to a new share of each counter.
     case shareWriter
+    /// A sweep drops the removed elements of sets.
+    case setCompaction
+    /// A sweep adds up the shares of each node's ended processes.
+    case shareHandoff
     /// A merge writes a record for each value that it drops unseen, with `StoreKind.memory`.
     case conflicts
     /// A create ends no life for the collected deletes of other keys, with `StoreKind.memory`.

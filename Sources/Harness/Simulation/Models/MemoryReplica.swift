@@ -16,7 +16,8 @@ package struct MemoryReplica: Replica, Sendable {
     /// Whether the process declares history.
     var keepsHistory: Bool = false
     private var shareWriter: ShareWriter
-    /// The records that merges have written, until they are taken for the broadcast.
+    private(set) var compactions = CompactionQueue()
+    /// The records that merges and compactions have written, until they are taken for the broadcast.
     var writtenByMerges: [EncodedRow] = []
     /// The last copy of each record that a merge has rescued.
     private(set) var rescued: [RowKey: UserRecord] = [:]
@@ -60,6 +61,8 @@ package struct MemoryReplica: Replica, Sendable {
         set {
             (rows[key.text], recordVersion) = (newValue, max(recordVersion, newValue?.record?.wireVersion ?? 0))
             if key.kind == .record { expiries[key] = newValue?.record?.expiresAtMilliseconds }
+            let compaction: Compaction = knowledge.compaction
+            compactions.note(newValue?.record, for: key, compaction)
         }
     }
 
@@ -72,12 +75,14 @@ package struct MemoryReplica: Replica, Sendable {
         clock = HybridClock(bound: forgetsBound ? .zero : durableBound)
         (fence, isBulkLoadOver) = (Fence(fence.state), false)
         (shareWriter, writtenByMerges) = (ShareWriter(nodeID, at: wall), [])
+        compactions = CompactionQueue()
         lastStart = max(lastStart + 1, UInt64(clamping: wall.milliseconds))
         return lastStart
     }
 
     /// Makes the bound of the clock durable, as the store does in the transaction that needs it.
     package mutating func commit() {
+        compactions.settle()
         if let bound = clock.reserve() { durableBound = bound }
     }
 
@@ -128,7 +133,9 @@ package struct MemoryReplica: Replica, Sendable {
         WriteTerms(
             hasLives: max(recordVersion, knowledge.commonVersion) >= ReplicationMessage.livesVersion,
             writer: shareWriter.writer(isProved: knowledge.isProved), collectedUpTo: fence.state.floor.time,
-            keepsHistory: keepsHistory)
+            keepsHistory: keepsHistory,
+            compaction: max(recordVersion, knowledge.commonVersion) >= ReplicationMessage.deltasVersion
+                ? knowledge.compaction : .off)
     }
 
     private mutating func keepConflicts(
@@ -155,12 +162,18 @@ package struct MemoryReplica: Replica, Sendable {
         return write
     }
 
-    /// Replaces the records that expired up to `time` by tombstones, and gives them.
+    /// Replaces the records that expired up to `time` by tombstones, and gives them. Then it compacts.
     mutating func sweep(upTo time: Int64, at wall: WallReading) -> [UserRecord] {
         let expired = expiries.filter { $0.value <= time }.keys.sorted().compactMap { self[$0]?.record }
         for record in expired {
             fence.bury(record.header, at: wall)
             put(EncodedRow(record.swept(by: nodeID)))
+        }
+        for key in compactions.due(upTo: time) {
+            guard let new = compactions.compact(self[key]?.record, for: key, upTo: time, terms.compaction) else {
+                continue
+            }
+            writtenByMerges.append(put(EncodedRow(new)))
         }
         return expired
     }

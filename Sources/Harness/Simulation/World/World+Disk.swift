@@ -121,6 +121,7 @@ extension World {
         let checked: UInt8 = min(node.replica.knowledge.commonVersion, ReplicationMessage.livesVersion)
         node.replica.knowledge.commonVersion =
             admits(ReplicationMessage.deltasVersion, on: node) ? ReplicationMessage.deltasVersion : checked
+        node.replica.knowledge.compaction = compaction
         node.replica.knowledge.isProved =
             options.without.contains(.shareWriter) || node.process?.withCore { $0.replication.needsProof } == false
         let results = node.replica.commitTransaction(at: reading(node))
@@ -135,6 +136,14 @@ extension World {
         schedule(.tell, on: index, in: step())
         dieIfDue(index, after: .commit)
         beginCommit(index)
+    }
+
+    /// Random clients make few entries.
+    private var compaction: Compaction {
+        var rule: Compaction = options.faults.sets > 0 ? .eager : .standard
+        if options.without.contains(.setCompaction) { rule.minElementCount = nil }
+        if options.without.contains(.shareHandoff) { rule.minShareCount = nil }
+        return rule
     }
 
     /// The delay until another thread continues after a commit.

@@ -1,0 +1,14 @@
+/// When a record is worth compacting. Each compaction is a write that all replicas store.
+package struct Compaction: Hashable, Sendable {
+    /// For records that have to keep the form of version 4.
+    package static let off = Compaction(minElementCount: nil, minShareCount: nil)
+    /// That of a node.
+    package static let standard = Compaction(minElementCount: 64, minShareCount: 2)
+    /// Takes whatever can go.
+    package static let eager = Compaction(minElementCount: 1, minShareCount: 1)
+
+    /// The entries of sets that have to go together; `nil`: they stay.
+    package var minElementCount: Int?
+    /// The same for the shares of counters.
+    package var minShareCount: Int?
+}

@@ -1,0 +1,247 @@
+internal import Transport
+
+/// Drops the entries that no longer count, and leaves notes that keep stale copies of them out. See DESIGN.md, "Compaction".
+extension UserRecord {
+    /// Whether the record has the form of version 5.
+    package var hasNotes: Bool { entries.last?.isNote == true }
+
+    /// The number of entries without the notes. The limits count these.
+    package var entryCount: Int { entries.lastIndex { !$0.isNote }.map { $0 + 1 } ?? 0 }
+
+    var notes: ArraySlice<Field> { entries[entryCount...] }
+
+    /// What tells two versions apart, and stays the same in a compaction.
+    package var lastingBytes: [UInt8] {
+        let names: Set<ArraySlice<UInt8>> = Set(entries[..<entryCount].map { $0.fieldName })
+        let shown: [Field] = names.sorted { $0.lexicographicallyPrecedes($1) }.map {
+            Field(name: $0, value: self[$0], stamp: latestStamp)
+        }
+        return RowCodec.encode(
+            UserRecord(key: key, presence: presence, since: since, validFields: fields, entries: shown, marks: marks))
+    }
+
+    /// The same values without notes, for readers that merge nothing. The sums of a counter become the share of writer 0.
+    package var inVersion4: UserRecord {
+        guard hasNotes else { return self }
+        let names: Set<ArraySlice<UInt8>> = Set(
+            notes.filter { $0.entryKind == .share }.map { $0.fieldName.dropFirst() })
+        let shares: [Field] = names.map { (name: ArraySlice<UInt8>) -> Field in
+            Field(
+                name: EntryKind.share.name(name, ArraySlice(repeating: 0, count: 8)),
+                value: FieldValue(.integer(summedContribution(to: name, base: fields.shown(name)))),
+                stamp: sums(of: name).latestStamp, life: life)
+        }
+        return UserRecord(
+            key: key, presence: presence, since: since, fields: fields, entries: shares + entries[..<entryCount],
+            marks: marks)
+    }
+
+    /// Whether this version has the writes of `old`, and differs only by a compaction.
+    package func isCompaction(of old: UserRecord) -> Bool {
+        guard hasNotes, old.hasNotes, latestStamp == old.latestStamp else { return false }
+        return Set(old.entries).isSuperset(of: entries.filter { !$0.dropsEntries }) && lastingBytes == old.lastingBytes
+    }
+
+    /// Whether a compaction has taken this entry into account, and has dropped it.
+    package func hasDropped(_ entry: Field) -> Bool { DroppedEntries(notes).contains(entry) }
+
+    /// Whether `merged` drops an element of this version that its compaction may not have seen.
+    func mayLoseElement(in merged: UserRecord) -> Bool {
+        guard !isDeleted, merged.notes.contains(where: { $0.suffix.isEmpty && $0.isCut }) else { return false }
+        let dropped = DroppedEntries(merged.notes)
+        return entries.contains {
+            $0.isElement && $0.life >= merged.since && merged.entries.shown($0.name) == nil && $0.value != .null
+                && dropped.cuts($0, of: nil) && !dropped.cuts($0, of: $0.stamp.origin)
+        }
+    }
+
+    // MARK: Writes
+
+    /// The notes for a write of these entries.
+    func seenNotes(for written: [Field], at stamp: Stamp, life: Stamp, _ compaction: Compaction) -> [Field] {
+        func closesShare(_ entry: Field) -> Bool {
+            !hasNotes && entry.isTemporaryShare
+                && entries.shown(.share, of: entry.fieldName).contains {
+                    $0.stamp.origin == stamp.origin && $0.isTemporaryShare && $0.name != entry.name
+                }
+        }
+        var names: [ArraySlice<UInt8>] = []
+        for entry in written where !names.contains(entry.fieldName) {
+            if entry.isElement
+                ? compaction.minElementCount != nil : compaction.minShareCount != nil && closesShare(entry)
+            {
+                names.append(entry.fieldName)
+            }
+        }
+        return names.flatMap { (name: ArraySlice<UInt8>) -> [Field] in
+            var seen: [NodeID?: Stamp] = seenWrites(to: name).unnoted
+            seen[stamp.origin] = stamp
+            return seen.map { EntryNote(.seen, name, $0.key).entry(stamp: $0.value, life: life) }
+        }
+    }
+
+    /// Each node's latest write to a set, by the notes, and by the elements that version 4 has written without one.
+    private func seenWrites(to name: ArraySlice<UInt8>) -> (noted: [NodeID?: Stamp], unnoted: [NodeID?: Stamp]) {
+        var noted: [NodeID?: Stamp] = [:]
+        var unnoted: [NodeID?: Stamp] = [:]
+        for entry in notes {
+            guard let note = EntryNote(entry), note.kind != .sum, note.field == name else { continue }
+            noted[note.node] = max(noted[note.node] ?? .least, entry.stamp)
+        }
+        for entry in entries.shown(.element, of: name) where entry.stamp > noted[entry.stamp.origin] ?? .least {
+            for node in [entry.stamp.origin, nil] { unnoted[node] = max(unnoted[node] ?? .least, entry.stamp) }
+        }
+        return (noted, unnoted)
+    }
+
+    // MARK: Compaction
+
+    /// A cut lists the elements that stay, so a third of all has to go.
+    func isWorthCompacting(_ compaction: Compaction, upTo time: HybridTime = HybridTime(rawValue: .max)) -> Bool {
+        guard !isDeleted else { return false }
+        if let least = compaction.minShareCount, closedShares(upTo: time).count >= least { return true }
+        guard let least = compaction.minElementCount, entries.count > least else { return false }
+        return needlessElements(upTo: time).count >= max(least, entries.count { $0.isElement } / 3)
+    }
+
+    /// Whether a compaction can drop any entry.
+    var hasNeedlessEntries: Bool {
+        !needlessElements(upTo: latestStamp.time).isEmpty || !closedShares(upTo: latestStamp.time).isEmpty
+    }
+
+    /// The record without its needless entries up to `time`; `nil`: it has none. It must have all that any replica has
+    /// written up to then.
+    package func compacted(upTo time: HybridTime, _ compaction: Compaction) -> UserRecord? {
+        let added: [Field] =
+            (compaction.minElementCount == nil ? [] : cuts(upTo: time))
+            + (compaction.minShareCount == nil ? [] : sums(upTo: time))
+        guard !added.isEmpty else { return nil }
+        let new = UserRecord(
+            key: key, presence: presence, since: since, fields: fields, entries: entries + added, marks: marks)
+        // A sum may exceed 64 bits.
+        return new.isValid && new.showsSame(as: self) ? new : nil
+    }
+
+    /// The removals that hide nothing, and the elements before an assignment. The latest entry of a set stays: it dates the
+    /// record, and tells an empty set from null.
+    private func needlessElements(upTo time: HybridTime) -> [Field] {
+        var needless: [Field] = []
+        var rest: ArraySlice<Field> = entries[..<entryCount]
+        while let start = rest.firstIndex(where: { $0.isElement }) {
+            let name: ArraySlice<UInt8> = rest[start].fieldName
+            let set: ArraySlice<Field> = rest[start...].prefix { $0.fieldName == name }
+            rest = rest[set.endIndex...]
+            let bases: ArraySlice<Field> = fields.all(named: name)
+            let assigned: [StringSet] = bases.compactMap { StringSet($0.value) }
+            let latest: Int? = set.indices.max { set[$0].stamp < set[$1].stamp }
+            for index in set.indices where index != latest && set[index].stamp.time <= time {
+                let entry: Field = set[index]
+                let hidesLaterLife: Bool = index + 1 < set.endIndex && set[index + 1].name == entry.name
+                if bases.contains(where: { $0.outdates(entry) })
+                    || entry.value == .null && !hidesLaterLife && !assigned.contains(where: { $0[entry.suffix] })
+                {
+                    needless.append(entry)
+                }
+            }
+        }
+        return needless
+    }
+
+    private func cuts(upTo time: HybridTime) -> [Field] {
+        let needless: Set<Field> = Set(needlessElements(upTo: time))
+        let life: Stamp = self.life
+        var added: [Field] = []
+        for name in Set(needless.map { $0.fieldName }) {
+            let kept: [Field] = entries.filter { $0.isElement && $0.fieldName == name && !needless.contains($0) }
+            let seen: (noted: [NodeID?: Stamp], unnoted: [NodeID?: Stamp]) = seenWrites(to: name)
+            for (node, latest) in seen.noted.merging(seen.unnoted, uniquingKeysWith: { max($0, $1) }) {
+                let end = Stamp(time: min(latest.time, time), origin: latest.origin)
+                added.append(EntryNote(.cut, name, node).cut(at: end, life: life, sparing: kept))
+            }
+        }
+        return added
+    }
+
+    /// The temporary shares whose node has begun a later one by `time`. Nobody adds to them again.
+    private func closedShares(upTo time: HybridTime) -> [Field] {
+        let shares: [Field] = entries.filter { $0.isTemporaryShare && $0.stamp.time <= time }
+        return Dictionary(grouping: shares) { EntryNote(.sum, $0.fieldName, $0.stamp.origin) }.values.flatMap {
+            (own: [Field]) -> [Field] in
+            // A restamp may make the times within one millisecond equal.
+            let last: Int64 = own.reduce(0) { max($0, $1.stamp.time.milliseconds) }
+            return own.filter { $0.stamp.time.milliseconds < last }
+        }
+    }
+
+    /// The total follows from the stamp, so nodes that compact at once agree.
+    private func sums(upTo time: HybridTime) -> [Field] {
+        let groups: [Field: [Field]] = Dictionary(grouping: closedShares(upTo: time)) {
+            EntryNote(.sum, $0.fieldName, $0.stamp.origin).entry(stamp: .least, life: $0.life)
+        }
+        return groups.map { (sum: Field, shares: [Field]) -> Field in
+            let all: [Field] = shares + entries.all(named: sum.name).filter { $0.life == sum.life }
+            let total: Int64 = all.reduce(0) { $0 &+ $1.value.count }
+            let stamp: Stamp = all.reduce(.least) { max($0, $1.stamp) }
+            return Field(name: sum.name, value: FieldValue(.integer(total)), stamp: stamp, life: sum.life)
+        }
+    }
+
+    // MARK: Sums
+
+    private func sums(of name: ArraySlice<UInt8>) -> [Field] {
+        hasNotes ? notes.filter { $0.entryKind == .share && $0.fieldName.dropFirst() == name } : []
+    }
+
+    /// What the sums add to the base. An assignment may have seen them, or the shares in them. So each of its offsets
+    /// that has no share counts here.
+    func summedContribution(to name: ArraySlice<UInt8>, base: Field?) -> Int64 {
+        let all: [Field] = sums(of: name)
+        guard !all.isEmpty else { return 0 }
+        var total: Int64 = all.reduce(0) { $0 &+ $1.value.count }
+        for offset in entries.shown(.offset, of: name)
+        where offset.stamp == base?.stamp && all.contains(where: { $0.life == offset.life }) {
+            let shares: ArraySlice<Field> = entries.all(named: EntryKind.share.name(name, offset.suffix))
+            if !shares.contains(where: { $0.life >= offset.life }) { total &-= offset.value.count }
+        }
+        return total
+    }
+
+    /// An assignment's offsets for the sums, one for each life.
+    func offsetsOfSums(of name: ArraySlice<UInt8>, at stamp: Stamp) -> [Field] {
+        Dictionary(grouping: sums(of: name)) { $0.life }.map { (life: Stamp, all: [Field]) -> Field in
+            var suffix: [UInt8] = []
+            suffix.append(
+                bigEndian: UInt64(
+                    truncatingIfNeeded: SipHash(key0: life.time.rawValue, key1: life.origin.rawValue).hash([])))
+            let total: Int64 = all.reduce(0) { $0 &+ $1.value.count }
+            return Field(
+                name: EntryKind.offset.name(name, suffix[...]), value: FieldValue(.integer(total)), stamp: stamp,
+                life: life)
+        }
+    }
+
+    /// Moves the times in the cuts among these entries, whose stamps have moved. Times may become equal, so a cut may
+    /// reach further elements now.
+    static func restampingCuts(in moved: [Field], _ move: (Stamp) -> Stamp) -> [Field] {
+        guard moved.last?.isNote == true else { return moved }
+        return moved.map { (entry: Field) -> Field in
+            guard let note = EntryNote(entry), note.kind == .cut else { return entry }
+            let listed: [ElementID] = entry.value.survivors.map {
+                ElementID(time: move(Stamp(time: $0.time, origin: entry.stamp.origin)).time, nameHash: $0.nameHash)
+            }
+            return note.cut(at: entry.stamp, life: entry.life, sparing: moved, and: listed)
+        }
+    }
+}
+
+extension EntryNote {
+    fileprivate func cut(at stamp: Stamp, life: Stamp, sparing kept: [UserRecord.Field], and listed: [ElementID] = [])
+        -> UserRecord.Field
+    {
+        var survivors: Set<ElementID> = Set(listed)
+        for element in kept where element.stamp.time <= stamp.time && (node == nil || node == element.stamp.origin) {
+            if element.isElement, element.fieldName == field { survivors.insert(element.elementID) }
+        }
+        return entry(FieldValue(survivors: survivors), stamp: stamp, life: life)
+    }
+}
