@@ -13,6 +13,7 @@ struct ChangeIntake: Sendable {
     private static let handingOver: Duration = .milliseconds(100)
 
     private var merges: Set<ReplicationEngine.MergeToken> = []
+    private var isRebuilding: Bool = false
     /// When the first batch was taken behind which messages may still wait.
     private var waitingSince: EngineInstant?
     /// When the last merge ended. Messages that waited for it are taken at once.
@@ -20,7 +21,7 @@ struct ChangeIntake: Sendable {
     private var lastInput = EngineInstant.zero
     private var staleUntil = EngineInstant.zero
 
-    var isMerging: Bool { !merges.isEmpty }
+    var isMerging: Bool { !merges.isEmpty || isRebuilding }
 
     /// Notes the time of an input. After a pause the first messages are old, however soon they are taken.
     mutating func noteInput(at now: EngineInstant) {
@@ -52,14 +53,22 @@ struct ChangeIntake: Sendable {
     /// Notes the merges that the engine wants for a batch.
     mutating func note(_ effects: [ReplicationEngine.Effect], at now: EngineInstant) {
         for case .merge(let token, _) in effects { merges.insert(token) }
+        for case .rebuild in effects { isRebuilding = true }
         guard isMerging else { return }
         waitingSince = waitingSince ?? now
         mergedAt = nil
     }
 
-    /// Notes that the store has finished this merge or given it up.
-    mutating func noteMerged(_ token: ReplicationEngine.MergeToken, at now: EngineInstant) {
-        merges.remove(token)
+    /// Notes that the store has finished this merge or given it up. Returns whether it was that of a batch.
+    @discardableResult
+    mutating func noteMerged(_ token: ReplicationEngine.MergeToken, at now: EngineInstant) -> Bool {
+        defer { if !isMerging { mergedAt = now } }
+        return merges.remove(token) != nil
+    }
+
+    /// Notes that the store has answered `.rebuild`.
+    mutating func noteRebuilt(at now: EngineInstant) {
+        isRebuilding = false
         if !isMerging { mergedAt = now }
     }
 }

@@ -25,6 +25,8 @@ extension NodeCore {
         case merged(ReplicationEngine.MergeToken, MergeOutcome)
         /// The store could not merge the rows of `.merge`.
         case mergeFailed(ReplicationEngine.MergeToken)
+        /// The answer to `.rebuild`; empty if the store could not read.
+        case rebuilt([EncodedRow?])
         /// The store has carried out the request of `.collect`; `nil`: it has failed.
         case collected(GCRequest, GCAnswer?)
         /// The store has carried out `.endBulkLoad`, or has failed and tries again by itself.
@@ -85,6 +87,8 @@ extension NodeCore {
         case holdClock(ClockHold)
         /// Merge the rows, and report `.merged` or `.mergeFailed`.
         case merge(ReplicationEngine.MergeToken, [EncodedRow])
+        /// Have the store rebuild these rows from their deltas, and report `.rebuilt`.
+        case rebuild(Rebuilding)
         /// Let the store carry out the request, and report `.collected`.
         case collect(GCRequest)
         /// The answer to `.evict`: let the store note this roster by `GCRequest.amend`, or tell the operator why

@@ -163,9 +163,7 @@ package struct NodeCore: Sendable {
             let areFresh = changes.isFresh(count: arrivals.count, at: moment.time)
             let effects = replication.receive(
                 arrivals, areFresh: areFresh, summary: moment.summary, at: moment.time)
-            changes.note(effects, at: moment.time)
-            carryOut(effects, moment, &out)
-            out += clock.judge(replication, moment)
+            takeIn(effects, moment, &out)
         case .connected: carryOut(replication.peerConnected(at: moment.time), moment, &out)
         case .unheard(let peer, let publisher): membership.noteUnheard(peer, publisher: publisher)
         case .committed(let rows): carryOut(replication.committed(rows, at: moment.time), moment, &out)
@@ -173,6 +171,9 @@ package struct NodeCore: Sendable {
         case .wait(let wait, let id): carryOut(replication.begin(wait, id: id, at: moment.time), moment, &out)
         case .merged(let token, let outcome): merged(token, outcome, moment, &out)
         case .mergeFailed(let token): merged(token, nil, moment, &out)
+        case .rebuilt(let rows):
+            changes.noteRebuilt(at: moment.time)
+            takeIn(replication.rebuilt(rows, summary: moment.summary, at: moment.time), moment, &out)
         case .collected(let request, let answer):
             carryOut(replication.collected(request, answer, at: moment.time), moment, &out)
         case .bulkLoadEnded:
@@ -229,7 +230,16 @@ package struct NodeCore: Sendable {
         }
         let hasExchange = replicationExchanges.merged(
             token, isDone: outcome != nil, isSynced: replication.isSynced, at: moment.time, &out)
-        if !hasExchange { changes.noteMerged(token, at: moment.time) }
+        guard !hasExchange, changes.noteMerged(token, at: moment.time) else { return }
+        let effects: [ReplicationEngine.Effect] = replication.continueArrivals(at: moment.time)
+        if !effects.isEmpty { takeIn(effects, moment, &out) }
+    }
+
+    /// Carries out a step for a batch of changes.
+    private mutating func takeIn(_ effects: [ReplicationEngine.Effect], _ moment: Moment, _ out: inout [Effect]) {
+        changes.note(effects, at: moment.time)
+        carryOut(effects, moment, &out)
+        out += clock.judge(replication, moment)
     }
 
     private mutating func accept(
@@ -470,6 +480,7 @@ package struct NodeCore: Sendable {
             case .send(let message, let peer): out.append(.send(message, on: .replication, to: peer))
             case .push(let message, let peers): replicationExchanges.push(message, to: peers, &out)
             case .merge(let token, let rows): out.append(.merge(token, rows))
+            case .rebuild(let request): out.append(.rebuild(request))
             case .adopt(let cluster): out.append(.adopt(cluster))
             case .collect(let request): out.append(.collect(request))
             case .waitEnded(let id, let end): out.append(.waitEnded(id, end))

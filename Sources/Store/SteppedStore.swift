@@ -68,6 +68,9 @@ package final class SteppedStore {
         try opened.core.database.rows.load(key)?.encoded
     }
 
+    /// See `Store.rebuild`.
+    package func rebuild(_ request: Rebuilding) -> [EncodedRow?] { reader.rebuild(request, opened.rows.shared) }
+
     /// The rescued copy of the record with this key.
     package func rescued(_ key: RowKey) throws(StoreError) -> UserRecord? {
         try opened.core.database.connection.rescued(.record, from: key.text.string, maxBytes: 1)

@@ -105,7 +105,8 @@ struct RecordTests {
     @Test("todos and records share no message, and a node of version 2 still reads those with todos")
     func messages() throws {
         var own = OwnStream(StreamID(origin: NodeID(1), start: 1), ReplicationConfiguration())
-        let messages = own.number([EncodedRow(row("a")), EncodedRow(record(.deleted, 1)), EncodedRow(row("b"))])
+        let messages = own.number([EncodedRow(row("a")), EncodedRow(record(.deleted, 1)), EncodedRow(row("b"))]).map(
+            \.whole)
         #expect(messages.map(\.first) == [1, 3, 1])
         #expect(
             messages.map { (try? ReplicationMessage.decode($0[...], speaking: 1...2)) != nil } == [true, false, true])
@@ -119,7 +120,7 @@ struct RecordTests {
         let old = record(.created(atMilliseconds: 1), 1)
         let new = UserRecord(key: old.key, presence: old.presence, since: .least)
         var own = OwnStream(StreamID(origin: NodeID(1), start: 1), ReplicationConfiguration())
-        let messages = own.number([old, new, new, old].map { EncodedRow($0) })
+        let messages = own.number([old, new, new, old].map { EncodedRow($0) }).map(\.whole)
         #expect(messages.map(\.first) == [3, 4, 3])
         let areRead = messages.map { (try? ReplicationMessage.decode($0[...], speaking: 1...3)) != nil }
         #expect(areRead == [true, false, true])

@@ -13,7 +13,10 @@ internal import TransportKit
 /// exchange, a look-up) runs in a task of its own, and its result comes back as an input. The task that brought rows
 /// awaits their merge, so a slow disk fills the transport's bounded queue and nothing else.
 package actor NodeDriver {
-    typealias Merge = (token: ReplicationEngine.MergeToken, rows: [EncodedRow])
+    private enum Merge {
+        case rows(ReplicationEngine.MergeToken, [EncodedRow])
+        case deltas(Rebuilding)
+    }
 
     private enum Job {
         case dial(ExchangeID, PeerAddress)
@@ -209,13 +212,18 @@ package actor NodeDriver {
 
     /// Hands one input to the core, and awaits the merges that it asks for.
     private func feed(_ input: NodeCore.Input) async {
-        for merge in take(input) {
-            do {
-                let outcome = try await store.merge(merge.rows, from: .unknown)
-                await feed(.merged(merge.token, outcome))
-            } catch {
-                log.noteStoreFailure(error, at: clock.now)
-                await feed(.mergeFailed(merge.token))
+        var merges: [Merge] = take(input)
+        while !merges.isEmpty {
+            switch merges.removeFirst() {
+            case .deltas(let request): merges += take(.rebuilt(await store.rebuild(request)))
+            case .rows(let token, let rows):
+                do {
+                    let outcome = try await store.merge(rows)
+                    merges += take(.merged(token, outcome))
+                } catch {
+                    log.noteStoreFailure(error, at: clock.now)
+                    merges += take(.mergeFailed(token))
+                }
             }
         }
     }
@@ -320,7 +328,8 @@ package actor NodeDriver {
             case .abandon(let id): links[id]?.abandon()
             case .farewellSaid: farewells.append([()])
             case .holdClock(let hold): heldClock.set(hold)
-            case .merge(let token, let rows): merges.append((token, rows))
+            case .merge(let token, let rows): merges.append(.rows(token, rows))
+            case .rebuild(let request): merges.append(.deltas(request))
             case .resolve(let seed): jobs.append([.resolve(seed)])
             case .adopt(let cluster): jobs.append([.adopt(cluster)])
             case .collect(let request): jobs.append([.collect(request)])

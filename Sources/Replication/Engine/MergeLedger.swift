@@ -9,7 +9,9 @@ struct MergeLedger: Sendable {
         /// Where its rows are in the merge.
         let rows: Range<Int>
         /// The message to relay if a row of it is news, and the peers to leave out.
-        let relay: (message: [UInt8], skipping: [PeerAddress])?
+        let relay: (message: ChangesForms, skipping: [PeerAddress])?
+        /// See `DeltaInbox.awaits`.
+        let isAwaited: Bool
     }
 
     /// Messages that go into one merge, and their rows.
@@ -18,12 +20,15 @@ struct MergeLedger: Sendable {
         private(set) var messages: [Message] = []
 
         mutating func append(
-            _ changes: ReplicationMessage.Changes, relay: (message: [UInt8], skipping: [PeerAddress])?
+            _ changes: ReplicationMessage.Changes, relay: (message: ChangesForms, skipping: [PeerAddress])?,
+            isAwaited: Bool
         ) {
             let range = rows.count..<(rows.count + changes.rows.count)
             if rows.isEmpty { rows = changes.rows } else { rows += changes.rows }
             messages.append(
-                Message(stream: changes.stream, sequence: changes.sequence, rows: range, relay: relay))
+                Message(
+                    stream: changes.stream, sequence: changes.sequence, rows: range, relay: relay, isAwaited: isAwaited)
+            )
         }
     }
 

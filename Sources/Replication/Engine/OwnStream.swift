@@ -56,8 +56,8 @@ struct OwnStream: Sendable {
 
     /// Packs the rows into messages with the next numbers, each as full as the transport allows. A larger row gets a
     /// message of its own. Rows of different `wireVersion` share none.
-    mutating func number(_ rows: [EncodedRow]) -> [[UInt8]] {
-        var messages: [[UInt8]] = []
+    mutating func number(_ rows: [EncodedRow]) -> [ChangesForms] {
+        var messages: [ChangesForms] = []
         var rest = rows.parts[...]
         while let first = rest.first {
             head += 1
@@ -72,12 +72,15 @@ struct OwnStream: Sendable {
             // The message is kept for pulls. An array that grows by itself would take up to twice the room.
             message.reserveCapacity(bytes)
             for row in rest.prefix(count) { message += row.bytes }
-            messages.append(message)
+            messages.append(
+                ChangesForms(
+                    .init(stream: id, sequence: head, cluster: cluster, rows: Array(rest.prefix(count))),
+                    whole: message, deltas: DeltaMessage.encode(rest.prefix(count), of: message)))
             rest.removeFirst(count)
         }
         // An update may be later than the delete that ends it, so the time of its create counts.
         let time = rows.lazy.map(\.header.presenceStamp.time).min() ?? .zero
-        for message in messages { recent.append(message, time: time) }
+        for message in messages { recent.append(message.whole, time: time) }
         return messages
     }
 

@@ -31,19 +31,37 @@ extension ReplicationEngine {
                 effects += try receive(arrival, isFresh: areFresh, summary, at: now)
             } catch { effects += note(error, from: arrival.sender) }
         }
-        return effects.isEmpty ? mergeBatch() : effects + mergeBatch()
+        return effects.isEmpty ? continueArrivals(at: now) : effects + continueArrivals(at: now)
     }
 
     private mutating func receive(
         _ arrival: Arrival, isFresh: Bool, _ summary: TreeSummary, at now: EngineInstant
     ) throws(ReplicationMessage.Failure) -> [Effect] {
-        var bytes: [UInt8] = arrival.message
-        var message: ReplicationMessage = try .decode(bytes[...], speaking: versions)
+        var arrival: Arrival = arrival
+        var message: ReplicationMessage = try .decode(arrival.message[...], speaking: versions)
         if case .fragment(let fragment) = message {
             guard let whole = reassembly.add(fragment) else { return [] }
-            (bytes, message) = (whole, try .decode(whole[...], speaking: versions))
-            guard case .changes = message else { throw .malformed }
+            arrival.message = whole
+            message = try .decode(whole[...], speaking: versions)
+            switch message {
+            case .changes, .deltas: break
+            case .heartbeat, .pull, .question, .answer, .fragment: throw .malformed
+            }
         }
+        let mustWait: Bool =
+            switch message {
+            case .deltas(let deltas): !awaitsDonor(summary) && !inbox.has(deltas.changes)
+            case .changes, .heartbeat: inbox.isWaiting
+            case .pull, .question, .answer, .fragment: false
+            }
+        guard mustWait else { return receive(message, in: arrival, isFresh: isFresh, summary, at: now) }
+        inbox.append(DeltaInbox.Item(message: message, arrival: arrival, isFresh: isFresh, time: now))
+        return []
+    }
+
+    mutating func receive(
+        _ message: ReplicationMessage, in arrival: Arrival, isFresh: Bool, _ summary: TreeSummary, at now: EngineInstant
+    ) -> [Effect] {
         switch message {
         case .heartbeat(let heartbeat): return receive(heartbeat, isFresh: isFresh, summary, at: now)
         case .pull(let pull): return receive(pull, from: arrival.sender, at: now)
@@ -53,8 +71,10 @@ extension ReplicationEngine {
             return relay(heads, from: arrival.sender)
         case .changes(let changes) where awaitsDonor(summary): discard(changes, at: now)
         case .changes(let changes):
-            let needsRelay = arrival.delivery == .broadcast(reachedEveryone: false)
-            collect(changes, relayed: needsRelay ? bytes : nil, from: arrival.sender, at: now)
+            let relayed: ChangesForms? = arrival.needsRelay ? ChangesForms(changes, whole: arrival.message) : nil
+            collect(changes, relayed: relayed, from: arrival.sender, at: now)
+        case .deltas(let deltas) where awaitsDonor(summary): discard(deltas.changes, at: now)
+        case .deltas(let deltas): if admit(deltas.changes) { stats.duplicateMessages += 1 }
         case .fragment: break
         }
         return []
@@ -72,7 +92,8 @@ extension ReplicationEngine {
                 throw .malformed
             }
             collect(
-                changes, relayed: push.reachedEveryone ? nil : push.changes, from: sender, at: now)
+                changes, relayed: push.reachedEveryone ? nil : ChangesForms(changes, whole: push.changes), from: sender,
+                at: now)
         } catch { return (note(error, from: sender), WalkError(error)) }
         return (mergeBatch(), nil)
     }
@@ -103,6 +124,7 @@ extension ReplicationEngine {
             let newsCount = outcome.isNews[message.rows].count { $0 }
             if hasRefused, newsCount < message.rows.count { noteLost(message, at: now) }
             stats.mergedRows += newsCount
+            if message.isAwaited { inbox.isRetryDue = true }
             if newsCount > 0, let relay = message.relay {
                 stats.relayedMessages += 1
                 effects += send(relay.message, skipping: relay.skipping)
@@ -138,7 +160,7 @@ extension ReplicationEngine {
         return true
     }
 
-    private mutating func mergeBatch() -> [Effect] {
+    mutating func mergeBatch() -> [Effect] {
         merges.begin().map { [.merge($0.token, $0.rows)] } ?? []
     }
 
@@ -153,19 +175,22 @@ extension ReplicationEngine {
         return !isForeign
     }
 
-    /// Treats a change like one that was lost on the way, and that a heartbeat has told of.
-    private mutating func discard(_ changes: ReplicationMessage.Changes, at now: EngineInstant) {
+    /// Treats a change like one that was lost on the way, and that a heartbeat has told of. `false`: its stream is not
+    /// followed.
+    @discardableResult
+    mutating func discard(_ changes: ReplicationMessage.Changes, at now: EngineInstant) -> Bool {
         let origin = changes.stream.origin
-        guard admit(changes), table.has(origin) else { return }
+        guard admit(changes), table.has(origin) else { return false }
         openStream(changes.stream, head: changes.sequence - 1)
-        guard !streams.isOfEarlierStart(changes.stream) else { return }
+        guard !streams.isOfEarlierStart(changes.stream) else { return false }
         streams.update(origin) { $0.noteEnd(changes.sequence) }
         noteGap(origin, at: now)
+        return true
     }
 
     /// Adds the rows of a message to the next merge. `relayed`: the message as it came, if its sender did not reach everyone.
-    private mutating func collect(
-        _ changes: ReplicationMessage.Changes, relayed: [UInt8]?, from sender: PeerAddress?, at now: EngineInstant
+    mutating func collect(
+        _ changes: ReplicationMessage.Changes, relayed: ChangesForms?, from sender: PeerAddress?, at now: EngineInstant
     ) {
         guard admit(changes) else { return }
         guard changes.stream.origin != own.id.origin,
@@ -175,7 +200,8 @@ extension ReplicationEngine {
         // The relay leaves out the sender and the origin.
         merges.batch.append(
             changes,
-            relay: relayed.map { ($0, [sender, table[changes.stream.origin]?.address].compactMap { $0 }) })
+            relay: relayed.map { ($0, [sender, table[changes.stream.origin]?.address].compactMap { $0 }) },
+            isAwaited: inbox.awaits(changes.rows))
     }
 
     /// Notes an arrival in its stream; `false`: a duplicate. `isEpidemic`: the sender did not reach everyone.
@@ -199,13 +225,21 @@ extension ReplicationEngine {
         streams.open(id, head: head, isSyncing: !isReady)
     }
 
-    private mutating func send(_ message: [UInt8], skipping: [PeerAddress]) -> [Effect] {
+    private mutating func send(_ forms: ChangesForms, skipping: [PeerAddress]) -> [Effect] {
         // There is no receiver. A node that joins later begins with a walk.
         guard !table.isEmpty else { return [] }
-        if let pieces = pieces(of: message) {
+        let message: [UInt8] = forms.whole
+        var short: [[UInt8]]?
+        if let deltas = forms.deltas, sendsDeltas { short = pieces(of: deltas) }
+        if let pieces = short ?? pieces(of: message) {
             stats.sentMessages += 1
             // Repetitions would multiply the bytes of large changes. A pull brings what is lost.
-            return pieces.map { .broadcast($0, BroadcastOptions(skipping: skipping, isRepeated: pieces.count == 1)) }
+            var options = BroadcastOptions(skipping: skipping, isRepeated: pieces.count == 1)
+            if pieces.count == 1 {
+                options.forListeners = forms.forListeners(
+                    besideDeltas: short != nil, maxBytes: configuration.maxMessageBytes)
+            }
+            return pieces.map { .broadcast($0, options) }
         }
         var targets = peers.map(\.address).filter { !skipping.contains($0) }
         // In a large cluster a push goes to some peers, and they relay it.
@@ -244,4 +278,8 @@ extension ReplicationEngine {
         }
         return max(4, logarithm + 2)
     }
+}
+
+extension Arrival {
+    var needsRelay: Bool { delivery == .broadcast(reachedEveryone: false) }
 }

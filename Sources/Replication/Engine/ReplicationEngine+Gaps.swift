@@ -51,7 +51,7 @@ extension ReplicationEngine {
         case .wait(let instant): table.setTimer(node, at: instant)
         case .ask(let ranges):
             table.setTimer(node, at: now + configuration.pullTimeout)
-            return ask(peer, for: ranges)
+            return ask(peer, for: ranges, at: now)
         case nil:
             // Only other peers tell of later changes, and pulls from the origin have brought none.
             if streams.update(node, { $0.forgetHeard() }) == true {
@@ -65,13 +65,19 @@ extension ReplicationEngine {
         return nil
     }
 
-    private mutating func ask(_ peer: ReplicationPeer, for ranges: [ClosedRange<UInt64>]) -> Effect? {
+    private mutating func ask(_ peer: ReplicationPeer, for ranges: [ClosedRange<UInt64>], at now: EngineInstant)
+        -> Effect?
+    {
         guard let followed = streams[peer.nodeID] else { return nil }
-        stats.sentPulls += 1
         let stream = StreamID(origin: peer.nodeID, start: followed.start)
-        return .send(
-            ReplicationMessage.encode(.init(stream: stream, ranges: ranges)),
-            to: peer.address)
+        let lacking: [ClosedRange<UInt64>] = inbox.lacking(
+            ranges, of: stream, patience: configuration.pullTimeout, at: now)
+        return lacking.isEmpty ? nil : pull(lacking, of: stream, from: peer)
+    }
+
+    mutating func pull(_ ranges: [ClosedRange<UInt64>], of stream: StreamID, from peer: ReplicationPeer) -> Effect {
+        stats.sentPulls += 1
+        return .send(ReplicationMessage.encode(.init(stream: stream, ranges: ranges)), to: peer.address)
     }
 
     /// A peer lacks broadcasts of this node. Only peers are answered, with at most `maxPullBytesPerSecond` in all.

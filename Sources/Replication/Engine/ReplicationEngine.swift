@@ -18,6 +18,8 @@ package struct ReplicationEngine: Sendable {
         case push([UInt8], to: [PeerAddress])
         /// Merge the rows, then call `merged` or `mergeFailed` with the token.
         case merge(MergeToken, [EncodedRow])
+        /// Have the store rebuild these rows, then call `rebuilt`. Hand over no arrivals meanwhile.
+        case rebuild(Rebuilding)
         /// Lead a walk with this peer, then call `walkFinished` or `walkFailed`.
         case walk(ReplicationPeer)
         /// Have the store take over this identity, then call `enter`.
@@ -59,6 +61,7 @@ package struct ReplicationEngine: Sendable {
     var streams: Streams
     var merges = MergeLedger()
     var reassembly = Reassembly()
+    var inbox = DeltaInbox()
     var readiness = Readiness()
     var proof = SyncProof()
     var surroundings = Surroundings()
@@ -114,6 +117,7 @@ package struct ReplicationEngine: Sendable {
             Occupancy("exits of replicas", comparisons.exitCount, limit: Comparisons.maxExits),
             Occupancy("held heads", heldHeads.count, limit: HeldHeads.limit),
             Occupancy("incomplete messages", reassembly.count, limit: Reassembly.limit),
+            Occupancy("bytes of parked deltas", inbox.parkedBytes, limit: DeltaInbox.maxParkedBytes),
             Occupancy("walks led", walks.count, limit: configuration.maxLedWalks),
             Occupancy("walks in the queue", walks.queue.count, limit: table.count * 3),
             Occupancy("histories of walks", walks.historyCount, limit: table.count + 1),

@@ -13,6 +13,8 @@ package struct EncodedRow: Hashable, Sendable {
         case decoded(Body)
         /// See `packed`.
         indirect case packed(RowKey)
+        /// See `withDelta`.
+        indirect case written(EncodedRow, delta: [UInt8])
     }
 
     /// A row that travels is little larger than this. See `parts`.
@@ -41,6 +43,11 @@ package struct EncodedRow: Hashable, Sendable {
         bytes = row.bytes.withUnsafeBufferPointer { [UInt8]($0) }[...]
     }
 
+    private init(_ row: EncodedRow, delta: [UInt8]) {
+        content = .written(row, delta: delta)
+        bytes = row.bytes
+    }
+
     /// A tombstone without fields. It names a row by its key and its stamp of presence.
     init(naming header: RowHeader) {
         let presence = Register(Presence.deleted, header.presenceStamp)
@@ -62,12 +69,25 @@ package struct EncodedRow: Hashable, Sendable {
     /// The same row in less memory. Decoded entries take up to twelve times their encoding, so a record with many of them
     /// keeps only its bytes. Each use of its `body`, `record` or `header` then decodes it.
     package var packed: EncodedRow {
+        if case .written(let row, let delta) = content { return EncodedRow(row.packed, delta: delta) }
         guard case .decoded(.record(let record)) = content, record.entries.count > 64 else { return self }
         return EncodedRow(packing: self)
     }
 
+    /// The same row for the broadcast, after this node has written it over `old`.
+    package func withDelta(from old: EncodedRow?) -> EncodedRow {
+        guard RecordDelta.rowSizes.contains(bytes.count), let old = old?.record,
+            let delta = RecordDelta.encoded(from: old, to: self)
+        else { return self }
+        return EncodedRow(self, delta: delta)
+    }
+
+    /// The encoded `RecordDelta` that may travel in place of `bytes`.
+    var delta: [UInt8]? { if case .written(_, let delta) = content { delta } else { nil } }
+
     @inline(never)
     private func unpack() -> Body {
+        if case .written(let row, _) = content { return row.body }
         var reader: ByteReader = ByteReader(Array(bytes))
         guard let row = try? RowCodec.decode(from: &reader) else { preconditionFailure("a packed row is invalid") }
         return row.body
@@ -96,6 +116,7 @@ package struct EncodedRow: Hashable, Sendable {
         case .decoded(.todo(let row)): RowKey(.todo, row.key)
         case .decoded(.record(let record)): record.key
         case .packed(let key): key
+        case .written(let row, _): row.key
         }
     }
 
@@ -125,6 +146,9 @@ extension [EncodedRow] {
     /// with some of its fields each, and the receiver's merges join them again.
     var parts: [EncodedRow] {
         guard contains(where: { $0.bytes.count > EncodedRow.maxPartBytes }) else { return self }
-        return flatMap { $0.record?.parts(maxBytes: EncodedRow.maxPartBytes).map { EncodedRow($0) } ?? [$0] }
+        return flatMap { row -> [EncodedRow] in
+            guard row.bytes.count > EncodedRow.maxPartBytes, let record = row.record else { return [row] }
+            return record.parts(maxBytes: EncodedRow.maxPartBytes).map { EncodedRow($0) }
+        }
     }
 }

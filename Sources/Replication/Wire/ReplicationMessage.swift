@@ -9,10 +9,11 @@ internal import Transport
 ///     question   kind u8 4, sender u64, start u64, then 1 to 15 heads: origin u64, start u64, head u64
 ///     answer     kind u8 5, the same layout
 ///     fragment   kind u8 6, see `Fragment`
+///     deltas     kind u8 7, as changes, with a `RecordDelta` in place of some rows
 ///
 /// If a message has an unknown version, only the version is read.
 ///
-/// A pull asks the origin for changes again. They come unchanged, and only to the peer that asked.
+/// A pull asks the origin for changes again. They come whole, and only to the peer that asked.
 ///
 /// `start` grows with every start of the origin. `sequence` numbers its broadcasts from 1 within a start, and `head` is
 /// the last number given. `cluster` is the `ClusterMark` of the origin.
@@ -25,6 +26,7 @@ package enum ReplicationMessage: Hashable, Sendable {
     /// The sender's store has these streams up to these numbers.
     case answer(Heads)
     case fragment(Fragment)
+    case deltas(DeltaMessage)
 
     /// Rows that clients have committed at the origin.
     package struct Changes: Hashable, Sendable {
@@ -104,7 +106,9 @@ package enum ReplicationMessage: Hashable, Sendable {
     }
 
     /// The second byte of each message.
-    package enum Kind: UInt8, Hashable, Sendable { case changes = 1, heartbeat, pull, question, answer, fragment }
+    package enum Kind: UInt8, Hashable, Sendable {
+        case changes = 1, heartbeat, pull, question, answer, fragment, deltas
+    }
 
     /// Why a message cannot be decoded.
     package enum Failure: Error, Hashable, Sendable {
@@ -124,6 +128,9 @@ package enum ReplicationMessage: Hashable, Sendable {
     package static let livesVersion: UInt8 = 4
     /// The first version in which a change travels as a delta, and whose records may have compacted sets.
     package static let deltasVersion: UInt8 = 5
+
+    /// The size of `changesHeader`.
+    static let changesHeaderBytes: Int = 34
 
     /// The beginning of a changes message. The encoded rows follow it, and all have this `wireVersion`. The array
     /// has room for `rowBytes` of them.
@@ -176,11 +183,11 @@ package enum ReplicationMessage: Hashable, Sendable {
         return bytes
     }
 
-    /// The stream and the number of a changes message or its fragment, from the header alone; `nil` for any other.
+    /// The stream and the number of a changes message in any form, from the header alone; `nil` for any other.
     package static func number(of bytes: ArraySlice<UInt8>) -> (stream: StreamID, sequence: UInt64)? {
         var reader = ByteReader(bytes)
         guard let version = try? reader.integer(UInt8.self), versions.contains(version),
-            let kind = try? Kind(rawValue: reader.integer()), kind == .changes || kind == .fragment,
+            let kind = try? Kind(rawValue: reader.integer()), kind == .changes || kind == .fragment || kind == .deltas,
             let stream = try? StreamID(from: &reader),
             let sequence = try? reader.integer(UInt64.self)
         else { return nil }
@@ -210,22 +217,26 @@ package enum ReplicationMessage: Hashable, Sendable {
         guard versions.contains(version) else { throw Failure.unknownVersion(version) }
         switch Kind(rawValue: try reader.integer()) {
         case .changes:
-            let stream = try StreamID(from: &reader)
-            let sequence = try reader.integer(UInt64.self)
-            guard sequence > 0 else { throw Failure.malformed }
-            let cluster = try ClusterMark(from: &reader)
-            let rows = try RowCodec.decodeAll(from: &reader)
-            guard rows.allSatisfy({ $0.wireVersion <= version }) else {
-                throw Failure.unknownRecord
-            }
-            return .changes(Changes(stream: stream, sequence: sequence, cluster: cluster, rows: rows))
+            var changes: Changes = try readChangesHeader(&reader)
+            changes.rows = try RowCodec.decodeAll(from: &reader)
+            guard changes.rows.allSatisfy({ $0.wireVersion <= version }) else { throw Failure.unknownRecord }
+            return .changes(changes)
+        case .deltas where version >= deltasVersion:
+            return .deltas(try DeltaMessage(try readChangesHeader(&reader), from: &reader))
         case .heartbeat: return .heartbeat(try Heartbeat(from: &reader, version: version))
         case .pull: return .pull(try readPull(&reader))
         case .question where version >= recordsVersion: return .question(try readHeads(&reader))
         case .answer where version >= recordsVersion: return .answer(try readHeads(&reader))
         case .fragment where version >= Fragment.version: return .fragment(try Fragment(from: &reader))
-        case .question, .answer, .fragment, nil: throw Failure.unknownKind
+        case .question, .answer, .fragment, .deltas, nil: throw Failure.unknownKind
         }
+    }
+
+    private static func readChangesHeader(_ reader: inout ByteReader) throws -> Changes {
+        let stream = try StreamID(from: &reader)
+        let sequence = try reader.integer(UInt64.self)
+        guard sequence > 0 else { throw Failure.malformed }
+        return Changes(stream: stream, sequence: sequence, cluster: try ClusterMark(from: &reader), rows: [])
     }
 
     private static func readHeads(_ reader: inout ByteReader) throws -> Heads {

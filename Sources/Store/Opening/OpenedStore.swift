@@ -89,7 +89,8 @@ struct OpenedStore {
             try WriterConnection(
                 connection, files: files, bound: opening.clock.bound, dataVersion: opening.dataVersion,
                 vitals: queue.vitals),
-            state: state, WriterContext(nodeID: nodeID, configuration, queue: queue, clock: opening.clock),
+            state: state,
+            WriterContext(nodeID: nodeID, configuration, queue: queue, clock: opening.clock, replaced: shared.replaced),
             recovery: FileRecovery(configuration, lock: lock, readers: source),
             news: CommitNews(
                 shared: shared, committed: committed, onCommit: configuration.onCommit,

@@ -23,6 +23,8 @@ final class SharedIndex: @unchecked Sendable {
     private var lastBulkKey: RowKey?
     /// The end of the bulk load was asked for. No other one begins.
     let isBulkLoadOver: AtomicFlag = AtomicFlag()
+    /// For `Store.rebuild`.
+    let replaced = LockedBox(ReplacedRegisters())
     /// See `Store.committedRowCount`.
     let committedRows = AtomicCount()
     /// See `Store.changedRowCount`.

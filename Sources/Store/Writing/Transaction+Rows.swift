@@ -61,6 +61,7 @@ extension Transaction {
         }
         if room?.admitsMerges == false, !merged.header.isDeleted, merged.body != old?.encoded.body { return .lacksRoom }
         if let old { try keepConflicts(of: old.encoded, with: theirs, in: merged) }
+        context.note(encoded, replacedBy: merged)
         guard merged.body != old?.encoded.body else { return .known }
         noteMerge(of: encoded, over: old?.encoded, trust, at: wall)
         if let old, state.fence.rescues(old.encoded, endedBy: theirs, in: merged, on: nodeID, at: wall) {
@@ -178,7 +179,10 @@ extension Transaction {
             state.fence.bury(old, at: wallReading)
             changes.ended.append(old)
         }
-        if broadcasts { changes.local.append(changes.packsRows ? row.packed : row) }
+        if broadcasts {
+            let sent: EncodedRow = row.withDelta(from: old?.encoded)
+            changes.local.append(changes.packsRows ? sent.packed : sent)
+        }
         return reference
     }
 
@@ -211,6 +215,7 @@ extension Transaction {
             let living: RowReference = record.isDeleted ? old?.reference ?? reference : reference
             try show(record, after: old?.encoded.record, key: record.key, id: living.id)
         }
+        if let old { context.note(old.encoded, replacedBy: row) }
         try keepHistory(from: old?.encoded, to: row, origin: origin)
         noteChange(from: old, to: StoredRow(reference: reference, encoded: row), origin: origin)
         return reference

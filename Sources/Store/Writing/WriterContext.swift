@@ -1,4 +1,5 @@
 internal import ACSReplication
+internal import ACSRuntime
 internal import Transport
 
 /// What a transaction uses, and its rollback leaves alone. For the writer's thread.
@@ -6,6 +7,7 @@ final class WriterContext {
     let nodeID: NodeID
     let configuration: StoreConfiguration
     let queue: WriteQueue
+    let replaced: LockedBox<ReplacedRegisters>
     /// A time that was given out once is never given out again.
     var clock: HybridClock
     var shareWriter: ShareWriter
@@ -15,11 +17,15 @@ final class WriterContext {
     /// How often all rows were read.
     var readingCount: Int = 0
 
-    init(nodeID: NodeID, _ configuration: StoreConfiguration, queue: WriteQueue, clock: HybridClock) {
+    init(
+        nodeID: NodeID, _ configuration: StoreConfiguration, queue: WriteQueue, clock: HybridClock,
+        replaced: LockedBox<ReplacedRegisters>
+    ) {
         self.nodeID = nodeID
         self.configuration = configuration
         self.queue = queue
         self.clock = clock
+        self.replaced = replaced
         shareWriter = ShareWriter(nodeID, at: configuration.wallClock())
         reportedExpiry = ExpiryPlace(milliseconds: configuration.wallClock().milliseconds)
     }

@@ -41,7 +41,10 @@ extension FuzzTarget {
                 let heads = ReplicationMessage.Heads(
                     sender: StreamID(origin: NodeID(2), start: 1),
                     heads: [.init(stream: StreamID(origin: NodeID(1), start: 1), head: 1)])
-                return (0..<200).map { _ in random.replicationMessage() }
+                let messages: [[UInt8]] = (0..<260).compactMap {
+                    $0 < 200 ? random.replicationMessage() : random.deltaMessage()
+                }
+                return messages
                     + [.question, .answer].map { ReplicationMessage.encode(heads, as: $0) }
                     + (0..<20).flatMap { _ in Fragment.split(random.replicationMessage(), maxBytes: 80) ?? [] }.map {
                         $0.encoded()
@@ -64,6 +67,14 @@ extension FuzzTarget {
                 case .answer(let heads):
                     try require(ReplicationMessage.encode(heads, as: .answer)[1...] == input[1...], "two forms")
                 case .fragment(let fragment): try require(fragment.encoded() == input, "a fragment has two forms")
+                case .deltas(let short):
+                    try require(
+                        short.deltas.allSatisfy { input.firstRange(of: $0.encoded()) != nil }, "a delta has two forms")
+                    let request = Rebuilding(deltas: short.deltas, unmerged: short.changes.rows)
+                    let rows: [EncodedRow?] = request.rows(stored: { _ in nil }, replaced: { _ in nil })
+                    guard let whole = short.completed(with: rows[...]) else { return }
+                    let again: ReplicationMessage = try .decode(whole.encoded()[...])
+                    try require(again == .changes(whole), "a rebuilt message is read as another")
                 case .pull(let pull):
                     try require(ReplicationMessage.encode(pull)[1...] == input[1...], "a pull has two forms")
                     let count = pull.ranges.reduce(0) { $0 + $1.count }
@@ -124,6 +135,21 @@ extension FuzzTarget {
 }
 
 extension RandomValues {
+    /// A large record, and a delta that repeats its large value or keeps it.
+    fileprivate mutating func deltaMessage() -> [UInt8]? {
+        func written(over record: UserRecord, name: String, bytes: Int) -> UserRecord {
+            let stamp = Stamp(time: HybridTime(rawValue: record.latestStamp.time.rawValue + 1), origin: NodeID(2))
+            let value = FieldValue(.string(String(repeating: "x", count: bytes)))
+            return record.writing([.init(name: ArraySlice(name.utf8), value: value, stamp: stamp)])
+        }
+        let old: UserRecord = written(over: record(), name: "large", bytes: 1_024)
+        let new: UserRecord =
+            bool() ? written(over: old, name: "large", bytes: 1_024) : written(over: old, name: "small", bytes: 3)
+        return DeltaMessage.encode(
+            [EncodedRow(old), EncodedRow(new).withDelta(from: EncodedRow(old))],
+            of: ReplicationMessage.changesHeader(stream: StreamID(origin: NodeID(2), start: 1), sequence: 1))
+    }
+
     fileprivate mutating func replicationMessage() -> [UInt8] {
         let origin = NodeID(bool() ? UInt64(1 + int(5)) : number())
         let stream = StreamID(origin: origin, start: number())

@@ -153,7 +153,8 @@ struct SimulateRunCommand: AsyncParsableCommand {
             (result.violations.count, "violations"), (result.acknowledgedCount, "acknowledged"),
             (result.exemptions.values.reduce(0, +), "exempt"), (stats.faults, "faults"), (stats.crashes, "crashes"),
             (stats.packets, "packets"), (stats.walks, "walks"), (stats.rounds, "rounds"), (stats.entries, "entries"),
-            (stats.rescued, "rescued"), (stats.disputes, "disputes"),
+            (stats.rescued, "rescued"), (stats.disputes, "disputes"), (stats.rebuiltDeltas, "deltas"),
+            (stats.mismatchedDeltas, "mismatches"),
         ]
         let list = counts.map { "\($0.count) \($0.noun)" }.joined(separator: ", ")
         let padding = String(repeating: "0", count: 16 - trace.count)

@@ -53,6 +53,8 @@ final class MemoryDatabase: NodeDatabase {
 
     func read(_ key: ByteString) -> FoundRow? { FoundRow(row: replica.rows[key]) }
 
+    func rebuild(_ request: Rebuilding) -> [EncodedRow?] { replica.rebuild(request) }
+
     func rescued(_ key: RowKey) -> UserRecord? { replica.rescued[key] }
 
     var rescuedCount: Int { replica.rescued.count }

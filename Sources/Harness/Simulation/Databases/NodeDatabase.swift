@@ -72,6 +72,8 @@ protocol NodeDatabase: Replica, AnyObject {
     func answer(_ question: WalkQuestion, at wall: WallReading) throws(StoreError) -> WalkAnswer
     /// A client reads a todo. The result holds `nil` where there is no row, and is `nil` where the read fails.
     func read(_ key: ByteString) -> FoundRow?
+    /// See `Store.rebuild`.
+    func rebuild(_ request: Rebuilding) -> [EncodedRow?]
     /// The rescued copy of a record; `nil` also where it cannot be read now.
     func rescued(_ key: RowKey) -> UserRecord?
     /// The number of rescued copies, while a process runs.
@@ -226,6 +228,7 @@ struct ClientWrite: Sendable {
             write.timeToLive = timeToLive
             if declaration.hasCompleted { write.defaults = [(Things.completed, FieldValue(.boolean(false)))] }
             tally?.add(to: &write.changes)
+            if tally != nil, Things.isLarge(key) { write.defaults.append(Things.notes) }
             return write
         }
     }

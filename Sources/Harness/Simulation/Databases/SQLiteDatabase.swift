@@ -234,6 +234,8 @@ final class SQLiteDatabase: NodeDatabase {
         }
     }
 
+    func rebuild(_ request: Rebuilding) -> [EncodedRow?] { store?.rebuild(request) ?? [] }
+
     func rescued(_ key: RowKey) -> UserRecord? { disk.undisturbed { try? store?.rescued(key) } }
 
     var rescuedCount: Int { store?.rescuedCount ?? 0 }

@@ -42,6 +42,8 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case eagerBroadcast
     /// A change that exceeds a packet is broadcast in fragments, and needs no exchange.
     case fragments
+    /// A change of a large record travels as its new registers.
+    case deltas
     /// A first sync continues with another donor when its donor dies.
     case failover
     /// Lifeguard: local health, and suspicions that last longer until other members confirm them.

@@ -16,6 +16,7 @@ package struct MemoryReplica: Replica, Sendable {
     /// Whether the process declares history.
     var keepsHistory: Bool = false
     private var shareWriter: ShareWriter
+    private var replaced = ReplacedRegisters()
     private(set) var compactions = CompactionQueue()
     /// The records that merges and compactions have written, until they are taken for the broadcast.
     var writtenByMerges: [EncodedRow] = []
@@ -76,6 +77,7 @@ package struct MemoryReplica: Replica, Sendable {
         (fence, isBulkLoadOver) = (Fence(fence.state), false)
         (shareWriter, writtenByMerges) = (ShareWriter(nodeID, at: wall), [])
         compactions = CompactionQueue()
+        replaced = ReplacedRegisters()
         lastStart = max(lastStart + 1, UInt64(clamping: wall.milliseconds))
         return lastStart
     }
@@ -126,7 +128,12 @@ package struct MemoryReplica: Replica, Sendable {
             if let old, old.header.presenceStamp != new.header.presenceStamp { fence.bury(old.header, at: wall) }
             put(new)
         }
-        return planned
+        return planned.map { ($0.old, $0.new.withDelta(from: $0.old)) }
+    }
+
+    /// See `Store.rebuild`.
+    package func rebuild(_ request: Rebuilding) -> [EncodedRow?] {
+        request.rows(stored: { self[$0] }, replaced: { replaced[$0] })
     }
 
     fileprivate var terms: WriteTerms {
@@ -173,7 +180,8 @@ package struct MemoryReplica: Replica, Sendable {
             guard let new = compactions.compact(self[key]?.record, for: key, upTo: time, terms.compaction) else {
                 continue
             }
-            writtenByMerges.append(put(EncodedRow(new)))
+            let old: EncodedRow? = self[key]
+            writtenByMerges.append(put(EncodedRow(new)).withDelta(from: old))
         }
         return expired
     }
@@ -292,6 +300,7 @@ package struct MemoryReplica: Replica, Sendable {
             }
             if without.contains(.fieldDrop) { merged = merged.keepingFields(of: old) }
             keepConflicts(of: old, with: theirs, in: merged, wall)
+            replaced.note(encoded, replacedBy: merged)
             let isNews = merged.bytes != old?.bytes
             outcome.isNews.append(isNews)
             guard isNews else { continue }
@@ -323,7 +332,10 @@ package struct MemoryReplica: Replica, Sendable {
 
     @discardableResult
     private mutating func put(_ row: EncodedRow) -> EncodedRow {
-        if let old = self[row.key] { tree.remove(hasher.digest(old)) }
+        if let old = self[row.key] {
+            tree.remove(hasher.digest(old))
+            replaced.note(old, replacedBy: row)
+        }
         self[row.key] = row
         index(row)
         if row.header.isDeleted { tombstoneKeys.insert(row.key) } else { tombstoneKeys.remove(row.key) }

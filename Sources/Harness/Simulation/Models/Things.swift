@@ -43,6 +43,14 @@ enum Things {
     /// No wrong clock makes a conflict expire.
     static let historyMilliseconds: Int64 = 36_500 * 86_400_000
 
+    /// A default that makes a record large enough for deltas.
+    static let notes: RecordWrite.Value = (
+        ArraySlice("notes".utf8), FieldValue(.string(String(repeating: "n", count: 900)))
+    )
+
+    /// Whether the record gets `notes`: three of ten numbered ones do.
+    static func isLarge(_ key: ByteString) -> Bool { key.string.last.map { "147".contains($0) } == true }
+
     static func key(_ text: ByteString) -> RowKey {
         RowKey(text.utf8.starts(with: "\(name)/".utf8) || Conflict.isKey(RowKey(.record, text)) ? .record : .todo, text)
     }

@@ -112,6 +112,7 @@ extension World {
         case .farewellSaid: perform(in: NodeCore.farewell, whileRunning: index) { $0.end(index, .closed) }
         case .holdClock(let hold): node.process?.clockHold = hold
         case .merge(let token, let rows): commit(.merge(token, rows, from: trusted(.unknown, by: node)), on: index)
+        case .rebuild(let request): rebuild(request, on: index)
         case .collect(let request):
             if case .amend(let roster, _?, _) = request { checkAmendment(roster, by: node) }
             commit(.collect(mutated(request), for: nil), on: index)

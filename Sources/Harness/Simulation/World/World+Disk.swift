@@ -146,6 +146,14 @@ extension World {
         return rule
     }
 
+    /// Commits may come between the read and its answer.
+    func rebuild(_ request: Rebuilding, on index: Int) {
+        let rows: [EncodedRow?] = nodes[index].replica.rebuild(request)
+        stats.rebuiltDeltas += rows.count { $0 != nil }
+        stats.mismatchedDeltas += rows.count { $0 == nil }
+        schedule(.rebuilt(rows), on: index, in: step())
+    }
+
     /// The delay until another thread continues after a commit.
     private func step() -> Duration {
         diskGenerator.duration(in: .zero...(diskChance(0.95) ? .microseconds(100) : .milliseconds(10)))

@@ -55,6 +55,8 @@ package final class World {
         case begin, commit, answer, tell
         case resolved(String)
         case keysSaved(isDone: Bool)
+        /// The store answers `.rebuild`.
+        case rebuilt([EncodedRow?])
     }
 
     /// Without a host name the first three nodes are the seeds.
@@ -267,6 +269,10 @@ package final class World {
         case .commit: finishCommit(index)
         case .answer: answerOldest(index)
         case .tell: tell(index)
+        case .rebuilt(let rows):
+            feed(.rebuilt(rows), to: index)
+            takeChanges(index)
+            settle(index)
         case .resolved(let seed): finishResolving(seed, by: index)
         case .keysSaved(let isDone): order(.keysSaved(isDone: isDone), on: index)
         }

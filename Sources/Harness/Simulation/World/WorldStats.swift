@@ -34,6 +34,10 @@ package struct WorldStats: Hashable, Sendable {
     package var walks = 0
     /// Walks that failed.
     package var failedWalks = 0
+    /// Deltas that a store has rebuilt.
+    package var rebuiltDeltas: Int = 0
+    /// Attempts at that which have failed.
+    package var mismatchedDeltas: Int = 0
     /// Commits of all databases.
     package var commits = 0
     /// Rounds of garbage collection that ended well.
