@@ -22,6 +22,14 @@ final class PeerTable {
     private var entries: [PeerAddress: Entry] = [:]
     /// Whether links are shared, and broadcasts go over the overlay. `Mesh` decides.
     var isLarge = false
+    /// The streams of the latest nodes up to 0.5.0 that have got a welcome, peers or not. They subscribe like listeners, and
+    /// must not merge what is meant for those.
+    private(set) var oldStreams: [UInt64] = []
+
+    func noteCaller(_ hello: Hello) {
+        guard hello.port != 0, !hello.hasNodesChannel, !oldStreams.contains(hello.stream) else { return }
+        oldStreams = (oldStreams + [hello.stream]).suffix(Mesh.maxNodes)
+    }
 
     /// Replaces the list. Returns the addresses that have left it, and those that are new.
     func replace(with list: [Peer]) -> (gone: [PeerAddress], newcomers: [PeerAddress]) {

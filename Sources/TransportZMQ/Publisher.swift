@@ -83,11 +83,12 @@ final class Publisher {
         shared.traffic.noteBroadcast(message, on: batch.channel, to: listenerCount)
         let excluded: [UInt64] = batch.audience.deafStreams + skipped.streams
         let copy: [UInt8] = options.forListeners ?? message
-        if !batch.packer.fits(message, excluding: excluded) || batch.copies?.fits(copy, excluding: excluded) == false {
+        let ignoring: [UInt64] = options.forListeners == nil ? excluded : shared.peers.oldStreams
+        if !batch.packer.fits(message, excluding: excluded) || batch.copies?.fits(copy, excluding: ignoring) == false {
             flush(&batch)
         }
         _ = batch.packer.add(message, excluding: excluded, sequence: &heads[batch.channel])
-        _ = batch.copies?.add(copy, excluding: excluded, sequence: &heads[batch.channel])
+        _ = batch.copies?.add(copy, excluding: ignoring, sequence: &heads[batch.channel])
     }
 
     /// Sends the rest of a batch.
