@@ -475,7 +475,11 @@ package struct NodeCore: Sendable {
             case .heartbeat(var heartbeat, let version):
                 heartbeat.wallMilliseconds = UInt64(clamping: moment.wallMilliseconds)
                 let message = ReplicationMessage.encode(heartbeat, version: version)
-                let options = BroadcastOptions(replacing: "heartbeat", isRepeated: false)
+                var options = BroadcastOptions(replacing: "heartbeat", isRepeated: false)
+                if message.first == ReplicationMessage.deltasVersion {
+                    options.forListeners = ReplicationMessage.encode(
+                        heartbeat, version: ReplicationMessage.livesVersion)
+                }
                 out.append(.broadcast(message, on: .replication, options))
             case .send(let message, let peer): out.append(.send(message, on: .replication, to: peer))
             case .push(let message, let peers): replicationExchanges.push(message, to: peers, &out)
