@@ -1,6 +1,6 @@
 """Compares a cluster of real nodes with one ideal node, over all requests and commands that touch records.
 
-    pytest -s Tests/Acceptance/test_model.py --model-minutes 20 --seed 7 -k udp
+    pytest -s Tests/Acceptance/test_model.py --model-minutes 20 --seed 7 -k 'udp and long'
 
 A seed fixes the choices, but not the timing of the nodes. model/__init__.py tells how to add a step.
 """
@@ -11,7 +11,7 @@ import pytest
 from harness.namespaces import hosts_denial
 from harness.nodes import ROOT, Node
 from model import differences, surface
-from model.hosts import DECLARATIONS, make_network, protect
+from model.hosts import DECLARATIONS, RETENTIONS, make_network, protect
 from model.invariants import Caveat
 from model.machine import Run
 from model.scenes import scene
@@ -26,9 +26,10 @@ def prepare_network() -> None:
 
 @pytest.mark.exhaustive
 @pytest.mark.isolated("net")
-def test_a_cluster_equals_one_ideal_node(transport: str, pytestconfig: pytest.Config) -> None:
+@pytest.mark.parametrize("retention", RETENTIONS)
+def test_a_cluster_equals_one_ideal_node(transport: str, retention: str, pytestconfig: pytest.Config) -> None:
     prepare_network()
-    Run(transport, pytestconfig.option.seed, pytestconfig.option.model_minutes).finish()
+    Run(transport, retention, pytestconfig.option.seed, pytestconfig.option.model_minutes).finish()
 
 
 @pytest.mark.exhaustive

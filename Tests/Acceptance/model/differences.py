@@ -20,8 +20,6 @@ class Row(enum.Enum):
     OWN_HISTORY = "own-history"
     DISMISSED_WRITE = "dismissed-write"
     SILENT_LOSS = "silent-loss"
-    OLD_CONFLICT = "old-conflict"
-    OLD_VALUES = "old-values"
     NO_ANSWER = "no-answer"
 
 

@@ -190,26 +190,14 @@ def conflicts_on(host: Host, caller: str = "office") -> dict[tuple[str, ...], Re
     return {(f"{one['collection']}/{one['id']}", one["field"], one["at"], str(one["lost"])): one for one in listed}
 
 
-def is_of_old_copy(world: World, host: Host, key: Key, at: str) -> bool:
-    """Whether a restored or evicted node had the write of that time, and the id was created again after it."""
-    log = host.ideal.log(key)
-    # The writes of one step share their time, and a backup may have only some of them.
-    began = max((write.at for write in log if write.at <= at), default=None)
-    lost = {write for write in log if write.at == began} & world.old_copies.writes[key]
-    deletes = [write for write in log if write.change.deletes and lost & write.seen]
-    # A node with a new disk may create the id without having seen the record or its delete.
-    return any(write.creates and (lost & write.seen or any(write not in one.seen for one in deletes)) for write in log)
-
-
 def judge_conflicts(world: World, host: Host, caller: str) -> None:
     world.audit.judge_answer(caller, read(host, "/api/_conflicts", caller).text)
     for name, conflict in conflicts_on(host, caller).items():
         key, complaint = name[0], f"{host.name} shows {caller} a conflict of {name[0]} that %s: {conflict}"
         require(name not in host.ideal.dismissed, complaint % "was dismissed")
         is_dropped = conflict["field"] in TEXTS and conflict["lost"] not in {None, *host.ideal.kept_texts(key)}
-        if is_dropped or not host.ideal.concurrent(key):
-            require(is_of_old_copy(world, host, key, conflict["at"]), complaint % "was dropped, or has no rival")
-            world.excuse(Row.OLD_CONFLICT, name)
+        require(not is_dropped, complaint % "was dropped")
+        require(host.ideal.concurrent(key), complaint % "has no rival")
 
 
 def require_conflicts(host: Host) -> None:
@@ -217,7 +205,7 @@ def require_conflicts(host: Host) -> None:
     names = {*conflicts_on(host), *host.ideal.dismissed}
     for key, field in itertools.product(KEYS, TEXTS):
         last = host.ideal.log(key)[-2:]
-        are_plain = all(one.before and one.change.by == "api" and not one.is_outside for one in last)
+        are_plain = all(one.before and one.change.by == "api" and not one.is_beyond for one in last)
         if len(last) < 2 or last[0].seen != last[1].seen or not are_plain or not host.ideal.record(key):
             continue
         lost, kept = (one.change.values.get(field) for one in last)

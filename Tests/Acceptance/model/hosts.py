@@ -15,6 +15,8 @@ from .rights import ACCESS, USERS
 # A file system in memory, which ends with the namespaces.
 WORK = pathlib.Path("/run")
 NUMBERS = [1, 2, 3]
+# Each absence outlasts the short one, and none the long one.
+RETENTIONS = {"short": "300ms", "long": "7d"}
 SECRET = "the secret of the model's login service"
 TOKENS = {name: f"the-token-of-the-{name}" for name in ["admin", "office"]}
 TOKENS |= {name: jwt.encode(vars(user), SECRET, "HS256") for name, user in USERS.items()}
@@ -91,7 +93,7 @@ def protect(node: Node) -> None:
 
 
 class Host(Node):
-    def __init__(self, folder: pathlib.Path, number: int, transport: str) -> None:
+    def __init__(self, folder: pathlib.Path, number: int, transport: str, retention: str) -> None:
         super().__init__(folder, f"n{number}", transport)
         self.host = f"192.0.2.{number}"
         self.url, self.address = f"http://{self.host}:{self.port}", f"{self.host}:7946"
@@ -99,7 +101,7 @@ class Host(Node):
         self.settings["collections"] |= unequal_declarations(number)
         self.settings["node"]["http"]["host"] = self.host
         self.settings["node"]["transport"]["bind_addr"] = self.address
-        self.settings["node"]["database"]["collection_interval"] = 0.3
+        self.settings["node"]["database"] |= {"collection_interval": 0.3, "tombstone_retention": RETENTIONS[retention]}
         self.settings["cluster"] = {"allow_clear": True, "seeds": [f"192.0.2.{other}:7946" for other in NUMBERS]}
         protect(self)
         self.program = folder / f"start-{self.name}"

@@ -46,6 +46,8 @@ class Write:
     stored: Record | None
     # The node was evicted, or had not joined.
     is_outside: bool
+    # It was outside for longer than the retention of deletes, or is detached later.
+    is_beyond: bool
     # It is the last write of a record that its side may have swept before an outsider joined.
     may_be_swept: bool = False
 

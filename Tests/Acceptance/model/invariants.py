@@ -22,7 +22,6 @@ class Breach(Exception):
 class Caveat(enum.Enum):
     """The only exceptions. Each is a page of the manual, and the words in which it warns users."""
 
-    OLD_VALUES = "differences.md", "deleted values show in fields that the new record has not written, also to another"
     FORMER_OWNER = "differences.md", "The node answers, and judges `If-Match` and owners, by what it has"
     UNSEEN_RECORD = "collections.md", "a delete also removes a record of that id which another node created earlier"
     CREATED_AGAIN = "rights.md", "A user who may delete a record can create it again, with the default"
@@ -45,7 +44,6 @@ class Request:
     # It is an undo or a compaction.
     restores: bool
     seen: frozenset["Request"] = dataclasses.field(repr=False)
-    is_outside: bool
 
     @property
     def is_of_user(self) -> bool:
@@ -106,12 +104,6 @@ def end_of(record: Record) -> str:
 
 def ends_earlier(before: Record, after: Record) -> bool:
     return end_of(after) < end_of(before)
-
-
-def may_have_old_values(cluster: frozenset[Request], returning: frozenset[Request]) -> bool:
-    """`old-values`: a node brings a deleted record, and an outsider has created its id unaware of the delete."""
-    deletes = {one for one in cluster - returning if one.before and not one.after and one.seen & returning}
-    return any(one.is_outside and one.after and not one.before and deletes - one.seen for one in cluster - returning)
 
 
 class Audit:

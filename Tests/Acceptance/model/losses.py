@@ -33,19 +33,19 @@ def logs_without_silent_losses(log: list[Write], to: str) -> Iterator[list[Write
 def logs_without_forgotten_lives(log: list[Write], to: str) -> Iterator[list[Write]]:
     """The writes up to that time, without a record that a node outside the cluster has created, and deleted later."""
     early = [write for write in log if write.at <= to]
-    deleted = [write.seen for write in log if write.at > to and write.is_outside and write.change.deletes]
+    deleted = [write.seen for write in log if write.at > to and write.is_beyond and write.change.deletes]
     for seen in deleted + [write.seen | {write} for write in log if write.may_be_swept]:
-        for create in [write for write in early if write.creates and write.is_outside and write in seen]:
-            if all(write.is_outside for write in seen if create in write.seen):
+        for create in [write for write in early if write.creates and write.is_beyond and write in seen]:
+            if all(write.is_beyond for write in seen if create in write.seen):
                 yield [write for write in early if write is not create and create not in write.seen]
 
 
 def logs_without_rescued_writes(log: list[Write], to: str, rescued_until: int) -> Iterator[list[Write]]:
     """The writes up to that time, without those of an outsider whose record was rescued and not merged."""
     early = [write for write in log if write.at <= to]
-    for first in [write for write in early if write.is_outside and write.number <= rescued_until]:
+    for first in [write for write in early if write.is_beyond and write.number <= rescued_until]:
         lost = {write for write in early if first in {write, *write.seen}}
-        if all(write.is_outside for write in lost):
+        if all(write.is_beyond for write in lost):
             yield [write for write in early if write not in lost]
 
 

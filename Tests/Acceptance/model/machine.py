@@ -16,7 +16,7 @@ from .invariants import Caveat
 from .pasts import PASTS
 from .records import KEYS, UNEQUAL_KEYS
 from .steps import STEPS, Cue, Refused, Skipped, Turn, Unknown
-from .world import COLLECTIONS, Spent, Tally, World
+from .world import COLLECTIONS, Tally, World
 
 STEPS_IN_A_PHASE = 30
 # A run goes on until each step has succeeded, but for no more than so many further clusters.
@@ -28,7 +28,8 @@ RIVAL_ATTEMPTS = 4
 
 
 class Run:
-    def __init__(self, transport: str, seed: int, minutes: float) -> None:
+    def __init__(self, transport: str, retention: str, seed: int, minutes: float) -> None:
+        self.retention = retention
         self.transport, self.seed, self.deadline = transport, seed, time.monotonic() + minutes * 60
         self.results: collections.Counter[tuple[str, str]] = collections.Counter()
         self.tally = Tally()
@@ -53,7 +54,8 @@ class Run:
     def report(self, error: Exception) -> str:
         """The cause and the last steps come first, since the summary of a run shows only the start of a failure."""
         story, trace = self.world.story, "".join(traceback.format_exception(error, limit=-4))
-        head = [f"{type(error).__name__}: {error}", f"--seed {self.seed} -k {self.transport}; the last steps:"]
+        options = f"--seed {self.seed} -k '{self.transport} and {self.retention}'"
+        head = [f"{type(error).__name__}: {error}", f"{options}; the last steps:"]
         return "\n".join([*head, *story[-LAST_STEPS:], "", "All steps of this cluster:", *story, "", trace])
 
     def draw(self) -> str:
@@ -84,11 +86,12 @@ class Run:
             turn.conclude()
 
     def unproved(self) -> list[str]:
-        return [name for name in [*STEPS, *PASTS] if not self.results[name, "done"]]
+        names = [name for name in [*STEPS, *PASTS] if name != "decide_on_rescued" or self.retention == "short"]
+        return [name for name in names if not self.results[name, "done"]]
 
     def schedule(self) -> Iterator[Cue]:
         while time.monotonic() < self.deadline or next(self.further) <= FURTHER_CLUSTERS:
-            self.world = World(self.transport, self.tally)
+            self.world = World(self.transport, self.retention, self.tally)
             try:
                 self.world.open()
                 yield from self.phase(self.world.hosts[0])
@@ -99,8 +102,6 @@ class Run:
                         yield from self.live_through("cut_off")
                     if time.monotonic() >= self.deadline and not self.unproved() and not self.tally.is_thin:
                         return
-            except Spent:
-                continue
             finally:
                 self.world.close()
 

@@ -11,8 +11,8 @@ from typing import Any
 from harness.clients import Record
 
 from .differences import Row
-from .ideal import Ideal, Write
-from .records import EMPTY, Key, unexpired
+from .ideal import Write
+from .records import EMPTY, unexpired
 from .rights import OWNERSHIP
 
 Excuse = tuple[Row, Write]
@@ -44,7 +44,9 @@ def outcomes(log: list[Write], rescued_until: int) -> Iterator[Outcome]:
 
 
 def outcomes_by(chosen: set[Choice], log: list[Write]) -> Iterator[Outcome]:
-    excuses = {(ROWS[what], write) for what, write in chosen}
+    # A sweep waits for no outsider, however long deletes are remembered.
+    rows = ROWS if any(write.is_beyond for write in log) else ROWS | {"is swept": Row.RENEWAL}
+    excuses = {(rows[what], write) for what, write in chosen}
     life = last_life(log, chosen, excuses)
     if not life:
         yield Outcome(None, excuses)
@@ -66,22 +68,25 @@ def choices(log: list[Write], rescued_until: int) -> Iterator[Choice]:
     for index, write in enumerate(log):
         unseen = [old for old in log[:index] if old not in write.seen]
         is_concurrent = unseen or any(write not in later.seen for later in log[index + 1 :])
-        meets_outsider = any(begins(old) or may_begin_anew(old) for old in unseen if old.is_outside or write.is_outside)
+        creates = [old for old in unseen if begins(old) or may_begin_anew(old)]
+        meets_outsider = any(old.is_outside or write.is_outside for old in creates)
+        meets_late = any(old.is_beyond or write.is_beyond for old in creates)
         is_rescued = write.number <= rescued_until
         if is_concurrent and may_begin_anew(write):
             yield "begins anew", write
-        if is_rescued and meets_outsider and begins(write):
+        if is_rescued and meets_late and begins(write):
             yield "displaces", write
-        if is_rescued and write.is_outside and write.after:
+        if is_rescued and write.is_beyond and write.after:
             yield "is set aside", write
         if begins(write) and any(old.before and old.after and not unexpired(old.after, write.at) for old in unseen):
             yield "misses the expiry", write
         if write.creates and write.stored and any(map(begins, unseen)):
             yield "meets an unexpired create", write
-        if meets_outsider and write.change.deletes:
+        if meets_late and write.change.deletes:
             yield "ends only what it saw", write
         is_apart = all(old.is_outside for old in {write, *write.seen}) if write.is_outside else meets_outsider
-        if is_concurrent and write.may_be_swept and is_apart:
+        is_renewed = is_rescued and any(later.is_outside and write not in later.seen for later in log[index + 1 :])
+        if is_concurrent and write.may_be_swept and (is_apart or is_renewed):
             yield "is swept", write
         if is_concurrent and write.change.deletes and write.stored and not write.before:
             yield "finds no row", write
@@ -220,21 +225,6 @@ def elements(life: list[Write], chosen: set[Choice], keeps: bool) -> tuple[list[
                 excuses.add((Row.EQUAL_VALUE, write))
         present |= write.change.elements
     return sorted(filter(present.get, present)), excuses
-
-
-def has_old_values(key: Key, found: Record | None, cluster: Ideal, old: Ideal) -> bool:
-    """Whether a deleted record has merged with the create of an outsider that had not seen the delete."""
-    sides = [cluster.stored[key], old.stored[key]]
-    if not found or not all(sides):
-        return False
-    create, old_create = (next(filter(begins, reversed(side.log(key)))) for side in [cluster, old])
-    deletes = {write for write in cluster.writes[key] if write.change.deletes and old_create in write.seen}
-    if not create.is_outside or not deletes or deletes & create.seen or create in old.writes[key]:
-        return False
-    # The counter may have increments of both records.
-    plain = [name for name in EMPTY if name not in ["hits", "tags"]]
-    tags = {tag for side in sides for tag in side["tags"]}
-    return all(found[name] in [side[name] for side in sides] for name in plain) and tags.issuperset(found["tags"])
 
 
 def undone(then: Record | None, present: Record | None, keeps_expiry: bool) -> Record | None:

@@ -165,14 +165,12 @@ def restore(world: World, host: Host, backup: Backup) -> None:
     world.tell(f"-- {host.name} is restored from {backup.path.name}")
     run(executable(), "restore", backup.path, host.database)
     host.ideal = Ideal(backup.ideal)
-    world.old_copies = Ideal(world.old_copies, host.ideal)
 
 
 def evict(world: World, host: Host, member: Host) -> None:
     cut(world, host)
     operate(world, member, "evict", "--force", host.name)
     host.is_outside = True
-    world.old_copies = Ideal(world.old_copies, host.ideal)
 
 
 @past("evict", "POST /admin/evict")
@@ -182,7 +180,7 @@ def evicted(world: World, host: Host, chance: random.Random) -> Iterator[Cue | N
     yield
     yield Cue(member, "delete_shared_record")
     end = time.monotonic() + 5
-    while member.total("acs_store_tombstones") and time.monotonic() < end:
+    while world.forgets and member.total("acs_store_tombstones") and time.monotonic() < end:
         time.sleep(0.2)
     rejoin(world, host)
     yield Cue(host, "decide_on_rescued")

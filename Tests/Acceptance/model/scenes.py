@@ -60,7 +60,7 @@ class Scene:
 
 @contextlib.contextmanager
 def scene() -> Iterator[Scene]:
-    world = World("udp", Tally())
+    world = World("udp", "short", Tally())
     try:
         world.open()
         yield Scene(world)

@@ -13,7 +13,7 @@ from .history import dismiss_conflicts, history, undo_to
 from .hosts import Host
 from .pasts import cut, evict, joined_from_outside, rejoin, restore, start, stop
 from .scenes import KEY, Scene
-from .world import Spent, patiently, rescued
+from .world import patiently, rescued
 from .writes import delete
 
 Script = Callable[[Scene, Host, Host, Host], None]
@@ -182,39 +182,6 @@ def provoke_silent_loss(scene: Scene, a: Host, b: Host, c: Host) -> None:
 
 
 @difference
-def provoke_old_conflict(scene: Scene, a: Host, b: Host, c: Host) -> None:
-    scene.write(c, title="t1")
-    evict(scene.world, c, a)
-    scene.take(a, delete)
-    scene.await_collection(a)
-    # The next delete is not collected while a member is down.
-    stop(scene.world, b)
-    scene.write(a)
-    scene.take(a, delete)
-    scene.write(a, title="t2")
-    rejoin(scene.world, c)
-    same([one["lost"] for one in a.client().get("/api/_conflicts").json], ["t1"], "the lost values")
-
-
-@difference
-def provoke_old_values(scene: Scene, a: Host, b: Host, c: Host) -> None:
-    scene.write(a, "office", author="ben", text="t1")
-    scene.take(a, backup)
-    scene.take(a, delete)
-    scene.await_collection(a)
-    stop(scene.world, c)
-    c.wipe()
-    cut(scene.world, c)
-    start(scene.world, c)
-    scene.write(c, title="t2")
-    rejoin(scene.world, c)
-    restore(scene.world, b, scene.world.outputs["backups"][0])
-    with pytest.raises(Spent):
-        rejoin(scene.world, b)
-    expect(a, author="ben", title="t2", text="t1")
-
-
-@difference
 def provoke_no_answer(scene: Scene, a: Host, b: Host, c: Host) -> None:
     """The node is killed while its answer waits for a replica."""
     cut(scene.world, c)
@@ -308,3 +275,37 @@ def a_new_node_creates_an_id_whose_last_update_lost_to_a_delete(scene: Scene, a:
     scene.send(b, "ann", "PUT", POST, {})
     rejoin(scene.world, b)
     expect(a, POST, author="ann", title=None, text=None)
+
+
+@breach
+def an_evicted_node_brings_a_deleted_record(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    scene.write(c, title="t1")
+    evict(scene.world, c, a)
+    scene.take(a, delete)
+    scene.await_collection(a)
+    # The next delete is not collected while a member is down.
+    stop(scene.world, b)
+    scene.write(a)
+    scene.take(a, delete)
+    scene.write(a, title="t2")
+    rejoin(scene.world, c)
+    same([one["lost"] for one in a.client().get("/api/_conflicts").json], [], "the lost values")
+    same(rescued(c)[KEY]["title"], "t1", "the rescued title")
+
+
+@breach
+def a_backup_brings_a_deleted_record_of_another_owner(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    scene.write(a, "office", author="ben", text="t1")
+    scene.take(a, backup)
+    scene.take(a, delete)
+    scene.await_collection(a)
+    stop(scene.world, c)
+    c.wipe()
+    cut(scene.world, c)
+    start(scene.world, c)
+    scene.write(c, title="t2")
+    rejoin(scene.world, c)
+    restore(scene.world, b, scene.world.outputs["backups"][0])
+    rejoin(scene.world, b)
+    expect(a, author="ann", title="t2", text=None)
+    same(rescued(b)[KEY]["text"], "t1", "the rescued text")

@@ -12,13 +12,13 @@ from collections.abc import Callable
 from typing import Any
 
 from harness.clients import Answer, Record, same
-from harness.nodes import PATIENCE_SECONDS, Failure, await_equal, await_settled
+from harness.nodes import PATIENCE_SECONDS, Failure, await_equal, await_settled, require
 
 from .differences import Row
 from .hosts import ENTRIES, ENTRY, NUMBERS, WORK, Host
 from .ideal import Change, Ideal, Write
-from .invariants import Audit, Breach, Caveat, Request, may_have_old_values
-from .merging import Outcome, has_old_values, outcomes
+from .invariants import Audit, Caveat, Request
+from .merging import Outcome, outcomes
 from .records import KEYS, UNEQUAL_KEYS, Key, by_key, collection_of, now, unexpired
 from .rights import reaches
 
@@ -26,10 +26,6 @@ COLLECTIONS = list(dict.fromkeys(map(collection_of, KEYS)))
 UNEQUAL_COLLECTIONS = list(dict.fromkeys(map(collection_of, UNEQUAL_KEYS)))
 # A node deletes an expired record no sooner than this.
 SWEEP_SECONDS = 3
-
-
-class Spent(Exception):
-    """An excused record no longer follows from its writes, so a new cluster has to take over."""
 
 
 def patiently(check: Callable[..., Any], *arguments: object) -> Any:
@@ -82,9 +78,10 @@ class Tally:
 
 
 class World:
-    def __init__(self, transport: str, tally: Tally) -> None:
+    def __init__(self, transport: str, retention: str, tally: Tally) -> None:
+        self.forgets = retention == "short"
         self.folder = pathlib.Path(tempfile.mkdtemp(dir=WORK))
-        self.hosts = [Host(self.folder, number, transport) for number in NUMBERS]
+        self.hosts = [Host(self.folder, number, transport, retention) for number in NUMBERS]
         self.tally = tally
         self.audit = Audit(tally.caveats)
         self.counted: set[tuple[Row, object]] = set()
@@ -92,8 +89,6 @@ class World:
         self.numbers = itertools.count(1)
         self.outputs: dict[object, list[Any]] = collections.defaultdict(list)
         self.rescued_until: dict[Key, int] = collections.defaultdict(int)
-        # The writes that nodes had when they were restored or evicted.
-        self.old_copies = Ideal()
         # For each author and item.
         self.rating_keys: dict[tuple[str, str], Key] = {}
 
@@ -135,7 +130,8 @@ class World:
     def write(self, host: Host, caller: str, key: Key, change: Change, at: str) -> None:
         """The step goes on to compare the nodes with this write, so the invariants get only what they have shown."""
         ideal = host.ideal
-        write = Write(next(self.numbers), at, change, ideal.writes[key], ideal.stored[key], host.is_outside)
+        is_beyond = host.is_outside and (self.forgets or host.settings["cluster"].get("name") == "outside")
+        write = Write(next(self.numbers), at, change, ideal.writes[key], ideal.stored[key], host.is_outside, is_beyond)
         ideal.take(key, write)
         self.note(key, ideal.stored[key])
         if write.before or write.after or reaches(caller, "delete", collection_of(key), write.stored):
@@ -152,7 +148,7 @@ class World:
         restores: bool,
     ) -> None:
         seen = host.ideal.requests[key]
-        request = Request(next(self.numbers), caller, key, before, after, named, restores, seen, host.is_outside)
+        request = Request(next(self.numbers), caller, key, before, after, named, restores, seen)
         self.audit.judge_request(request)
         host.ideal.requests[key] |= {request}
 
@@ -173,6 +169,12 @@ class World:
         found, expected = shown_entries(host), host.ideal.entries
         for key in sorted({*found, *expected}):
             same(found.get(key), expected.get(key), f"{key} on {host.name}")
+
+    def may_rescue(self, key: Key) -> bool:
+        """Within the retention, only `detach` and a renewal can cause that."""
+        can_expire = "ttl" in self.hosts[0].settings["collections"][collection_of(key)]
+        is_detached = any(write.is_beyond for host in self.hosts for write in host.ideal.writes.get(key, []))
+        return self.forgets or can_expire or is_detached
 
     def excuse_rescued_entries(self, host: Host, merged: Ideal) -> None:
         found = shown_entries(host)
@@ -197,19 +199,11 @@ class World:
 
     def audit_merge(self, key: Key, hosts: list[Host], merged: Ideal, found: Record | None) -> None:
         requests = merged.requests[key]
-        try:
-            for host in hosts:
-                known = host.ideal.requests[key]
-                before = host.ideal.record(key) if key in KEYS else host.ideal.observed.get(key)
-                self.audit.judge_arrivals(key, before, found, known, requests - known, self.rescued_until[key])
-            self.audit.judge_readers(key, found)
-        except Breach:
-            returning = [host.ideal.requests[key] for host in hosts if host.is_outside]
-            if not found or not any(may_have_old_values(requests, old) for old in returning):
-                raise
-            self.tally.caveats[Caveat.OLD_VALUES] += 1
-            self.excuse(Row.OLD_VALUES)
-            raise Spent from None
+        for host in hosts:
+            known = host.ideal.requests[key]
+            before = host.ideal.record(key) if key in KEYS else host.ideal.observed.get(key)
+            self.audit.judge_arrivals(key, before, found, known, requests - known, self.rescued_until[key])
+        self.audit.judge_readers(key, found)
         is_complete = [host.ideal.requests[key] == requests for host in hosts]
         self.tally.merges += not all(is_complete)
         self.tally.concurrent_merges += not any(is_complete)
@@ -227,6 +221,7 @@ class World:
             for key, line in rescued(host).items():
                 if line not in self.outputs["rescued"]:
                     self.tell(f"    {host.name} has rescued {key}: {line}")
+                    require(self.may_rescue(key), f"{host.name} has rescued {key} within the retention")
                     self.outputs["rescued"].append(line)
                     self.rescued_until[key] = next(self.numbers)
             for write in [write for key in KEYS for write in host.ideal.log(key)[-1:] if has_outsider]:
@@ -239,18 +234,9 @@ class World:
             self.note(key, merged.observed.get(key))
         for key in KEYS + UNEQUAL_KEYS:
             self.audit_merge(key, hosts, merged, (found | merged.observed).get(key))
-        is_spent = False
         for key in KEYS:
             if any(host.ideal.writes[key] != merged.writes[key] for host in hosts):
-                try:
-                    outcome = self.explain(key, merged.log(key), found.get(key), unexpired)
-                except Failure:
-                    pairs = [(one.ideal, old.ideal) for one, old in itertools.permutations(hosts, 2) if old.is_outside]
-                    if not any(has_old_values(key, found.get(key), *pair) for pair in pairs):
-                        raise
-                    self.excuse(Row.OLD_VALUES)
-                    outcome, is_spent = Outcome(found[key], set()), True
-                merged.stored[key] = outcome.stored
+                merged.stored[key] = self.explain(key, merged.log(key), found.get(key), unexpired).stored
                 self.note(key, merged.stored[key])
         self.excuse_rescued_entries(hosts[0], merged)
         for host in hosts:
@@ -258,5 +244,3 @@ class World:
             self.compare_entries(host)
             for name in COLLECTIONS:
                 self.compare(host, name)
-        if is_spent:
-            raise Spent
