@@ -108,6 +108,20 @@ def test_a_node_that_its_peer_has_filled_takes_deletes_and_catches_up(tmp_path: 
         Client(small).expect(201, "PUT /api/notes/new", NOTE)
 
 
+@pytest.mark.exhaustive
+@pytest.mark.isolated
+def test_tombstones_that_fill_a_disk_go_before_their_retention(tmp_path: pathlib.Path) -> None:
+    with on_disks(tmp_path, [4]) as [node]:
+        client = Client(node)
+        for _ in range(500):
+            ids = [os.urandom(60).hex() for _ in range(25)]
+            if client.send("POST /api/_batch", batch("PUT", ids, {})).status == 507:
+                break
+            client.expect(200, "POST /api/_batch", batch("DELETE", ids))
+        eventually("tombstones are collected", lambda: "floor" in node.info()["collection"])
+        eventually("writes succeed", lambda: client.send("POST /api/notes", NOTE).status == 201)
+
+
 def kibibytes(pid: int, figure: str) -> int:
     return int(re.findall(rf"{figure}:\s+(\d+)", pathlib.Path(f"/proc/{pid}/status").read_text())[0])
 

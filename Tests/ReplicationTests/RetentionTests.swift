@@ -1,0 +1,96 @@
+@testable import ACSReplication
+import Testing
+import Transport
+
+@Suite("The retention of deletes, and old lives")
+struct RetentionTests {
+    /// A million copies of one tombstone.
+    private final class Tombstones: FencedRows {
+        let row: EncodedRow
+        var readCount: Int = 0
+
+        init(_ row: EncodedRow) { self.row = row }
+
+        func tombstones(of kind: RowKey.Kind, upTo time: HybridTime, _ take: (EncodedRow) -> Bool) {
+            guard kind == row.key.kind else { return }
+            repeat { readCount += 1 } while take(row) && readCount < 1_000_000
+        }
+
+        func remove(_ key: RowKey, where condition: (EncodedRow) -> Bool) -> RowHeader? { nil }
+    }
+
+    private let wall = WallReading(milliseconds: 9_000, isConfirmed: true)
+    private let old: UserRecord
+    private let new: UserRecord
+    private let tombstone: EncodedRow
+    private let floor: Floor
+
+    init() throws {
+        old = try Writer(1, at: 1).create(.add(100))
+        new = try Writer(2, at: 8_500).create(.add(1))
+        let deleted = EncodedRow(Writer(1, at: 5).delete(old))
+        tombstone = deleted
+        floor = try #require(Floor().collecting([deleted], buried: VersionVector(), by: NodeID(1)))
+    }
+
+    private func verdict(on row: UserRecord, over stored: UserRecord?, own: Floor, sender: Floor) -> Fence.Verdict {
+        var state = GCState()
+        state.floor = own
+        let fence = Fence(state)
+        return fence.judge(
+            EncodedRow(row), over: stored.map { EncodedRow($0) }, in: EncodedRow(stored?.merged(with: row) ?? row),
+            fence.trust(in: sender), at: wall)
+    }
+
+    @Test("a member refuses a deleted life, also within a new one, and takes a second create of a living record")
+    func member() {
+        let mixed: UserRecord = old.merged(with: new)
+        #expect(verdict(on: old, over: new, own: floor, sender: Floor()) == .refuse)
+        #expect(verdict(on: mixed, over: new, own: floor, sender: .unknown) == .refuse)
+        #expect(verdict(on: mixed, over: nil, own: floor, sender: Floor()) == .refuse)
+        #expect(verdict(on: mixed, over: old, own: floor, sender: Floor()) == .merge)
+        #expect(verdict(on: old, over: new, own: floor, sender: floor) == .merge)
+    }
+
+    @Test("a node keeps an old life apart until it has the sender's floor, but merges creates that have crossed")
+    func guest() throws {
+        #expect(verdict(on: new, over: old, own: Floor(), sender: floor) == .postpone)
+        #expect(verdict(on: new, over: old, own: Floor(), sender: .unknown) == .postpone)
+        #expect(verdict(on: new, over: old, own: Floor(), sender: Floor()) == .merge)
+        let crossed: UserRecord = try Writer(3, at: 8_600).create(.add(2))
+        #expect(verdict(on: crossed, over: new, own: Floor(), sender: .unknown) == .merge)
+    }
+
+    @Test("a search reads few young tombstones, and one overdue one")
+    func search() {
+        var rows = Tombstones(tombstone)
+        var fence = Fence()
+        _ = fence.carryOut(.select(age: .seconds(60)), on: &rows, at: wall)
+        #expect(rows.readCount == Selection.maxYoungCount && !fence.state.hasOverdueTombstones)
+        _ = fence.carryOut(.survey(age: .seconds(1)), on: &rows, at: wall)
+        #expect(rows.readCount == Selection.maxYoungCount + 1 && fence.state.hasOverdueTombstones)
+    }
+
+    @Test("a long delay outlasts many short ones and a restart, and ends with its retention")
+    func delays() throws {
+        let day: Int64 = 86_400_000
+        let week: Duration = .milliseconds(7 * day)
+        var state = GCState()
+        state.delays.note(from: day, until: 9 * day)
+        for end in stride(from: 10 * day, to: 11 * day, by: 300_000) {
+            state.delays.note(from: end - 20_000, until: end)
+        }
+        var read = GCState()
+        try read.decode(.proposed, from: state.stored(.proposed))
+        #expect(read.delays.dueAge(retention: week, at: 15 * day) > .milliseconds(14 * day))
+        #expect(read.delays.dueAge(retention: week, at: 16 * day + 60_000) == week)
+        #expect(read.delays.dueAge(retention: week, at: 8 * day + day / 2) == week, "the clock was ahead")
+        // No damaged byte may trap.
+        for index in 8..<60 {
+            var bytes: [UInt8] = state.stored(.proposed)
+            bytes[index] = .max
+            try? read.decode(.proposed, from: bytes)
+            #expect(read.delays.dueAge(retention: week, at: 15 * day) >= week)
+        }
+    }
+}
