@@ -79,6 +79,7 @@ def list_pages(turn: Turn) -> None:
 def search(turn: Turn) -> None:
     """Looks for a text that the record has, or once had."""
     word = turn.pick(sorted({text for write in turn.ideal.writes[turn.key] for text in texts(write.after)}) or ["t10"])
+    word = word[:20]
     records = turn.ideal.records(turn.collection, turn.caller)
     expected = {key: one for key, one in records.items() if is_found(turn, one, word)}
     same(by_key(turn.collection, turn.send(f"GET /api/{turn.collection}?q={word}").json), expected, "the search")

@@ -33,6 +33,9 @@ class Plan:
 
 def some_values(turn: Turn) -> Record:
     values = {name: turn.text() for name in TEXTS if not turn.one_in(3)}
+    if "text" in values and turn.one_in(2):
+        # Later changes of such a record travel as deltas.
+        values["text"] += "0" * 1_100
     if turn.one_in(5):
         values["hits"] = turn.chance.randrange(1, 10) * 1_000
     if turn.one_in(4):
