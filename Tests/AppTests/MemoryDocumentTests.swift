@@ -51,6 +51,9 @@ struct MemoryDocumentTests {
                 replication.maxStreams * StreamWindow.maxPending * 16),
             Bound("`ReplicationConfiguration.maxRecentBytes`", replication.maxRecentBytes),
             Bound("`Reassembly.limit` × `Fragment.maxWholeBytes`", Reassembly.limit * Fragment.maxWholeBytes),
+            Bound(
+                "`DeltaInbox.maxParkedBytes` + `Rebuilding.maxRowBytes` + `ReplacedRegisters.maxBytes`",
+                DeltaInbox.maxParkedBytes + Rebuilding.maxRowBytes + ReplacedRegisters.maxBytes),
             Bound("`PushQueues.maxBytes`", PushQueues.maxBytes),
             Bound("\(walks) × 2 × `WalkLimit.maxBytes`", walks * 2 * WalkLimit().maxBytes),
             Bound("\(walks) × 8 MiB + 32 MiB", (walks * 8 + 32) << 20),
