@@ -68,11 +68,12 @@ struct RandomValues {
 
     mutating func rows(upTo count: Int) -> [Row] { (0..<int(count + 1)).map { _ in row() } }
 
-    /// A valid record of a collection, in the form of version 3 or 4.
+    /// A valid record of a collection, in the form of version 3, 4 or 5.
     mutating func record() -> UserRecord {
         if bool() {
             var records = RandomRecords(seed: generator.next())
-            return records.recordOfAnyForm("x" + text(upTo: 6))
+            let record: UserRecord = records.recordOfAnyForm("x" + text(upTo: 6))
+            return bool() ? record : record.compacted(upTo: records.stamp().time, .eager) ?? record
         }
         let values: [FieldValue.Content] = [
             .null, .boolean(bool()), .integer(number()), .number(Double(int(99)) / 8), .string(text(upTo: 8)),

@@ -118,11 +118,10 @@ final class CounterAndSetTests: SingleNode {
             PATCH /api/products/gum {"tags": {"$add": \(elements(63..<64, bytes: 1_024))}} -> 409 the set tags is full
             PATCH /api/products/tea?create=true {"name": "Tea", "stock": {"$add": 3}}
             PATCH /api/products/tea {"tags": {"$add": \(elements(0..<4_095))}} -> 200
-            PATCH /api/products/tea {"tags": {"$remove": \(elements(1..<4_095))}} -> 200 {"tags": ["0xxx"]}
             PATCH /api/products/tea {"tags": {"$add": ["more"]}} -> 409 auto-cluster-sync compact
             PATCH /api/products/tea {"stock": {"$add": 1}} -> 200 {"stock": 4}
             """)
-        try await node.eventually("the log warns") { node.hasLogged("auto-cluster-sync compact", "products") }
+        try await node.eventually("the log warns") { node.hasLogged("a quarter of the entries", "products") }
         let before = try await client.get("/api/products").text
         let compact = "compact \(client.urlOption) --collection products"
         #expect(try directory.command(compact) == "Compacted 1 record.\n")
@@ -132,8 +131,8 @@ final class CounterAndSetTests: SingleNode {
         #expect(try await client.get("/api/products").text == before)
         try await client.expect(
             """
-            PATCH /api/products/tea {"tags": {"$add": ["more"], "$remove": ["0xxx"]}, "stock": {"$add": 1}}
-            GET /api/products/tea -> 200 {"stock": 5, "tags": ["more"]}
+            PATCH /api/products/tea {"tags": {"$add": ["more"], "$remove": \(elements(0..<4_094))}, "stock": {"$add": 1}}
+            GET /api/products/tea -> 200 {"stock": 5, "tags": ["4094", "more"]}
             """)
         node.stop()
     }

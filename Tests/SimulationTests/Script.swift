@@ -38,7 +38,7 @@ struct Script: Sendable, CustomStringConvertible {
 
     static let all: [Script] =
         bridges + duplicates + foundings + oldFiles + outsideWrites + edits + records + creates + sessions + deployments
-        + halfOpenLinks + deltas + deletes + turns + versions
+        + halfOpenLinks + compactions + deltas + deletes + turns + versions
 
     private static let records: [Script] = [
         Script(.recordGate, nodes: 3, "a replica of an old release stays synced until its upgrade") { world in

@@ -131,6 +131,31 @@ struct CounterAndSetTests {
         #expect(try shop.rows(shown) == ["6|[]"])
     }
 
+    @Test("a sweep adds up the shares of ended processes, with no event and no new version")
+    func sweptShares() async throws {
+        let clock = TestClock()
+        let eventCount: LockedBox<Int> = LockedBox(0)
+        let shop = try Shop(Shop.mergingLayout(), clock: clock) {
+            $0.isProved = { false }
+            $0.onChanges = { _ in eventCount.update { $0 += 1 } }
+        }
+        shop.commonVersion.value = ReplicationMessage.deltasVersion
+        try await shop.write(.create, "tea")
+        for _ in 0..<5 {
+            clock.milliseconds += 10_000
+            try await shop.restart()
+            try await shop.add(1, to: "tea")
+        }
+        let before: EncodedRow = try await shop.row("tea")
+        eventCount.value = 0
+        try await shop.store.sweep(upTo: try #require(shop.store.nextSweep))
+        let after: EncodedRow = try await shop.row("tea")
+        #expect(before.record?.entryCount == 5 && after.record?.entryCount == 1 && after.version == before.version)
+        #expect(eventCount.value == 0 && shop.store.nextSweep == nil)
+        try await shop.edit("UPDATE products SET stock = stock + 2")
+        #expect(try shop.rows(shown) == ["7|[]"])
+    }
+
     @Test("has finds whole elements")
     func has() async throws {
         let shop = try Shop(Shop.mergingLayout())

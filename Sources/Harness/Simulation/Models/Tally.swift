@@ -13,8 +13,11 @@ struct Tally: Sendable {
     private(set) var isUpsert: Bool = false
     private(set) var tag: (element: String, isAdded: Bool)?
 
-    /// A plain increment.
-    init(amount: Int64) { self.amount = amount }
+    /// An increment, and perhaps a change of the set.
+    init(amount: Int64, tag: (element: String, isAdded: Bool)? = nil) {
+        self.amount = amount
+        self.tag = tag
+    }
 
     mutating func vary(using generator: inout SeededGenerator) {
         isAssignment = Int.random(in: 0..<4, using: &generator) == 0

@@ -1,0 +1,143 @@
+@testable import ACSReplication
+import Testing
+import Transport
+
+@Suite("Compaction of sets and counters")
+struct CompactionTests {
+    private static let always = HybridTime(rawValue: .max)
+
+    private static func writer(_ node: Int, at time: Int64, process: UInt64? = nil) -> Writer {
+        var writer = Writer(node, at: time)
+        writer.terms.compaction = .eager
+        writer.terms.writer = process ?? writer.terms.writer
+        return writer
+    }
+
+    /// Three nodes write, restart, merge old versions and compact. Each version has a twin that was never compacted.
+    private func history(seed: UInt64) throws -> [(real: UserRecord, twin: UserRecord)] {
+        var generator = SeededGenerator(seed: seed)
+        func pick(_ count: Int) -> Int { Int.random(in: 0..<count, using: &generator) }
+        var nodes: [(real: UserRecord, twin: UserRecord)] = try (1...3).map {
+            let record: UserRecord = try Self.writer(seed.isMultiple(of: 2) ? 1 : $0, at: 1).create()
+            return (record, record)
+        }
+        var versions: [(real: UserRecord, twin: UserRecord)] = nodes
+        var processes: [UInt64] = [100, 200, 300]
+        for time in Int64(2)...80 {
+            let index: Int = pick(3)
+            func merge(_ other: (real: UserRecord, twin: UserRecord)) {
+                nodes[index] = (nodes[index].real.merged(with: other.real), nodes[index].twin.merged(with: other.twin))
+            }
+            if pick(3) == 0 { processes[index] += 1 }
+            let writer: Writer = Self.writer(index + 1, at: time, process: pick(4) == 0 ? nil : processes[index])
+            switch pick(40) {
+            case 0:
+                let record: UserRecord = try writer.create(over: nodes[index].twin)
+                nodes[index] = (record, record)
+            case 1..<8: merge(versions[pick(versions.count)])
+            case 8..<14:
+                for other in nodes { merge(other) }
+                let old: UserRecord = nodes[index].real
+                guard let new = old.compacted(upTo: HybridTime(milliseconds: time - Int64(pick(9))), .eager) else {
+                    break
+                }
+                #expect(new.lastingBytes == old.lastingBytes && new.entryCount < old.entryCount, "seed \(seed)")
+                #expect(old.merged(with: new) == new && old.conflicts(with: new).isEmpty, "seed \(seed)")
+                nodes[index].real = new
+            default:
+                let element: [String] = ["\(pick(5))"]
+                let all: [FieldChanges] = [
+                    .add(time), .add(-time), .add(1), .stock(time), .edit(adding: element), .edit(removing: element),
+                    .edit(adding: ["x"], removing: element), FieldChanges([(Product.tags, StringSet(element).value)]),
+                ]
+                let changes: FieldChanges = all[pick(all.count)]
+                nodes[index] = (
+                    try writer.write(changes, to: nodes[index].real), try writer.write(changes, to: nodes[index].twin)
+                )
+            }
+            versions.append(nodes[index])
+        }
+        return versions
+    }
+
+    @Test("merges stay a lattice, and show what they would show without compaction")
+    func lattice() throws {
+        var compactedCount: Int = 0
+        for seed in UInt64(1)...40 {
+            var generator = SeededGenerator(seed: seed)
+            let versions: [(real: UserRecord, twin: UserRecord)] = try history(seed: seed)
+            for (a, twin) in versions {
+                let (b, other): (UserRecord, UserRecord) = try #require(versions.randomElement(using: &generator))
+                let c: UserRecord = try #require(versions.randomElement(using: &generator)).real
+                let both: UserRecord = a.merged(with: b)
+                try #require(both.showsSame(as: twin.merged(with: other)), "seed \(seed)")
+                try #require(both == b.merged(with: a) && both.merged(with: a) == both, "seed \(seed)")
+                try #require(both.merged(with: c) == a.merged(with: b.merged(with: c)), "seed \(seed)")
+                let parts: [UserRecord] = a.parts(maxBytes: 300).shuffled(using: &generator)
+                try #require(parts.reduce(b) { $0.merged(with: $1) } == both, "seed \(seed)")
+                var reader = ByteReader(Array(EncodedRow(a).bytes))
+                try #require(RowCodec.decode(from: &reader).record == a)
+                try #require(a.inVersion4.showsSame(as: a) && !a.inVersion4.hasNotes, "seed \(seed)")
+                let moved: UserRecord = a.restamped {
+                    Stamp(time: HybridTime(rawValue: $0.time.rawValue / 2), origin: $0.origin)
+                }
+                try #require(moved.showsSame(as: a) && moved.entryCount == a.entryCount, "seed \(seed)")
+                if a.entryCount < twin.entryCount { compactedCount += 1 }
+            }
+        }
+        #expect(compactedCount > 500)
+    }
+
+    @Test("two sides that compact without each other keep all writes, and a stale copy brings nothing back")
+    func apart() throws {
+        let start: UserRecord = try Self.writer(3, at: 1).create(.tags(["old 1", "old 2", "stays"]))
+        let sides: [UserRecord] = try [1, 2].map { (node: Int) in
+            var record: UserRecord = try Self.writer(node, at: 2).write(.edit(removing: ["old \(node)"]), to: start)
+            record = try Self.writer(node, at: 3).write(.edit(adding: ["new \(node)"]), to: record)
+            for time in Int64(4)...9 {
+                record = try Self.writer(node, at: time, process: UInt64(100 * node) + UInt64(time)).write(
+                    .add(1), to: record)
+            }
+            return try #require(record.compacted(upTo: Self.always, .eager))
+        }
+        let merged: UserRecord = sides[0].merged(with: sides[1]).merged(with: start)
+        #expect(merged.tags == StringSet(["new 1", "new 2", "stays"]) && merged.stock == 12 && merged.entryCount == 5)
+        #expect(sides[0].conflicts(with: sides[1]).isEmpty && !start.mayLoseElement(in: merged))
+    }
+
+    @Test("an addition that no replica had wins over a later removal that is compacted")
+    func lateAddition() throws {
+        let start: UserRecord = try Self.writer(1, at: 1).create()
+        let away: UserRecord = try Self.writer(2, at: 2).write(.edit(adding: ["a"]), to: start)
+        let removed: UserRecord = try Self.writer(1, at: 3).write(.edit(removing: ["a"]), to: start)
+        let later: UserRecord = try Self.writer(1, at: 4).write(.edit(adding: ["b"]), to: removed)
+        let compacted: UserRecord = try #require(later.compacted(upTo: Self.always, .eager))
+        #expect(compacted.merged(with: away).merged(with: removed).tags == StringSet(["a", "b"]))
+    }
+
+    @Test("a removal of version 4 keeps its element out, and a copy in doubt is rescued")
+    func oldForm() throws {
+        let stale: UserRecord = try Writer(1, at: 1).create(.tags(["a"]))
+        let removed: UserRecord = try Writer(2, at: 2).write(.edit(removing: ["a"]), to: stale)
+        let later: UserRecord = try Self.writer(2, at: 3).write(.edit(adding: ["b"]), to: removed)
+        let merged: UserRecord = try #require(later.compacted(upTo: Self.always, .eager)).merged(with: stale)
+        #expect(removed.wireVersion == 4 && merged.wireVersion == 5 && merged.tags == StringSet(["b"]))
+        #expect(stale.mayLoseElement(in: merged) && !removed.mayLoseElement(in: merged))
+    }
+
+    @Test("the queue has a limit, and its time stays until the sweep")
+    func queue() throws {
+        let record: UserRecord = try Self.writer(1, at: 5).create(.edit(removing: ["a", "b"]))
+        var queue = CompactionQueue()
+        queue.note(record, for: record.key, .eager)
+        let later: UserRecord = try Self.writer(1, at: 7).write(.add(1), to: record)
+        queue.note(later, for: record.key, .eager)
+        for number in 0..<CompactionQueue.maxCount {
+            queue.note(later, for: RowKey(.record, ByteString("a/\(number)")), .eager)
+        }
+        #expect(queue.due(upTo: 5) == [record.key] && queue.due(upTo: 7).count == CompactionQueue.maxCount)
+        let compacted: UserRecord? = queue.compact(later, for: record.key, upTo: 5, .eager)
+        queue.settle()
+        #expect(compacted?.entryCount == 2 && queue.earliest == 7)
+    }
+}

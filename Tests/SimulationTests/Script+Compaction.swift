@@ -1,0 +1,58 @@
+import ACSReplication
+@testable import ACSSimulation
+import Transport
+
+extension Script {
+    static let compactions: [Script] = [StoreKind.memory, .sqlite].flatMap { (store: StoreKind) -> [Script] in
+        [
+            Script(
+                .setCompaction, nodes: 3, store: store, "a set shrinks, and takes an evicted node's writes (\(store))"
+            ) { world in
+                world.found(0..<3)
+                world.write(.create(text: "x"), key: "things/one", on: 0)
+                world.run(seconds: 1)
+                world.edit("stale", isAdded: true, on: 2)
+                world.cut([2])
+                world.edit("unseen", isAdded: true, on: 2)
+                world.run(seconds: 15)
+                world.evict(world.nodes[2].nodeID, on: 0)
+                world.edit("stale", isAdded: false, on: 1)
+                for number in 0..<70 { world.edit("\(number)", isAdded: false, on: number % 2) }
+                guard world.reach(within: .seconds(30), { $0.record(on: 1)?.entryCount ?? .max < 20 }) else {
+                    return false
+                }
+                world.mend([2])
+                world.require("equal replicas") { $0.isWhole && $0.areEqual }
+                return world.record(on: 0)?[Things.tags] == StringSet(["unseen"]).value
+            },
+            Script(.shareHandoff, nodes: 2, store: store, "starts behind a cut leave one share (\(store))") { world in
+                world.found(0..<2)
+                world.write(.create(text: "x"), key: "things/one", on: 0)
+                world.run(seconds: 1)
+                world.cut([1])
+                for _ in 0..<5 {
+                    world.kill(1)
+                    world.start(1)
+                    world.require("an open node") { $0.isServing(1) }
+                    world.write(.update(text: "y", completed: nil), key: "things/one", on: 1)
+                    world.run(seconds: 1)
+                }
+                world.mend([1])
+                return world.reach(within: .seconds(40)) { $0.areEqual && $0.record(on: 0)?.entryCount == 2 }
+                    && world.counts(increments: 6, of: "things/one")
+            },
+        ]
+    }
+}
+
+extension World {
+    fileprivate func record(on index: Int) -> UserRecord? { nodes[index].replica.rows["things/one"]?.record }
+
+    fileprivate func edit(_ element: String, isAdded: Bool, on index: Int) {
+        var write = ClientWrite(
+            key: "things/one", kind: .update(text: element, completed: nil), isConditional: false, askedAt: now)
+        write.tally = Tally(amount: 0, tag: (element, isAdded))
+        commit(.write(write), on: index)
+        run(seconds: 0.1)
+    }
+}
