@@ -11,7 +11,8 @@ struct CompactCommand: AsyncParsableCommand {
     static let configuration: CommandConfiguration = .ofOperator(
         "compact", "Drops the old entries of counters and sets.",
         """
-        A counter keeps an entry for each node that has ever changed it, and a set one for each removed element. This command \
+        A counter keeps an entry for each node that has ever changed it, and a set one for each element. Those of \
+        removed elements go by themselves. This command \
         writes the records that have many entries anew, with the values that they show. The node first fetches the writes of all \
         members. Writes to these records that it still lacks are lost, so run it while all nodes are up, none lags, and the records are \
         at rest. A warning names the members that the node cannot ask. At a terminal, the command then asks before it writes.
