@@ -4,8 +4,8 @@ import Transport
 
 @Suite("The retention of deletes, and old lives")
 struct RetentionTests {
-    /// A million copies of one tombstone.
-    private final class Tombstones: FencedRows {
+    /// A million copies of one row.
+    private final class Copies: FencedRows {
         let row: EncodedRow
         var readCount: Int = 0
 
@@ -16,7 +16,9 @@ struct RetentionTests {
             repeat { readCount += 1 } while take(row) && readCount < 1_000_000
         }
 
-        func remove(_ key: RowKey, where condition: (EncodedRow) -> Bool) -> RowHeader? { nil }
+        func remove(_ key: RowKey, where condition: (EncodedRow) -> Bool) -> RowHeader? {
+            condition(row) ? row.header : nil
+        }
     }
 
     private let wall = WallReading(milliseconds: 9_000, isConfirmed: true)
@@ -61,9 +63,33 @@ struct RetentionTests {
         #expect(verdict(on: crossed, over: new, own: Floor(), sender: .unknown) == .merge)
     }
 
+    @Test("a rejoining node does not enter while a refused life hides in a later create")
+    func hiddenLife() {
+        var donor = GCState()
+        donor.floor = floor
+        var rows = Copies(EncodedRow(old.merged(with: new)))
+        var fence = Fence()
+        _ = fence.carryOut(.meet(donor), on: &rows, at: wall)
+        let ticket: Fence.Ticket = fence.ticket
+        _ = fence.carryOut(.forget([EncodedRow(naming: old.header)]), on: &rows, at: wall)
+        let answer: GCAnswer = fence.carryOut(.enter(floor, ticket), on: &rows, at: wall)
+        #expect(answer == .outdated)
+    }
+
+    @Test("a renewal from before its node joined is rescued from a sweep")
+    func renewalBeforeJoining() throws {
+        let renewed = EncodedRow(try Writer(2, at: 50).write(FieldChanges([(UserRecord.expiryName, .null)]), to: old))
+        let swept = EncodedRow(old.swept(by: NodeID(1)))
+        var rows = Copies(renewed)
+        var fence = Fence()
+        #expect(!fence.rescues(renewed, endedBy: swept, in: swept, on: NodeID(2), at: wall))
+        _ = fence.carryOut(.meet(GCState()), on: &rows, at: wall)
+        #expect(fence.rescues(renewed, endedBy: swept, in: swept, on: NodeID(2), at: wall))
+    }
+
     @Test("a search reads few young tombstones, and one overdue one")
     func search() {
-        var rows = Tombstones(tombstone)
+        var rows = Copies(tombstone)
         var fence = Fence()
         _ = fence.carryOut(.select(age: .seconds(60)), on: &rows, at: wall)
         #expect(rows.readCount == Selection.maxYoungCount && !fence.state.hasOverdueTombstones)

@@ -218,7 +218,7 @@ package actor NodeDriver {
             case .deltas(let request): merges += take(.rebuilt(await store.rebuild(request)))
             case .rows(let token, let rows):
                 do {
-                    let outcome = try await store.merge(rows)
+                    let outcome = try await store.merge(rows, from: .unknown)
                     merges += take(.merged(token, outcome))
                 } catch {
                     log.noteStoreFailure(error, at: clock.now)

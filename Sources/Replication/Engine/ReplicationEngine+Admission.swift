@@ -32,8 +32,10 @@ extension ReplicationEngine {
         switch question {
         case .collect(.forget(let rows)) where doubtsFloor(of: peer, at: now): return .collect(.dispute(rows))
         // The rounds of a snapshot's node seem to include those that it has forgotten.
-        case .merge(let rows, _) where gc.admission.past == .evictedUnproven: return .merge(rows, from: Floor())
-        case .bulkLoad(let rows, _) where gc.admission.past == .evictedUnproven: return .bulkLoad(rows, from: Floor())
+        case .merge(let rows, let floor) where gc.admission.past == .evictedUnproven:
+            return .merge(rows, from: floor.doubted)
+        case .bulkLoad(let rows, let floor) where gc.admission.past == .evictedUnproven:
+            return .bulkLoad(rows, from: floor.doubted)
         default: return question
         }
     }

@@ -59,6 +59,8 @@ package struct Fence: Sendable {
     private var timelyBuried = VersionVector()
     /// Refused tombstones. They keep their todos out until the floor is here.
     private var refused: [RowKey: EncodedRow] = [:]
+    /// The last wall time at which this process knew no other replica, as after `restore`.
+    private var aloneUntilMilliseconds: Int64 = .min
 
     /// The fence at the start of a process.
     package init(_ state: GCState = GCState()) {
@@ -85,8 +87,9 @@ package struct Fence: Sendable {
 
     /// `floor`: the sender's floor before it read the rows. A broadcast may be of any age, and counts as without one.
     package func trust(in floor: Floor) -> Trust {
-        Trust(
-            hasFloor: floor.includes(state.floor), hasAwaited: floor.includes(awaited),
+        let applied: Floor = floor.isDoubted ? Floor() : floor
+        return Trust(
+            hasFloor: applied.includes(state.floor), hasAwaited: applied.includes(awaited),
             lacked: floor.isUnknown || !state.floor.includes(floor) ? floor : nil)
     }
 
@@ -102,7 +105,9 @@ package struct Fence: Sendable {
             return !row.header.isDeleted && stored.addsLife(under: floor, to: row, in: merged) ? .postpone : .merge
         }
         guard let ours = stored.record, let theirs = row.record, let merged = merged.record else { return .merge }
-        func isOld(_ stamp: Stamp) -> Bool { stamp.time.milliseconds < wall.milliseconds - Self.crossingMilliseconds }
+        // The clock of a node with an old file may be as old.
+        let now: Int64 = max(wall.milliseconds, theirs.latestStamp.time.milliseconds)
+        func isOld(_ stamp: Stamp) -> Bool { stamp.time.milliseconds < now - Self.crossingMilliseconds }
         let isDoubtful: Bool =
             ours.addsLife(to: theirs, in: merged, isOld: isOld)
             || ours.losesOldValues(to: theirs, in: merged) { isOld($0.stamp) }
@@ -120,7 +125,7 @@ package struct Fence: Sendable {
     }
 
     /// Whether the store keeps a rescued copy of `stored`, which a merge turns into `merged`. No sweep has waited for an
-    /// evicted node, so the tombstone may end a renewal that the sweep has not seen. And a create may end a life
+    /// evicted or new node, so the tombstone may end a renewal that the sweep has not seen. And a create may end a life
     /// that nobody has deleted. And values under the pending floor lose to `row` without a conflict.
     package func rescues(
         _ stored: EncodedRow, endedBy row: EncodedRow, in merged: EncodedRow, on node: NodeID, at wall: WallReading
@@ -135,8 +140,11 @@ package struct Fence: Sendable {
             return true
         }
         guard merged.isDeleted else { return stored.isCutShort(in: merged, at: wall) }
-        return state.roster.isOut(node) && stored.mayBeAlive(at: wall)
-            && stored.fields.shown(UserRecord.expiryName).map { $0.stamp > merged.presence.stamp } == true
+        guard let renewal = stored.fields.shown(UserRecord.expiryName)?.stamp, renewal > merged.presence.stamp else {
+            return false
+        }
+        let isBeforeJoining: Bool = renewal.origin == node && renewal.time.milliseconds <= aloneUntilMilliseconds
+        return (state.roster.isOut(node) || isBeforeJoining) && stored.mayBeAlive(at: wall)
     }
 
     /// Notes a merge of `row` that has changed `stored`.
@@ -186,6 +194,7 @@ package struct Fence: Sendable {
     package mutating func carryOut<Rows: FencedRows>(
         _ request: GCRequest, on rows: inout Rows, at wall: WallReading
     ) throws(Rows.Failure) -> GCAnswer {
+        if state.roster.replicas.count <= 1 { aloneUntilMilliseconds = wall.milliseconds }
         switch request {
         case .amend(let roster, let absences, let versions):
             state.roster.join(roster)
@@ -276,15 +285,16 @@ package struct Fence: Sendable {
     {
         var kept = refused
         var expired: Set<RowKey> = []
-        var hasRemovedLives: Bool = false
+        var needsAnotherWalk: Bool = false
         defer { refused = kept }
         let removed: [RowHeader] = try remove(named, &rows) { [awaited] stored, named in
             let header = stored.header
+            if !header.isDeleted, header.presenceStamp != named.header.presenceStamp { needsAnotherWalk = true }
             let lives: Set<Stamp> = stored.record?.earlierLives ?? []
             guard header.presenceStamp == named.header.presenceStamp,
                 awaited.covers(header) || lives.contains(where: { awaited.covers($0) })
             else { return false }
-            if !lives.isEmpty { hasRemovedLives = true }
+            if !lives.isEmpty { needsAnotherWalk = true }
             if !header.isDeleted, !stored.mayBeAlive(at: wall) { expired.insert(header.key) }
             guard header.isDeleted, kept.count < 2 * Selection.maxCount, stored.bytes.count <= 1_024 else {
                 return true
@@ -292,8 +302,8 @@ package struct Fence: Sendable {
             kept[stored.key] = stored
             return false
         }
-        // The donor may have one of several lives. Another walk must bring it before the floor covers it.
-        if hasRemovedLives { ticket.arrivals += 1 }
+        // The donor has yet to judge a row that has taken in another create, or to send its own one of several lives.
+        if needsAnotherWalk { ticket.arrivals += 1 }
         return .done(removed: removed.map { expired.contains($0.key) ? EncodedRow(naming: $0).header : $0 })
     }
 

@@ -16,6 +16,8 @@ package struct Floor: Hashable, Sendable {
     private(set) var stamps = VersionVector()
     /// See `unknown`.
     private(set) var isUnknown: Bool = false
+    /// See `doubted`.
+    private(set) var isDoubted: Bool = false
 
     /// Stands for the floor of a broadcast's writer. It is empty, but the writer's own may not be.
     package static let unknown: Floor = {
@@ -26,6 +28,13 @@ package struct Floor: Hashable, Sendable {
 
     /// The floor of a replica that has collected nothing.
     package init() {}
+
+    /// This floor of a sender, which does not prove that the sender has applied any delete.
+    var doubted: Floor {
+        var floor: Floor = self
+        floor.isDoubted = true
+        return floor
+    }
 
     /// Whether nothing was collected.
     package var isEmpty: Bool { rounds.isEmpty }

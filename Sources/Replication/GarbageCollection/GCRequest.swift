@@ -24,7 +24,7 @@ package enum GCRequest: Hashable, Sendable {
     /// A whole walk has ended that began at this ticket. Take over the donor's floor.
     case enter(Floor, Fence.Ticket)
 
-    /// The request for a store that is short of disk space. The delete of a small row frees none until its tombstone goes.
+    /// The request for a store whose disk is full. The delete of a small row frees none until its tombstone goes.
     package var withoutRetention: GCRequest {
         switch self {
         case .select(let age): .select(age: min(age, Self.ageWithoutRetention))
