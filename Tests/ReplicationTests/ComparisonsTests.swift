@@ -27,9 +27,9 @@ struct ComparisonsTests {
         compare(1, at: 2)
         track([1, 2], at: 3)
         compare(2, at: 4)
-        #expect(lacking == [] && comparisons.wallMilliseconds == 1)
+        #expect(lacking == [] && comparisons.settledMilliseconds == 1)
         compare(1, at: 5)
-        #expect(comparisons.wallMilliseconds == 4 && comparisons.exitCount == 0)
+        #expect(comparisons.settledMilliseconds == 4 && comparisons.exitCount == 0)
     }
 
     @Test("rows of an uncompared replica may pass through two heirs")
@@ -40,9 +40,9 @@ struct ComparisonsTests {
         compare(1, at: 3)
         #expect(lacking == [2])
         track([1], at: 4)
-        #expect(lacking == [1] && comparisons.wallMilliseconds == Int64.min)
+        #expect(lacking == [1] && comparisons.settledMilliseconds == Int64.min)
         compare(1, at: 5)
-        #expect(lacking == [] && comparisons.wallMilliseconds == 5)
+        #expect(lacking == [] && comparisons.settledMilliseconds == 5)
     }
 
     @Test("too many exits need new comparisons", arguments: [0, 1])
@@ -52,6 +52,24 @@ struct ComparisonsTests {
         for node in nodes { compare(node, at: 1) }
         track([1], at: 2)
         #expect(lacking.count == excess && comparisons.exitCount <= Comparisons.maxExits)
+    }
+
+    @Test("a replica that is replaced before this node hears of it needs new comparisons")
+    mutating func replacedUnseen() {
+        track([1], at: 0)
+        compare(1, at: 1)
+        comparisons.track(
+            peers: [], absent: [NodeID(1)], excused: [NodeID(2)], areVisitors: false,
+            at: EngineInstant.zero + .seconds(2))
+        #expect(lacking == [1])
+    }
+
+    @Test("a corrected clock takes the time of a comparison back")
+    mutating func correctedClock() {
+        track([1], at: 0)
+        compare(1, at: 9)
+        comparisons.capTimes(epoch: -8_998)
+        #expect(comparisons.settledMilliseconds == 2)
     }
 
     @Test("damage voids all comparisons, also one under way")

@@ -8,14 +8,31 @@ extension Script {
     static let turns: [Script] = [
         Script(
             .comparedUntil, nodes: 3, store: .sqlite,
-            "a restarted office is synced and sweeps after one visit of each shop"
+            "a restarted office is synced after one turn, and sweeps in the next"
         ) { world in
             world.leaseRecord()
             world.restartOfficeAlone()
             world.visit(1)
             guard world.awaitedByOffice == [.replica(world.nodes[2].name)], world.officeHasLease else { return false }
             world.visit(2)
-            return world.isSynced(0) && !world.officeHasLease
+            guard world.isSynced(0) else { return false }
+            world.visit(1)
+            return !world.officeHasLease
+        },
+        Script(.sweepProof, nodes: 3, "a renewal wins over a shorter life that its shop has not heard of") { world in
+            world.leaseRecord(milliseconds: 600_000)
+            world.restartOfficeAlone()
+            for (shop, life) in [(1, 1_000), (2, 600_000)] as [(Int, Int64)] {
+                world.apart([shop]) {
+                    world.write(
+                        .update(text: "y", completed: nil), keys: ["things/lease"], on: shop,
+                        timeToLive: .milliseconds(life))
+                }
+                world.run(seconds: 10)
+                world.visit(3 - shop)
+            }
+            world.visit(2)
+            return world.officeHasLease
         },
         Script(.comparedUntil, nodes: 3, "a renewal after a shop's visit survives, and then expires") { world in
             world.leaseRecord(milliseconds: 40_000)
@@ -30,17 +47,17 @@ extension Script {
             for shop in [2, 1] { world.visit(shop) }
             guard world.officeHasLease else { return false }
             world.run(seconds: 40)
-            for shop in [2, 1] { world.visit(shop) }
+            for shop in [2, 1, 2] { world.visit(shop) }
             return !world.officeHasLease
         },
         Script(.comparedUntil, nodes: 3, "a record stays while the slow clock of an absent shop shows it") { world in
             world.leaseRecord()
             world.restartOfficeAlone()
             world.nodes[1].clock.offsetMilliseconds -= 60_000
-            for shop in [1, 2] { world.visit(shop) }
+            for shop in [1, 2, 1] { world.visit(shop) }
             guard world.officeHasLease else { return false }
             world.run(seconds: 60)
-            world.visit(1)
+            for shop in [1, 2] { world.visit(shop) }
             return !world.officeHasLease
         },
         Script(.comparedUntil, nodes: 3, "the rows that an evicted shop has handed to a compared one are awaited") {

@@ -12,6 +12,13 @@ struct Comparisons: Sendable {
         let loneMilliseconds: Int64
         /// This node's roster has every node that the replica waited for.
         let namesAll: Bool
+        /// The replica has the writes of all others up to this wall time, and so knows the expiries that they have set.
+        var informedMilliseconds: Int64 = .max
+        /// All replicas were peers, and this one still is, so it learns of expiries by itself.
+        var isTogether: Bool = false
+
+        /// The replica renews no record that expired before this wall time.
+        var settledMilliseconds: Int64 { isTogether ? wallMilliseconds : min(wallMilliseconds, informedMilliseconds) }
     }
 
     /// The time for which a replica is a peer.
@@ -48,10 +55,11 @@ struct Comparisons: Sendable {
     var exitCount: Int { exits.count }
     var hasAbsent: Bool { entries.values.contains { $0.stay == nil } }
 
-    /// Every write that a replica has made up to this wall time is here.
-    var wallMilliseconds: Int64 {
-        (entries.values.map(\.last) + exits.map(\.last)).map { $0?.wallMilliseconds ?? .min }.min() ?? .max
-    }
+    /// The least such time of all replicas.
+    var settledMilliseconds: Int64 { least(\.settledMilliseconds, besides: nil) }
+
+    /// Every write that the other replicas have made up to this wall time is here.
+    func wallMilliseconds(besides node: NodeID) -> Int64 { least(\.wallMilliseconds, besides: node) }
 
     func has(_ node: NodeID) -> Bool { entries[node] != nil }
 
@@ -71,6 +79,7 @@ struct Comparisons: Sendable {
     mutating func track(
         peers: Set<NodeID>, absent: Set<NodeID>, excused: Set<NodeID>, areVisitors: Bool, at now: EngineInstant
     ) {
+        if excused.subtracting(self.excused).contains(where: { !has($0) }) { noteExit(after: nil, at: now) }
         self.excused = excused
         for node in entries.keys.filter({ !peers.contains($0) && !absent.contains($0) }).sorted() {
             let last: Comparison? = entries.removeValue(forKey: node)?.last
@@ -99,6 +108,14 @@ struct Comparisons: Sendable {
         dropCoveredExits()
     }
 
+    /// Corrects the times from clocks that were ahead. `epoch`: the latest possible wall time at the engines' zero.
+    mutating func capTimes(epoch: Int64) {
+        for (node, entry) in entries {
+            guard let last = entry.last, last.wallMilliseconds > epoch + last.until.wholeMilliseconds else { continue }
+            entries[node]?.last?.wallMilliseconds = epoch + last.until.wholeMilliseconds
+        }
+    }
+
     mutating func forget(_ node: NodeID) { entries[node]?.last = nil }
 
     /// This node may have lost rows that earlier comparisons have brought.
@@ -108,9 +125,17 @@ struct Comparisons: Sendable {
         voidedAt = now
     }
 
+    private func least(_ time: (Comparison) -> Int64, besides node: NodeID?) -> Int64 {
+        var least: Int64 = .max
+        for (other, entry) in entries where other != node { least = min(least, entry.last.map(time) ?? .min) }
+        for exit in exits { least = min(least, exit.last.map(time) ?? .min) }
+        return least
+    }
+
     private static func away(_ comparison: Comparison) -> Comparison {
         var capped: Comparison = comparison
         capped.wallMilliseconds = min(comparison.wallMilliseconds, comparison.loneMilliseconds)
+        capped.isTogether = false
         return capped
     }
 

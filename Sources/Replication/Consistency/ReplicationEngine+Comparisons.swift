@@ -45,7 +45,8 @@ extension ReplicationEngine {
         let wall: Int64 = agreed == nil ? min(time, lone) : time
         let comparison = Comparisons.Comparison(
             until: until, wallMilliseconds: outcome.lacksRoster ? .min : wall, loneMilliseconds: lone,
-            namesAll: outcome.namesAll)
+            namesAll: outcome.namesAll, informedMilliseconds: outcome.isHandedOver ? walk.offeredMilliseconds : .min,
+            isTogether: !comparisons.hasAbsent)
         comparisons.note(comparison, with: node)
     }
 
@@ -64,6 +65,7 @@ extension ReplicationEngine {
     private func visitorsToCompare(at now: EngineInstant) -> [ReplicationPeer] {
         guard isReady, !isLeaving, closure == nil, uses(.comparedUntil) else { return [] }
         let hasAbsent: Bool = comparisons.hasAbsent
+        guard !isLarge || hasAbsent || sweep.nextExpiry != nil else { return [] }
         let provesInTurns: Bool =
             !proof.holds && (hasAbsent || peersMissNodes) && missesOnlyReplicas
             && !peers.contains { table.state($0.nodeID).report.isSynced }

@@ -45,8 +45,11 @@ extension ReplicationEngine {
     /// The replicas that need a comparison before the store's earliest work can be done.
     var awaitedBySweep: Set<NodeID> {
         guard let earliest = sweep.nextExpiry else { return [] }
-        return comparisons.lacking { Self.sweepLimit($0.wallMilliseconds) >= max(earliest, 0) }
+        let unfetched: Set<NodeID> = comparisons.lacking { Self.sweepLimit($0.wallMilliseconds) >= max(earliest, 0) }
             .union(gc.others.ids.filter { !comparisons.has($0) && uses(.sweepProof) })
+        // A second comparison helps only when this node has the writes of all.
+        guard unfetched.isEmpty else { return unfetched }
+        return comparisons.lacking { Self.sweepLimit($0.settledMilliseconds) >= max(earliest, 0) }
     }
 
     /// Returns the time up to which the store is to sweep now, or else the peers to walk with.
@@ -59,6 +62,8 @@ extension ReplicationEngine {
             restSweep()
             return (nil, [])
         }
+        let latest: Int64 = (agreedTime(at: now) ?? gc.wallMilliseconds) + WallReading.allowedSkewMilliseconds
+        comparisons.capTimes(epoch: latest - now.wholeMilliseconds)
         let awaited: Set<NodeID> = awaitedBySweep
         let passTime: Duration = .seconds(5) + .milliseconds(100) * table.count
         let mayWalk: Bool = sweep.due.hasCome(for: earliest, after: passTime * rank, at: now)
@@ -79,7 +84,7 @@ extension ReplicationEngine {
         guard maySweep else { return (nil, []) }
         restSweep()
         sweep.notBefore = now + Self.sweepPause
-        return (Self.sweepLimit(min(time, comparisons.wallMilliseconds)), [])
+        return (Self.sweepLimit(min(time, comparisons.settledMilliseconds)), [])
     }
 
     private mutating func restSweep() {

@@ -163,6 +163,7 @@ extension ReplicationEngine {
         guard isReady else { return }
         for index in waits.entries.indices { waits.entries[index].isGivenUp = true }
         heldHeads = HeldHeads(since: now)
+        comparisons.void(at: now)
         streams.noteAllLost()
         for peer in peers { noteGap(peer.nodeID, at: now) }
     }

@@ -90,10 +90,12 @@ extension ReplicationEngine {
         // These walks prove something of one replica, and its address may have changed hands.
         let isNamed: Bool =
             purpose != .repair || [.sweep, .visit, .token, .confirmation].contains(walks[peer.nodeID]?.reason)
-        return WalkErrand(
+        var errand = WalkErrand(
             purpose: purpose, seniority: copies.seniority, donor: isNamed ? peer.nodeID : nil,
             version: versions.upperBound, mayResume: mayResume(with: peer),
             asksForEdits: walks[peer.nodeID]?.isComparison == true && configuration.awaitsEdits)
+        errand.expectsWholeRoster = peer.versions.upperBound >= ReplicationMessage.deltasVersion
+        return errand
     }
 
     mutating func askCopy(at now: EngineInstant) -> [Effect] {

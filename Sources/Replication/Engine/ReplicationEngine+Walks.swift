@@ -164,7 +164,11 @@ extension ReplicationEngine {
         for peer in begun {
             let isWanted: Bool =
                 wantedComparisons.contains(peer.nodeID) || waits.entries.contains { $0.wait == .caughtUp }
-            walks.update(peer.nodeID) { $0.isComparison = isWanted }
+            let offered: Int64 = isWanted ? comparisons.wallMilliseconds(besides: peer.nodeID) : .min
+            walks.update(peer.nodeID) {
+                $0.isComparison = isWanted
+                $0.offeredMilliseconds = offered
+            }
             walks.update(peer.nodeID) { [edits, head = own.head] in ($0.edits, $0.ownHead) = (edits, head) }
         }
         if request.reason != .copy { stats.startedWalks += begun.count }

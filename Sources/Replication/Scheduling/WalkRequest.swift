@@ -39,7 +39,8 @@ enum WalkReason: Hashable, Sendable, CaseIterable {
         case .round: return outcome.isProof
         case .token: return outcome.isComplete
         case .confirmation: return outcome.isComplete && outcome.isHandedOver
-        case .sweep, .catchUp: return outcome.isComplete && outcome.peerEditLagMilliseconds == 0
+        case .sweep: return Self.catchUp.isServed(by: outcome) && outcome.isHandedOver && !outcome.lacksRoster
+        case .catchUp: return outcome.isComplete && outcome.peerEditLagMilliseconds == 0
         case .visit: return Self.sweep.isServed(by: outcome) && outcome.namesAll
         // Only the peer's next heartbeat tells.
         case .mark: return false

@@ -25,6 +25,8 @@ struct WalkUnderWay: Hashable, Sendable {
     var isComparison: Bool = false
     /// What the peer's wall clock showed at the engines' zero, at least.
     var donorEpoch: Int64?
+    /// The walk offers the peer the writes of all other replicas up to this wall time.
+    var offeredMilliseconds: Int64 = .min
 
     init(of followed: FollowedStream?, for request: WalkRequest, at now: EngineInstant) {
         (reason, rule, purpose) = (request.reason, request.rule, request.purpose)

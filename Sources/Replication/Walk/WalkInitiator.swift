@@ -208,7 +208,8 @@ package struct WalkInitiator: Walk {
     private mutating func end(_ done: WalkMessage.Done) -> WalkTurn {
         (outcome.isPeerSynced, outcome.hasPeerAll) = (done.isSynced, done.hasAll)
         (outcome.isPeerBehind, outcome.hasPeerRoster) = (done.isBehind, done.hasRoster)
-        outcome.namesAll = (done.rosterNamesAll || done.isSynced) && visit.hasTerms && !outcome.lacksRoster
+        if visit.expectsWholeRoster, !done.rosterNamesAll { outcome.lacksRoster = true }
+        outcome.namesAll = done.rosterNamesAll && visit.hasTerms && !outcome.lacksRoster
         outcome.peerEditLagMilliseconds = done.editLagMilliseconds
         if done.hasSkipped { outcome.hasSkipped = true }
         outcome.isBehind = visit.isGuest

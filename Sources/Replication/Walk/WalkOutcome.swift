@@ -12,7 +12,7 @@ package struct WalkOutcome: Hashable, Sendable {
     package var isPeerBehind = false
     /// The donor has stored this side's roster.
     package var hasPeerRoster = false
-    /// This side could not store the donor's roster.
+    /// This side could not store the donor's roster, or the donor says that it may lack nodes.
     var lacksRoster: Bool = false
     /// This side's roster now has every node that the donor waits for.
     var namesAll: Bool = false

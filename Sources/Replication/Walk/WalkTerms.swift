@@ -22,6 +22,8 @@ package struct WalkErrand: Hashable, Sendable {
     let mayResume: Bool
     /// See `WalkTerms.asksForEdits`.
     let asksForEdits: Bool
+    /// Whether the donor knows `WalkMessage.Done.rosterNamesAll`.
+    var expectsWholeRoster: Bool = false
 
     /// By default an ordinary walk.
     package init(

@@ -18,6 +18,8 @@ struct WalkVisit: Sendable {
     /// Whether the donor speaks a version with floors.
     var hasTerms: Bool { errand != nil }
 
+    var expectsWholeRoster: Bool { errand?.expectsWholeRoster == true }
+
     var highestVersion: UInt8 { errand?.version ?? 1 }
 
     /// The next request that ends a whole walk. `mayEnter`: the donor has judged all rows that it was sent.
