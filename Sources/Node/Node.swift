@@ -218,6 +218,9 @@ public final class Node: Sendable {
             configuration.isProved = { [weak self] in self?.parts?.member?.gate.isProved.isSet == true }
             configuration.caughtUpTo = { [weak self] in self?.parts?.member?.gate.caughtUpTo.value ?? 0 }
         }
+        var compaction: Compaction = .standard
+        compaction.retention = settings.database.tombstoneRetention
+        configuration.compaction = { [compaction] in compaction }
         configuration.onCommit = hooks.onCommit
         configuration.onChanges = hooks.onChanges
         configuration.onOutsideChanges = { [logger] in logger.note($0) }

@@ -19,6 +19,7 @@ struct Upkeep: Sendable {
         async let _ = watchDisk()
         async let _ = watchExpiries()
         async let _ = watchRescued()
+        async let _ = findCrowdedRecords()
         async let _ = verifyDerivedData()
         async let _ = mergeSearchIndexes()
         if await SecondTick.next() { await runJobs() }
@@ -107,6 +108,13 @@ struct Upkeep: Sendable {
             guard standsAlone, earliest <= now, store.gc.state.roster.replicas.allSatisfy({ $0.nodeID == store.nodeID })
             else { continue }
             try? await store.sweep(upTo: now)
+        }
+    }
+
+    /// Once after the start, when the node is less busy.
+    private func findCrowdedRecords() async {
+        while (try? await Task.sleep(for: .seconds(60))) != nil {
+            if (try? await store.findCrowdedRecords()) == true { return }
         }
     }
 

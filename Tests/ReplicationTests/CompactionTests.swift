@@ -77,7 +77,6 @@ struct CompactionTests {
                 try #require(parts.reduce(b) { $0.merged(with: $1) } == both, "seed \(seed)")
                 var reader = ByteReader(Array(EncodedRow(a).bytes))
                 try #require(RowCodec.decode(from: &reader).record == a)
-                try #require(a.inVersion4.showsSame(as: a) && !a.inVersion4.hasNotes, "seed \(seed)")
                 let moved: UserRecord = a.restamped {
                     Stamp(time: HybridTime(rawValue: $0.time.rawValue / 2), origin: $0.origin)
                 }
@@ -123,6 +122,22 @@ struct CompactionTests {
         let merged: UserRecord = try #require(later.compacted(upTo: Self.always, .eager)).merged(with: stale)
         #expect(removed.wireVersion == 4 && merged.wireVersion == 5 && merged.tags == StringSet(["b"]))
         #expect(stale.mayLoseElement(in: merged) && !removed.mayLoseElement(in: merged))
+        let other: UserRecord = try Writer(1, at: 5).write(.edit(removing: ["x", "y"]), to: stale)
+        #expect(try #require(other.compacted(upTo: Self.always, .eager)).merged(with: removed).tags == StringSet())
+    }
+
+    @Test(
+        "removals stay for the retention, unless the record is crowded",
+        arguments: [(1, 100, 1_005), (1, 1_100, 5), (3_100, 100, 5)])
+    func retention(living: Int, removed: Int, due: Int) throws {
+        var rule: Compaction = .standard
+        rule.retention = .seconds(1)
+        let changes: FieldChanges = .edit(
+            adding: (0..<living).map { "a\($0)" }, removing: (0..<removed).map { "b\($0)" })
+        let record: UserRecord = try Self.writer(1, at: 5).create(changes)
+        #expect(record.compactionTime(rule) == Int64(due))
+        #expect(record.compacted(upTo: HybridTime(milliseconds: Int64(due - 1)), rule) == nil)
+        #expect(record.compacted(upTo: HybridTime(milliseconds: Int64(due + 1)), rule)?.entryCount == living)
     }
 
     @Test("the queue has a limit, and its time stays until the sweep")
@@ -132,8 +147,9 @@ struct CompactionTests {
         queue.note(record, for: record.key, .eager)
         let later: UserRecord = try Self.writer(1, at: 7).write(.add(1), to: record)
         queue.note(later, for: record.key, .eager)
+        let other: UserRecord = try Self.writer(1, at: 7).create(.edit(removing: ["a", "b"]))
         for number in 0..<CompactionQueue.maxCount {
-            queue.note(later, for: RowKey(.record, ByteString("a/\(number)")), .eager)
+            queue.note(other, for: RowKey(.record, ByteString("a/\(number)")), .eager)
         }
         #expect(queue.due(upTo: 5) == [record.key] && queue.due(upTo: 7).count == CompactionQueue.maxCount)
         let compacted: UserRecord? = queue.compact(later, for: record.key, upTo: 5, .eager)

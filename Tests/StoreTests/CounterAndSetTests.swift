@@ -148,12 +148,26 @@ struct CounterAndSetTests {
         }
         let before: EncodedRow = try await shop.row("tea")
         eventCount.value = 0
-        try await shop.store.sweep(upTo: try #require(shop.store.nextSweep))
+        try await shop.store.sweep(upTo: clock.milliseconds)
         let after: EncodedRow = try await shop.row("tea")
         #expect(before.record?.entryCount == 5 && after.record?.entryCount == 1 && after.version == before.version)
         #expect(eventCount.value == 0 && shop.store.nextSweep == nil)
         try await shop.edit("UPDATE products SET stock = stock + 2")
         #expect(try shop.rows(shown) == ["7|[]"])
+    }
+
+    @Test("a crowded set of version 4 is found and compacted after the upgrade, without a write")
+    func crowdedOldSet() async throws {
+        let shop = try Shop(Shop.mergingLayout())
+        var write: RecordWrite = product(.create, "tea")
+        let removed = StringSet((0..<UserRecord.crowdedEntryCount).map { "\($0)" })
+        write.changes.operations = [(ArraySlice("tags".utf8), .edit(adding: StringSet(), removing: removed))]
+        _ = try await shop.store.write([write])
+        #expect(try await !shop.store.findCrowdedRecords())
+        shop.commonVersion.value = ReplicationMessage.deltasVersion
+        #expect(try await shop.store.findCrowdedRecords())
+        try await shop.store.sweep(upTo: try #require(shop.store.nextSweep))
+        #expect(try await shop.row("tea").record?.entryCount == 1)
     }
 
     @Test("has finds whole elements")

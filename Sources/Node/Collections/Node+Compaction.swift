@@ -15,12 +15,11 @@ extension Node {
     /// Repeats the writes that have found their records full before a sweep could compact them. It fetches the writes of all
     /// replicas first, and so lets the writes compact.
     func retryCompacting(
-        _ asked: [RecordWrite], _ mode: RecordWrite.Mode, after first: [RecordOutcome], for user: UserID?
+        _ asked: [RecordWrite], _ mode: RecordWrite.Mode, _ outcomes: inout [RecordOutcome], for user: UserID?
     )
-        async throws(NodeError) -> [RecordOutcome]
+        async throws(NodeError)
     {
         var writes: [RecordWrite] = asked
-        var outcomes: [RecordOutcome] = first
         for _ in 0..<Self.maxRetryCount {
             var full: [Int] = []
             for index in outcomes.indices {
@@ -55,7 +54,6 @@ extension Node {
                 outcomes = new
             }
         }
-        return outcomes
     }
 
     /// Compacts the record with this id. Returns whether there is one.

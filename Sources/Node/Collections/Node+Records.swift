@@ -105,7 +105,10 @@ extension Node {
         }
         var outcomes: [RecordOutcome] = try result.mapError { NodeError(ofWrite: $0) }.get()
         if outcomes.contains(where: { $0.compactable != nil }) {
-            outcomes = try await retryCompacting(writes, mode, after: outcomes, for: user)
+            do throws(NodeError) { try await retryCompacting(writes, mode, &outcomes, for: user) } catch {
+                // The caller has to learn which of its separate writes are stored.
+                guard mode == .separate else { throw error }
+            }
         }
         noteCrowding(in: outcomes)
         return (outcomes, confirmation)

@@ -11,4 +11,7 @@ package struct Compaction: Hashable, Sendable {
     package var minElementCount: Int?
     /// The same for the shares of counters.
     package var minShareCount: Int?
+    /// A removal is a delete, and stays for so long unless its record is crowded. It has to beat the earlier additions of
+    /// nodes that are no replicas now.
+    package var retention: Duration = .zero
 }

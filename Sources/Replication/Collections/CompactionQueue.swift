@@ -1,7 +1,7 @@
 /// The records that wait for a sweep to compact them. It is in memory only: a record that it lacks enters with its next
 /// change.
 package struct CompactionQueue: Sendable {
-    /// Further records are left out.
+    /// Further records are left out. Crowded ones may take as many places again.
     package static let maxCount: Int = 16_384
 
     /// The wall time that a sweep has to reach for each record.
@@ -13,12 +13,12 @@ package struct CompactionQueue: Sendable {
     /// An empty queue.
     package init() {}
 
-    /// Notes the stored version of a record; `nil`: there is none. A record that waits already keeps its time.
-    package mutating func note(_ record: UserRecord?, for key: RowKey, _ compaction: @autoclosure () -> Compaction) {
-        // The first note changes a record's `ETag`, so only a client's write adds it.
-        guard let record, record.hasNotes, record.isWorthCompacting(compaction()) else { return remove(key) }
-        guard times[key] == nil, times.count < Self.maxCount else { return }
-        let time: Int64 = record.latestStamp.time.milliseconds
+    /// Notes the stored version of a record; `nil`: there is none.
+    package mutating func note(_ record: UserRecord?, for key: RowKey, _ compaction: Compaction) {
+        guard let record, let time = record.compactionTime(compaction) else { return remove(key) }
+        guard times[key] != time else { return }
+        remove(key)
+        guard times.count < (record.isCrowded ? 2 : 1) * Self.maxCount else { return }
         times[key] = time
         earliest = min(earliest ?? time, time)
     }
@@ -33,14 +33,12 @@ package struct CompactionQueue: Sendable {
     )
         -> UserRecord?
     {
-        remove(key)
-        guard let record else { return nil }
-        let time = HybridTime(milliseconds: milliseconds, counter: .max)
-        if record.isWorthCompacting(compaction, upTo: time), let new = record.compacted(upTo: time, compaction) {
-            return new
+        guard let record, record.compactionTime(compaction) ?? .max <= milliseconds else {
+            note(record, for: key, compaction)
+            return nil
         }
-        if record.latestStamp.time > time { note(record, for: key, compaction) }
-        return nil
+        remove(key)
+        return record.compacted(upTo: HybridTime(milliseconds: milliseconds, counter: .max), compaction)
     }
 
     /// Updates `earliest`. Call this once for each transaction.

@@ -18,7 +18,10 @@ struct DroppedEntries {
 
     func contains(_ entry: Field) -> Bool {
         guard entry.stamp.time <= latest else { return false }
-        if entry.isElement { return cuts(entry, of: entry.stamp.origin) || cuts(entry, of: nil) }
+        // A stale removal does no harm, and an unseen one has to count.
+        if entry.isElement {
+            return cuts(entry, of: entry.stamp.origin) || entry.value != .null && cuts(entry, of: nil)
+        }
         let replacement: EntryNote
         if let note = EntryNote(entry), note.kind == .seen {
             replacement = EntryNote(.cut, note.field, note.node)

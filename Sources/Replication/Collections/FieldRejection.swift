@@ -26,7 +26,7 @@ package struct FieldRejection: Error, Hashable, Sendable {
     package let name: ArraySlice<UInt8>
     /// What is wrong with it.
     package let cause: Cause
-    /// The record, if it is full and a compaction would drop some of its entries.
+    /// The record, if it is full and would take the write after a compaction.
     package var compactable: RowKey?
 
     /// See the properties.

@@ -131,10 +131,17 @@ extension RecordWriter {
         guard !changes.values.isEmpty || !changes.operations.isEmpty else { return (.unchanged(living), nil) }
         let stamp: Stamp = try stamp(after: record.latestStamp.time)
         let terms: WriteTerms = terms(for: write.key)
-        let start: UserRecord = write.compactsUpTo.flatMap { record.compacted(upTo: $0, terms.compaction) } ?? record
+        func compacted(upTo time: HybridTime) -> UserRecord? {
+            terms.compaction == .off ? nil : record.compacted(upTo: time, .eager)
+        }
+        let start: UserRecord = write.compactsUpTo.flatMap(compacted) ?? record
         func full(_ cause: FieldRejection) -> RecordOutcome {
             var rejection: FieldRejection = cause
-            if terms.compaction != .off, start.hasNeedlessEntries { rejection.compactable = record.key }
+            if let fitting = try? compacted(upTo: record.latestStamp.time)?.applying(changes, at: stamp, terms),
+                write.sizeRejection(from: record, to: fitting) == nil
+            {
+                rejection.compactable = record.key
+            }
             return .rejected(rejection)
         }
         let new: UserRecord?

@@ -2,6 +2,14 @@ internal import Transport
 
 /// Drops the entries that no longer count, and leaves notes that keep stale copies of them out. See DESIGN.md, "Compaction".
 extension UserRecord {
+    /// A record with so many entries is crowded.
+    package static let crowdedEntryCount: Int = maxWrittenEntryCount / 4
+
+    var isCrowded: Bool { entryCount >= Self.crowdedEntryCount }
+
+    /// Whether a sweep looks at the record. Its first note changes its `ETag`, so that mostly comes with a client's write.
+    package var isCompactedBySweep: Bool { (hasNotes || isCrowded) && !isDeleted }
+
     /// Whether the record has the form of version 5.
     package var hasNotes: Bool { entries.last?.isNote == true }
 
@@ -20,25 +28,9 @@ extension UserRecord {
             UserRecord(key: key, presence: presence, since: since, validFields: fields, entries: shown, marks: marks))
     }
 
-    /// The same values without notes, for readers that merge nothing. The sums of a counter become the share of writer 0.
-    package var inVersion4: UserRecord {
-        guard hasNotes else { return self }
-        let names: Set<ArraySlice<UInt8>> = Set(
-            notes.filter { $0.entryKind == .share }.map { $0.fieldName.dropFirst() })
-        let shares: [Field] = names.map { (name: ArraySlice<UInt8>) -> Field in
-            Field(
-                name: EntryKind.share.name(name, ArraySlice(repeating: 0, count: 8)),
-                value: FieldValue(.integer(summedContribution(to: name, base: fields.shown(name)))),
-                stamp: sums(of: name).latestStamp, life: life)
-        }
-        return UserRecord(
-            key: key, presence: presence, since: since, fields: fields, entries: shares + entries[..<entryCount],
-            marks: marks)
-    }
-
     /// Whether this version has the writes of `old`, and differs only by a compaction.
     package func isCompaction(of old: UserRecord) -> Bool {
-        guard hasNotes, old.hasNotes, latestStamp == old.latestStamp else { return false }
+        guard hasNotes, latestStamp == old.latestStamp else { return false }
         return Set(old.entries).isSuperset(of: entries.filter { !$0.dropsEntries }) && lastingBytes == old.lastingBytes
     }
 
@@ -96,24 +88,35 @@ extension UserRecord {
 
     // MARK: Compaction
 
-    /// A cut lists the elements that stay, so a third of all has to go.
-    func isWorthCompacting(_ compaction: Compaction, upTo time: HybridTime = HybridTime(rawValue: .max)) -> Bool {
-        guard !isDeleted else { return false }
-        if let least = compaction.minShareCount, closedShares(upTo: time).count >= least { return true }
-        guard let least = compaction.minElementCount, entries.count > least else { return false }
-        return needlessElements(upTo: time).count >= max(least, entries.count { $0.isElement } / 3)
+    /// The wall time that a sweep has to reach before a compaction pays; `nil`: it does not pay.
+    func compactionTime(_ compaction: Compaction) -> Int64? {
+        guard isCompactedBySweep else { return nil }
+        var times: [Int64] = []
+        if let least = compaction.minShareCount {
+            times += closedShares.map { $0.at.milliseconds }.sorted().dropFirst(least - 1).prefix(1)
+        }
+        if var least = compaction.minElementCount, entries.count > least {
+            let needless: [Field] = needlessElements(upTo: latestStamp.time)
+            // A cut lists the elements that stay, so a third of all has to go, unless the record is nearly full.
+            if entryCount < 3 * Self.crowdedEntryCount {
+                least = max(least, (entries.count { $0.isElement } - needless.count) / 2)
+            }
+            let age: Int64 = retainedMilliseconds(compaction)
+            times += needless.map { $0.stamp.time.milliseconds + age }.sorted().dropFirst(least - 1).prefix(1)
+        }
+        return times.min()
     }
 
-    /// Whether a compaction can drop any entry.
-    var hasNeedlessEntries: Bool {
-        !needlessElements(upTo: latestStamp.time).isEmpty || !closedShares(upTo: latestStamp.time).isEmpty
+    private func retainedMilliseconds(_ compaction: Compaction) -> Int64 {
+        isCrowded ? 0 : Int64(min(compaction.retention / Duration.milliseconds(1), Double(Stamp.maxMilliseconds)))
     }
 
     /// The record without its needless entries up to `time`; `nil`: it has none. It must have all that any replica has
     /// written up to then.
     package func compacted(upTo time: HybridTime, _ compaction: Compaction) -> UserRecord? {
+        let aged = HybridTime(milliseconds: time.milliseconds - retainedMilliseconds(compaction), counter: time.counter)
         let added: [Field] =
-            (compaction.minElementCount == nil ? [] : cuts(upTo: time))
+            (compaction.minElementCount == nil ? [] : cuts(upTo: aged))
             + (compaction.minShareCount == nil ? [] : sums(upTo: time))
         guard !added.isEmpty else { return nil }
         let new = UserRecord(
@@ -162,20 +165,29 @@ extension UserRecord {
         return added
     }
 
-    /// The temporary shares whose node has begun a later one by `time`. Nobody adds to them again.
-    private func closedShares(upTo time: HybridTime) -> [Field] {
-        let shares: [Field] = entries.filter { $0.isTemporaryShare && $0.stamp.time <= time }
-        return Dictionary(grouping: shares) { EntryNote(.sum, $0.fieldName, $0.stamp.origin) }.values.flatMap {
-            (own: [Field]) -> [Field] in
-            // A restamp may make the times within one millisecond equal.
-            let last: Int64 = own.reduce(0) { max($0, $1.stamp.time.milliseconds) }
-            return own.filter { $0.stamp.time.milliseconds < last }
+    /// The temporary shares whose node has a later one, each with the time of that. Nobody adds to them again.
+    private var closedShares: [(share: Field, at: HybridTime)] {
+        var next: [EntryNote: HybridTime] = [:]
+        var closed: [(share: Field, at: HybridTime)] = []
+        for share in entries.filter({ $0.isTemporaryShare }).sorted(by: { $0.stamp > $1.stamp }) {
+            let sum = EntryNote(.sum, share.fieldName, share.stamp.origin)
+            guard let later = next.updateValue(share.stamp.time, forKey: sum) else { continue }
+            // A restamp may make the times within one millisecond equal, so such shares close together.
+            if later.milliseconds > share.stamp.time.milliseconds {
+                closed.append((share, later))
+            } else if let twin = closed.last(where: {
+                $0.share.stamp == Stamp(time: later, origin: share.stamp.origin) && $0.share.fieldName == sum.field
+            }) {
+                closed.append((share, twin.at))
+            }
         }
+        return closed
     }
 
     /// The total follows from the stamp, so nodes that compact at once agree.
     private func sums(upTo time: HybridTime) -> [Field] {
-        let groups: [Field: [Field]] = Dictionary(grouping: closedShares(upTo: time)) {
+        let closed: [Field] = closedShares.filter { $0.at <= time }.map { $0.share }
+        let groups: [Field: [Field]] = Dictionary(grouping: closed) {
             EntryNote(.sum, $0.fieldName, $0.stamp.origin).entry(stamp: .least, life: $0.life)
         }
         return groups.map { (sum: Field, shares: [Field]) -> Field in

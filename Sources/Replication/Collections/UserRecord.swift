@@ -1,7 +1,7 @@
 internal import Transport
 
 /// A record of a collection, as replicas exchange it. It describes itself, so a node needs no declaration to merge it.
-/// A lattice under `merged(with:)`; see DESIGN.md, "Records".
+/// A lattice under `merged(with:)`; see DESIGN.md, "Records", and "Compaction" for the exceptions.
 ///
 /// An immutable class, since a write hands its record on dozens of times.
 package final class UserRecord: Hashable, Sendable {

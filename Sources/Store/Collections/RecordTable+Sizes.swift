@@ -10,6 +10,8 @@ extension RecordTable {
         var lastID: Int64 = .min
         /// The greatest id at the first step. Later records are left out, so the pass ends under any load.
         var endID: Int64?
+        /// The crowded records of the last read, of any collection.
+        var crowded: [RowKey] = []
 
         var isDone: Bool { lastID == endID }
     }
@@ -39,11 +41,12 @@ extension RecordTable {
     /// The pass after one more read.
     static func advance(_ start: SizePass, _ connection: borrowing Connection) throws(StoreError) -> SizePass {
         var pass: SizePass = start
+        pass.crowded = []
         if pass.endID == nil { pass.endID = try connection.integer("SELECT max(id) FROM acs_records") }
         let endID: Int64 = pass.endID ?? 0
         let rows: Statement = try Statement(
             """
-            SELECT \(sizeColumns), id, substr(extern_id, 1, instr(extern_id, '/') - 1) FROM acs_records
+            SELECT \(sizeColumns), id, substr(extern_id, 1, instr(extern_id, '/') - 1), extern_id FROM acs_records
               WHERE id > ?1 AND id <= ?2 ORDER BY id
             """, on: connection)
         try rows.bind([pass.lastID, endID])
@@ -51,6 +54,9 @@ extension RecordTable {
         while try rows.step() {
             let (bytes, entryCount, name): (Int, Int, String) = (Int(rows.integer(0)), rows.entryCount(1), rows.text(3))
             pass.sizes[name]?.addRecord(bytes: bytes, entryCount: entryCount)
+            if entryCount >= CollectionSize.crowdedEntryCount {
+                pass.crowded.append(RowKey(.record, ByteString(rows.text(4))))
+            }
             pass.lastID = rows.integer(2)
             (readCount, readBytes) = (readCount + 1, readBytes + bytes)
             guard readCount < sizeStep.recordCount, readBytes < sizeStep.bytes else { return pass }

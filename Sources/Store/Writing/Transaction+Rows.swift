@@ -240,8 +240,10 @@ extension Transaction {
             TreeIndex.Entry(digest: state.cluster.hasher.digest(row.encoded), reference: row.reference)
         }
         changes.tree.append(RowChange(old: old.map(entry), new: new.map(entry)))
-        if new?.encoded.hasNotes == true || old?.encoded.hasNotes == true, let key = (new ?? old)?.encoded.key {
-            context.compactions.note(new?.encoded.record, for: key, context.configuration.compaction())
+        if new?.encoded.record?.isCompactedBySweep == true || old?.encoded.hasNotes == true,
+            let key = (new ?? old)?.encoded.key
+        {
+            context.compactions.note(new?.encoded.record, for: key, compaction)
         }
     }
 

@@ -62,7 +62,7 @@ package struct MemoryReplica: Replica, Sendable {
         set {
             (rows[key.text], recordVersion) = (newValue, max(recordVersion, newValue?.record?.wireVersion ?? 0))
             if key.kind == .record { expiries[key] = newValue?.record?.expiresAtMilliseconds }
-            let compaction: Compaction = knowledge.compaction
+            let compaction: Compaction = terms.compaction
             compactions.note(newValue?.record, for: key, compaction)
         }
     }

@@ -141,6 +141,7 @@ extension World {
     /// Random clients make few entries.
     private var compaction: Compaction {
         var rule: Compaction = options.faults.sets > 0 ? .eager : .standard
+        rule.retention = tombstoneRetention ?? .zero
         if options.without.contains(.setCompaction) { rule.minElementCount = nil }
         if options.without.contains(.shareHandoff) { rule.minShareCount = nil }
         return rule

@@ -1,0 +1,25 @@
+internal import ACSReplication
+
+extension Store {
+    /// Reads all records, and has the sweep compact the crowded ones. A full record may never change again, and so would
+    /// not enter the `CompactionQueue`. Returns `false` if the replicas do not admit compaction yet.
+    package func findCrowdedRecords() async throws(StoreError) -> Bool {
+        guard recordVersion >= ReplicationMessage.livesVersion else { return true }
+        guard try await chore({ $0.state.admits(ReplicationMessage.deltasVersion, $0.context) }) else { return false }
+        var pass = RecordTable.SizePass(sizes: [:])
+        while !pass.isDone, !Task.isCancelled {
+            let began: ContinuousClock.Instant = .now
+            pass = try await readers.read(.walk) { [pass] (reader) throws(StoreError) in
+                try RecordTable.advance(pass, reader.connection)
+            }
+            for key in pass.crowded {
+                try await write { (transaction) throws(StoreError) in
+                    let record: UserRecord? = try transaction.row(key)?.encoded.record
+                    transaction.context.compactions.note(record, for: key, transaction.compaction)
+                }
+            }
+            if !pass.isDone { try? await Pace.rest(since: began) }
+        }
+        return true
+    }
+}
