@@ -47,14 +47,17 @@ def test_a_full_set_waits_for_an_absent_replica_and_keeps_its_writes() -> None:
         assert stored_bytes(second) < 1_000
 
 
-def test_a_single_node_compacts_unnoticed(tmp_path: pathlib.Path) -> None:
+@pytest.mark.parametrize("stands_alone", [True, pytest.param(False, marks=pytest.mark.exhaustive)])
+def test_a_single_node_compacts_unnoticed(tmp_path: pathlib.Path, stands_alone: bool) -> None:
     node = Node(tmp_path, "alone")
-    del node.settings["cluster"]
+    if stands_alone:
+        del node.settings["cluster"], node.settings["node"]["transport"]
     node.settings.update(DECLARATIONS)
     names = [f"guest-{number:03}" for number in range(200)]
     node.settings["node"]["database"]["tombstone_retention"] = "1s"
     with node, node.running():
-        await_settled([node])
+        if not stands_alone:
+            await_settled([node])
         edit(node, "$add", names)
         _, headers, _ = node.exchange("PATCH", SHOP, {"guests": {"$remove": names[1:]}})
         eventually("the set is compacted", lambda: stored_bytes(node) < 1_000)

@@ -11,7 +11,7 @@ from harness.nodes import PATIENCE_SECONDS, require
 
 from .hosts import TARGETS, Host
 from .ideal import Change
-from .merging import begins
+from .merging import COMPACTED_REMOVALS, begins
 from .records import EMPTY, TEXTS, Key, fields, keys_of, now
 from .rights import GUARDED, OWNERS, TEAMS, USERS
 from .steps import Refused, Skipped, Turn, step
@@ -152,6 +152,19 @@ def put(turn: Turn) -> None:
 @step("PATCH /api/{name}/{id}", weight=12)
 def patch(turn: Turn) -> None:
     carry_out(turn, plan_patch(turn))
+
+
+def edit_tags(turn: Turn, tags: list[str], adds: bool) -> None:
+    body = {"tags": {"$add" if adds else "$remove": tags}}
+    change = change_of(turn, {})
+    change.elements = dict.fromkeys(tags, adds)
+    carry_out(turn, Plan("PATCH", turn.path, body, write_statuses(turn, body, creates=False), change))
+
+
+@step("PATCH /api/{name}/{id}")
+def remove_many(turn: Turn) -> None:
+    """So many removals that a sweep compacts the set after the retention."""
+    edit_tags(turn, [turn.pick(TAGS), *map(str, range(COMPACTED_REMOVALS + 1))], adds=False)
 
 
 @step("DELETE /api/{name}/{id}", weight=3)
