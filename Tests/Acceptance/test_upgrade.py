@@ -10,7 +10,7 @@ Deltas and compaction begin with the last upgrade, and the old release then refu
 
 After a failure the nodes' logs and databases stay in the directory that the output names.
 """
-import base64, contextlib, os, pathlib, shutil, sqlite3, subprocess, tempfile, time
+import base64, contextlib, json, os, pathlib, shutil, sqlite3, subprocess, tempfile, time
 
 import pytest
 from harness.writers import Clients
@@ -123,9 +123,22 @@ class Upgrade:
         with self.clients:
             self.await_writes(self.nodes)
             node.stop()
+        self.write_standalone(node)
+        with self.clients:
             node.start(self.old)
             node.await_synced()
         self.prove(f"{node.name} has gone back to the old release")
+
+    def write_standalone(self, node: Node) -> None:
+        """A member's file keeps the old format even without its cluster."""
+        alone = {name: node.settings["node"][name] for name in ["http", "database"]}
+        node.start(self.new, json.dumps({"node": alone, "collections": node.settings["collections"]}))
+        node.await_state("ready")
+        require(not node.info()["cluster_mode"], f"{node.name} does not run standalone")
+        node.ask("PUT", "/api/pages/alone", {})
+        node.ask("PATCH", "/api/pages/alone", VISIT)
+        node.stop()
+        require(file_format(node.database) == 8, "a standalone start has locked out the old members")
 
     def bytes_of_increment(self, tally: TallyClient) -> float:
         """What the second node receives or fetches for an increment on the first one."""

@@ -37,6 +37,17 @@ extension Script {
             }
             return true
         },
+        Script(.commonVersion, nodes: 3, "version 5 pauses for an old node that joins before its first record") {
+            world in
+            world.found(0..<2)
+            let hasBegun: Bool = world.reach(within: .seconds(20)) { $0.hasDeltasVersion(0) }
+            guard hasBegun else { return false }
+            world.restart(2, speaking: 1...4)
+            world.run(seconds: 15)
+            guard world.isSynced(2) else { return false }
+            world.leave(2)
+            return world.holds(seconds: 60) { !$0.hasDeltasVersion(0) && !$0.hasDeltasVersion(1) }
+        },
     ]
 }
 

@@ -1,4 +1,5 @@
 internal import ACSReplication
+internal import Transport
 
 /// What the writer knows of its file. A transaction changes a copy, and its commit makes that copy the writer's.
 struct WriterState {
@@ -24,7 +25,11 @@ struct WriterState {
 
     /// Whether the node may write a record of this `wireVersion`.
     func admits(_ version: UInt8, _ context: WriterContext) -> Bool {
-        recordVersion >= version || context.configuration.commonVersion() >= version
+        if recordVersion >= version { return true }
+        guard context.configuration.commonVersion() >= version else { return false }
+        // No write needs a version above 4. So a member's file waits for its replicas even while it runs standalone.
+        return version <= ReplicationMessage.livesVersion || fence.state.commonVersion >= version
+            || fence.state.roster.replicas.allSatisfy { $0.nodeID == context.nodeID }
     }
 
     /// Whether edits have waited for the admission of records, and that has come.

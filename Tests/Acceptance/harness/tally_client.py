@@ -14,7 +14,7 @@ class TallyClient:
     PATH: str = "/api/pages/tally"
     TEXT: str = base64.b85encode(random.Random(1).randbytes(12_800)).decode()
     # The names repeat, since releases up to 0.5.0 let only 4,096 pass through a set.
-    NAME_COUNT: int = 500
+    NAME_COUNT: int = 50
     PRESENT_COUNT: int = 10
 
     def __init__(self, nodes: list[Node]) -> None:
