@@ -15,9 +15,18 @@ extension Reader {
     }
 }
 
+extension Transaction {
+    func maySendDelta(of row: EncodedRow) -> Bool {
+        ReplacedRegisters.concerns(row) && context.configuration.place != nil
+            && admits(ReplicationMessage.deltasVersion)
+    }
+}
+
 extension WriterContext {
     /// Call this before the commit, since a reader may see its result at once.
     func note(_ version: EncodedRow, replacedBy result: EncodedRow) {
-        if ReplacedRegisters.concerns(version) { replaced.update { $0.note(version, replacedBy: result) } }
+        if ReplacedRegisters.concerns(version), configuration.place != nil {
+            replaced.update { $0.note(version, replacedBy: result) }
+        }
     }
 }

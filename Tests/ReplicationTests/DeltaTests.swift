@@ -174,5 +174,11 @@ struct DeltaTests {
             #expect(copy.wireVersion == 4 && copy.showsSame(as: record) && followed.showsSame(as: record), "\(step)")
         }
         #expect(record.notes.contains { $0.entryKind == .share })
+        let late = EncodedRow(try Writer(3, at: 200).write(.name("late"), to: base))
+        let joined: EncodedRow = EncodedRow(record).merged(with: late)
+        #expect(joined.joinsSums(of: late, and: EncodedRow(record)) && !joined.joinsSums(of: late, and: joined))
+        #expect(joined.record.map { followed.merged(with: $0.forListeners).name } == "late")
+        let renewed: UserRecord = try Writer(3, at: 300).create(.stock(1), over: record)
+        #expect(followed.merged(with: renewed).showsSame(as: renewed))
     }
 }

@@ -68,7 +68,7 @@ extension Transaction {
             try rescue(old)
         }
         try write(merged, over: old, from: header.latestStamp.origin)
-        if isWritten { changes.local.append(merged) }
+        if isWritten || merged.joinsSums(of: old?.encoded, and: theirs) { changes.local.append(merged) }
         return .news(over: stored?.latestStamp)
     }
 
@@ -180,7 +180,7 @@ extension Transaction {
             changes.ended.append(old)
         }
         if broadcasts {
-            let sent: EncodedRow = row.withDelta(from: old?.encoded)
+            let sent: EncodedRow = maySendDelta(of: row) ? row.withDelta(from: old?.encoded) : row
             changes.local.append(changes.packsRows ? sent.packed : sent)
         }
         return reference

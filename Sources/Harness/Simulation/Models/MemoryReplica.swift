@@ -312,7 +312,7 @@ package struct MemoryReplica: Replica, Sendable {
             {
                 rescued[old.key] = old.record
             }
-            if isWritten { writtenByMerges.append(merged) }
+            if isWritten || merged.joinsSums(of: old, and: theirs) { writtenByMerges.append(merged) }
             put(merged)
         }
         return outcome
