@@ -101,15 +101,15 @@ struct DeltaTests {
 
     @Test("a lost delta costs two whole messages, however many follow it")
     mutating func loss() throws {
-        let written: [EncodedRow] = try rows((0..<20).map { .edit(adding: ["new-\($0)"]) })
+        let written: [EncodedRow] = try rows((0..<80).map { .edit(adding: ["new-\($0)"]) })
         let all: [ChangesForms] = messages(written)
-        for message in all[1..<19] { try receiver.take([message.deltas]) }
+        for message in all[1..<79] { try receiver.take([message.deltas]) }
         #expect(receiver.pulled == [2] && receiver.merged == [] && receiver.held == 0)
         try receiver.carryOut(receiver.engine.advance(to: milliseconds(100)))
-        try receiver.take([all[1].whole, all[19].deltas])
+        try receiver.take([all[1].whole, all[79].deltas])
         #expect(receiver.stored == written.last && receiver.held == 0)
         try receiver.take([all[0].whole])
-        #expect(receiver.pulled == [2, 1] && receiver.held == 20)
+        #expect(receiver.pulled == [2, 1] && receiver.held == 80)
     }
 
     @Test("no row of a message is merged or held before all are rebuilt")

@@ -62,7 +62,7 @@ struct DeltaInbox: Sendable {
         for item in waiting {
             if case .changes(let changes) = item.message { rows += changes.rows }
             if let message = item.deltas {
-                guard bytes < Rebuilding.maxRowBytes else { break }
+                guard bytes < Rebuilding.maxRowBytes, deltas.count < Rebuilding.maxCount else { break }
                 deltas += message.deltas
                 rows += message.changes.rows
                 bytes += message.rowBytes
@@ -80,8 +80,9 @@ struct DeltaInbox: Sendable {
 
     // MARK: Messages that have failed
 
+    func canPark(_ item: Item) -> Bool { parkedBytes + item.cost <= Self.maxParkedBytes }
+
     mutating func park(_ item: Item) {
-        guard parkedBytes + item.cost <= Self.maxParkedBytes else { return }
         parked.append(item)
         parkedKeys.formUnion(item.failedKeys)
     }
@@ -94,13 +95,9 @@ struct DeltaInbox: Sendable {
         parked.filter { $0.pulledAt.map(counts) == true && $0.deltas?.changes.stream == stream }.flatMap(\.failedKeys)
     }
 
-    /// The numbers without those of messages that have been here for less than `patience`.
-    func lacking(_ ranges: [ClosedRange<UInt64>], of stream: StreamID, patience: Duration, at now: EngineInstant)
-        -> [ClosedRange<UInt64>]
-    {
-        guard !isEmpty else { return ranges }
+    /// The numbers of the messages that have been here for less than `patience`.
+    func numbers(from origin: NodeID, patience: Duration, at now: EngineInstant) -> Set<UInt64> {
         let recent: [DeltaMessage] = (parked + waiting).filter { now - $0.time < patience }.compactMap(\.deltas)
-        let here: Set<UInt64> = Set(recent.filter { $0.changes.stream == stream }.map(\.changes.sequence))
-        return ranges.joined().filter { !here.contains($0) }.map { $0...$0 }
+        return Set(recent.filter { $0.changes.stream.origin == origin }.map(\.changes.sequence))
     }
 }

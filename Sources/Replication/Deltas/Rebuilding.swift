@@ -2,6 +2,8 @@
 package struct Rebuilding: Hashable, Sendable {
     /// A request ends with the message that brings its rows to this size.
     static let maxRowBytes: Int = 2 << 20
+    /// The same for its deltas. Those of one record take quadratic time.
+    static let maxCount: Int = 256
     /// A forged delta may understate its size, so the work has a limit of its own.
     private static let maxReadBytes: Int = 4 * maxRowBytes
 

@@ -42,13 +42,14 @@ extension ReplicationEngine {
     }
 
     /// Pulls the whole message at once, unless a pull for its records is under way: the delta will then fit on that answer.
-    /// The messages that fail even so are pulled together.
+    /// The messages that fail even so are pulled together. A node in its first sync lacks many records, and leaves them to that.
     private mutating func park(
         _ failed: DeltaInbox.Item, _ changes: ReplicationMessage.Changes, failedKeys: Set<RowKey>, at now: EngineInstant
     ) -> [Effect] {
         let isFirstFailure: Bool = failed.failedKeys.isEmpty
         guard !isFirstFailure || discard(changes, at: now), !streams.has(changes.sequence, of: changes.stream),
-            streams[changes.stream.origin]?.start == changes.stream.start, let writer = table[changes.stream.origin]
+            streams[changes.stream.origin]?.start == changes.stream.start, let writer = table[changes.stream.origin],
+            inbox.canPark(failed)
         else { return [] }
         var item: DeltaInbox.Item = failed
         item.failedKeys = failedKeys
@@ -57,7 +58,9 @@ extension ReplicationEngine {
         let coming: [RowKey] = inbox.pulledKeys(of: changes.stream) {
             now - $0 < timeout && (isFirstFailure || $0 < now)
         }
-        guard item.pulledAt == nil, configuration.maxPulls > 0, !failedKeys.isSubset(of: coming) else { return [] }
+        guard isReady, item.pulledAt == nil, configuration.maxPulls > 0, !failedKeys.isSubset(of: coming) else {
+            return []
+        }
         item.pulledAt = now
         return [pull([changes.sequence...changes.sequence], of: changes.stream, from: writer)]
     }

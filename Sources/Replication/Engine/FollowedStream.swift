@@ -148,11 +148,19 @@ struct FollowedStream: Hashable, Sendable {
 
     /// Asks for the missing numbers if one pull can bring them all, at most `limit` times in a row; `nil`: a walk has
     /// to repair the hole. `timeout`: how long the answer may take.
-    mutating func takePull(limit: Int, timeout: Duration, at now: EngineInstant) -> PullStep? {
-        guard
-            let missing = window.missing(limit: ReplicationMessage.Pull.maxNumbers, heardEnd: heardEnd),
-            !missing.isEmpty
-        else { return nil }
+    /// `parked`: numbers that may yet arrive without a pull; see `DeltaInbox`.
+    mutating func takePull(without parked: Set<UInt64>, limit: Int, timeout: Duration, at now: EngineInstant)
+        -> PullStep?
+    {
+        let most: Int = ReplicationMessage.Pull.maxNumbers
+        guard var missing = window.missing(limit: most + parked.count, heardEnd: heardEnd), !missing.isEmpty else {
+            return nil
+        }
+        if !parked.isEmpty {
+            missing = missing.joined().filter { !parked.contains($0) }.map { $0...$0 }
+            guard !missing.isEmpty else { return .wait(until: now + timeout) }
+            guard missing.count <= most else { return nil }
+        }
         guard now >= nextPull else { return .wait(until: nextPull) }
         guard pulls < limit else { return nil }
         pulls += 1

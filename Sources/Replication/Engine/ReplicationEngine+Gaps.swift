@@ -41,17 +41,18 @@ extension ReplicationEngine {
     /// The timer of a hole has run out: sends a pull, or asks for a walk.
     private mutating func advanceGap(_ node: NodeID, since: EngineInstant, at now: EngineInstant) -> Effect? {
         guard let peer = table[node] else { return nil }
+        let parked: Set<UInt64> = inbox.numbers(from: node, patience: configuration.pullTimeout, at: now)
         let step =
             walks.isWalking(node)
             ? nil
             : streams.update(node) {
-                $0.takePull(limit: configuration.maxPulls, timeout: configuration.pullTimeout, at: now)
+                $0.takePull(without: parked, limit: configuration.maxPulls, timeout: configuration.pullTimeout, at: now)
             } ?? nil
         switch step {
         case .wait(let instant): table.setTimer(node, at: instant)
         case .ask(let ranges):
             table.setTimer(node, at: now + configuration.pullTimeout)
-            return ask(peer, for: ranges, at: now)
+            return ask(peer, for: ranges)
         case nil:
             // Only other peers tell of later changes, and pulls from the origin have brought none.
             if streams.update(node, { $0.forgetHeard() }) == true {
@@ -65,14 +66,11 @@ extension ReplicationEngine {
         return nil
     }
 
-    private mutating func ask(_ peer: ReplicationPeer, for ranges: [ClosedRange<UInt64>], at now: EngineInstant)
+    private mutating func ask(_ peer: ReplicationPeer, for ranges: [ClosedRange<UInt64>])
         -> Effect?
     {
         guard let followed = streams[peer.nodeID] else { return nil }
-        let stream = StreamID(origin: peer.nodeID, start: followed.start)
-        let lacking: [ClosedRange<UInt64>] = inbox.lacking(
-            ranges, of: stream, patience: configuration.pullTimeout, at: now)
-        return lacking.isEmpty ? nil : pull(lacking, of: stream, from: peer)
+        return pull(ranges, of: StreamID(origin: peer.nodeID, start: followed.start), from: peer)
     }
 
     mutating func pull(_ ranges: [ClosedRange<UInt64>], of stream: StreamID, from peer: ReplicationPeer) -> Effect {
