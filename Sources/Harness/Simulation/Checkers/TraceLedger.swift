@@ -110,6 +110,12 @@ extension World {
             return .forgottenWrite
         }
         if let excuse = graveyard.excuse(for: key, life: text.life) { return excuse }
+        // Beyond the retention, nobody can tell this text from a deleted one. Some node must have rescued it then.
+        if graveyard.rounds.contains(where: { text.stamp.time <= $0.floor.time }),
+            lives.rescued[key]?.contains(where: { $0.fields.shown(Things.text) == text }) == true
+        {
+            return .rescued
+        }
         if nodes.contains(where: { $0.rescued.contains(conflict) }) { return .rescued }
         return graveyard.hasEnded(key, text.life) && (graveyard.expectsGuests || hasShortRetention)
             ? .collectedDelete : nil
