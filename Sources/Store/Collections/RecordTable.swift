@@ -267,6 +267,9 @@ extension RecordTable {
     /// The greatest `wireVersion` of a record that the file has ever held; 0: none. Another program may have changed the
     /// header, so the rows count too.
     static func recordVersion(_ connection: borrowing Connection) throws(StoreError) -> UInt8 {
+        if (try? connection.integer("SELECT 1 FROM collection WHERE part = '\(GCRecord.formatMark)'")) == 1 {
+            return ReplicationMessage.deltasVersion
+        }
         let stated: Int64 = try connection.integer("PRAGMA user_version")
         let forms: ClosedRange<UInt8> = ReplicationMessage.recordsVersion...ReplicationMessage.deltasVersion
         if let form = forms.last(where: { Schema.version(withRecordsOf: $0) <= stated }) { return form }
@@ -277,12 +280,13 @@ extension RecordTable {
             }
         }
         guard has("1") else { return 0 }
-        if has("substr(bytes, 2, 1) >= x'04'") { return ReplicationMessage.deltasVersion }
         return has("substr(bytes, 2, 1) >= x'02'") ? ReplicationMessage.livesVersion : ReplicationMessage.recordsVersion
     }
 
     static func noteRecords(of version: UInt8, _ connection: borrowing Connection) throws(StoreError) {
         try connection.execute("PRAGMA user_version = \(Schema.version(withRecordsOf: version))")
+        guard version >= ReplicationMessage.deltasVersion else { return }
+        try connection.execute("REPLACE INTO collection VALUES ('\(GCRecord.formatMark)', x'', 0)")
     }
 }
 

@@ -3,11 +3,16 @@ internal import ACSReplication
 /// The table `collection`: one row with a checksum for each part of the `GCState`. A missing part is empty.
 /// All functions run within the caller's transaction.
 enum GCRecord {
+    /// A further row of a file that has held a record of version 5. Releases up to 0.5.0 would remove such records as damaged
+    /// once the header's version is lost, as by a dump. But they refuse a file with an unknown part.
+    static let formatMark: String = "format 9"
+
     /// Throws `corrupt` for a damaged part. A wrong floor would make other nodes give up living todos.
     static func read(_ connection: borrowing Connection) throws(StoreError) -> GCState {
         var state = GCState()
         let select = try Statement("SELECT part, value, checksum FROM collection", on: connection)
         while try select.step() {
+            if select.text(0) == formatMark { continue }
             let bytes = select.withRawBytes(1) { Array($0) }
             guard let part = GCState.Part(rawValue: select.text(0)), RowChecksum.of(bytes) == select.integer(2),
                 (try? state.decode(part, from: bytes)) != nil
