@@ -82,6 +82,20 @@ struct ClusterRecordTests {
         await store.close()
     }
 
+    @Test("A page tells of a todo that is not as the store wrote it")
+    func skippedInPage() async throws {
+        let store = try open()
+        _ = try await store.created("a")
+        #expect(try await !store.page(after: nil, maxBytes: 1_000).hasSkipped)
+        let other = try OtherProgram(store.path)
+        // The open transaction keeps the store from taking the edit over.
+        try other.run("UPDATE todos SET todo = 'edited'; BEGIN IMMEDIATE")
+        let page: RowPage = try await store.page(after: nil, maxBytes: 1_000)
+        try other.run("ROLLBACK")
+        #expect(page.hasSkipped == (page.count == 0))
+        await store.close()
+    }
+
     @Test("A file without rows gets a new identity at each start, until nodes have agreed on one")
     func emptyIsYoung() async throws {
         var store = try open()

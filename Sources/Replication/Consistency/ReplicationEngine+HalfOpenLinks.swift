@@ -21,7 +21,7 @@ extension ReplicationEngine {
     mutating func confirm(
         by walk: WalkUnderWay, _ outcome: WalkOutcome, with donor: StreamID, at now: EngineInstant
     ) -> [Effect] {
-        guard isReady, !outcome.hasSkipped, walk.began >= heldHeads.since, uses(.confirmingWalks) else { return [] }
+        guard isReady, walk.began >= heldHeads.since, uses(.confirmingWalks) else { return [] }
         if outcome.isHandedOver, !outcome.isBehind, let head = walk.ownHead {
             waits.confirm(upTo: head, by: donor.origin)
         }

@@ -52,10 +52,12 @@ extension ReplicationEngine {
         let start: StreamID? = walk.heads.first?.stream
         // Todos that the fence has refused are not here, so their holes stay until the peer has given them up.
         let isAdmitted: Bool = outcome.refusedCount == 0 && outcome.postponedCount == 0
-        if start?.origin ?? node == node, isAdmitted { streams.update(node) { $0.walkEnded(walk) } }
+        if start?.origin ?? node == node, isAdmitted, !outcome.hasPeerSkipped {
+            streams.update(node) { $0.walkEnded(walk) }
+        }
         if !outcome.isWhole { waits.passedOverAt = now }
         if outcome.isWhole, isAdmitted {
-            noteCovered(walk.heads, at: now)
+            if !outcome.hasPeerSkipped { noteCovered(walk.heads, at: now) }
             if readiness.sync?.isAsking(node) == true { streams.noteAnswered() }
         }
         // In a large cluster a donor tells only some heads. It has probably brought what the other tellers have.

@@ -5,6 +5,8 @@ internal import Transport
 package struct RowPage: Hashable, Sendable {
     /// No row comes after this page.
     package var isLast: Bool
+    /// See `RowBatch.hasSkipped`.
+    package var hasSkipped: Bool = false
     private var bytes: [UInt8] = []
     /// Where each row begins in `bytes`, and where the last one ends.
     private var offsets: [Int] = [0]

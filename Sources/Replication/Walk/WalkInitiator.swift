@@ -53,6 +53,7 @@ package struct WalkInitiator: Walk {
     private var unsent: ArraySlice<BucketDigests> = []
     private var sentEntries = 0
     private var hasAdopted = false
+    private var hasToldOfSkip: Bool = false
     private var mayResume: Bool
     private var pages: PageBuffer
     private var visit: WalkVisit
@@ -211,7 +212,7 @@ package struct WalkInitiator: Walk {
         if visit.expectsWholeRoster, !done.rosterNamesAll { outcome.lacksRoster = true }
         outcome.namesAll = done.rosterNamesAll && visit.hasTerms && !outcome.lacksRoster
         outcome.peerEditLagMilliseconds = done.editLagMilliseconds
-        if done.hasSkipped { outcome.hasSkipped = true }
+        outcome.hasPeerSkipped = done.hasSkipped
         outcome.isBehind = visit.isGuest
         if !visit.hasTerms { outcome.refusedCount = 0 }
         return enter()
@@ -219,7 +220,7 @@ package struct WalkInitiator: Walk {
 
     private mutating func enter() -> WalkTurn {
         guard outcome.isWhole, outcome.keptCount == 0, outcome.postponedCount == 0,
-            let request = visit.nextEnding(mayEnter: outcome.hasPeerAll)
+            let request = visit.nextEnding(mayEnter: outcome.hasPeerAll && !outcome.hasSkipped)
         else {
             state = .over
             return WalkTurn(then: .finished(outcome))
@@ -233,6 +234,10 @@ package struct WalkInitiator: Walk {
     private mutating func nextBatch() -> WalkTurn {
         guard unsent.isEmpty else { return sendDigests() }
         guard nextDiffering < differing.count else {
+            if outcome.hasSkipped, !hasToldOfSkip {
+                hasToldOfSkip = true
+                return sendDigests()
+            }
             state = .finishing
             return WalkTurn(sending: [WalkMessage.finish.encoded()], then: .receive)
         }
@@ -241,7 +246,7 @@ package struct WalkInitiator: Walk {
         return WalkTurn(then: .ask(.digests(buckets: Array(differing[nextDiffering..<end]), limit)))
     }
 
-    /// Sends as many digests as fit into a message, at least one part.
+    /// Sends as many digests as fit into a message, at least one part. An empty message tells of a skipped row.
     private mutating func sendDigests() -> WalkTurn {
         var batch: [BucketDigests] = []
         sentEntries = 0

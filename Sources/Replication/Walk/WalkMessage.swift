@@ -33,7 +33,7 @@ package import Transport
 ///
 /// If the terms ask for edits and some still wait, `done` has bit 4, and ends with their lag: u32 in ms. Bit 5 says that
 /// the donor has left a row out, and bit 6 that its roster has every node that it waits for. Releases up to 0.5.0 neither
-/// set nor read these bits.
+/// set nor read these bits. An initiator that has left a row out sends empty `digests`, which all releases answer.
 ///
 /// Each message has the first version with its layout. `refusal`, and `open` up to its highest version, have this layout in
 /// every version. A node opens in version 2 if the peer's tags name that version.

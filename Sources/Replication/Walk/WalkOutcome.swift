@@ -41,8 +41,10 @@ package struct WalkOutcome: Hashable, Sendable {
     package var passedOverCount = 0
     /// Merges that the store of this side could not carry out.
     package var failedMergeCount = 0
-    /// This side, or the donor, has left a row of its own out: see `RowBatch.hasSkipped`. Such a walk confirms no write.
+    /// This side has left a row of its own out: see `RowBatch.hasSkipped`.
     package var hasSkipped: Bool = false
+    /// The other side has done so.
+    package var hasPeerSkipped: Bool = false
     /// How often this side has sent and then waited for the other one. The driver counts it.
     package var roundTrips = 0
 
@@ -53,13 +55,13 @@ package struct WalkOutcome: Hashable, Sendable {
     package var isWhole: Bool { passedOverCount == 0 && failedMergeCount == 0 }
 
     /// Whether all todos and all deletes of the other side are here.
-    var isComplete: Bool { isWhole && !isBehind && refusedCount == 0 }
+    var isComplete: Bool { isWhole && !isBehind && refusedCount == 0 && !hasPeerSkipped }
 
     /// Whether the donor has all rows of this side, and all deletes that this side has collected.
-    var isHandedOver: Bool { hasPeerAll && !isPeerBehind && keptCount == 0 }
+    var isHandedOver: Bool { hasPeerAll && !isPeerBehind && keptCount == 0 && !hasSkipped }
 
     /// Whether each side has all that the other one had.
-    var isProof: Bool { isWhole && !isBehind && isHandedOver && hasPeerRoster }
+    var isProof: Bool { isWhole && !isBehind && isHandedOver && hasPeerRoster && !hasPeerSkipped }
 
     /// Whether the walk repaired a difference. The peer has later versions of the rows that were passed over here, so
     /// what is sent for them is in vain and not counted.

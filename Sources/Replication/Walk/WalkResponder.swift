@@ -84,7 +84,10 @@ package struct WalkResponder: Walk {
             guard buckets.count <= WalkInitiator.maxBatchBuckets,
                 zip(buckets, buckets.dropFirst()).allSatisfy({ $0.span.upperBound < $1.span.lowerBound })
             else { throw .malformed }
-            guard let first = buckets.first, let last = buckets.last else { return sendWants([]) }
+            guard let first = buckets.first, let last = buckets.last else {
+                outcome.hasPeerSkipped = true
+                return sendWants([])
+            }
             guard comparedUpTo.map({ $0 < first.span.lowerBound }) ?? true else { throw .malformed }
             comparedUpTo = last.span.upperBound
             return compare(buckets[...])
@@ -131,6 +134,7 @@ package struct WalkResponder: Walk {
             return turn
         case (.paging(let isResuming), .page(let page)):
             outcome.sentCount += page.count
+            if page.hasSkipped { outcome.hasSkipped = true }
             let messages = page.messages
             // The walk keeps its place among the served ones until a long page is sent.
             guard !page.isLast || messages.count > 1, let last = page.lastKey else {

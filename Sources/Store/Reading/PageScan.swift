@@ -70,7 +70,10 @@ struct PageScan {
         if bytes.count > page.byteCount { page.reserve(bytes.count + bytes.count / 4) }
         for (entry, range) in zip(entries, ranges) {
             if range.isEmpty, page.count > 0, isOverdue { return page.isLast = false }
-            guard let row = range.isEmpty ? try read(entry) : bytes[range] else { continue }
+            guard let row = range.isEmpty ? try read(entry) : bytes[range] else {
+                page.hasSkipped = true
+                continue
+            }
             guard row.count <= maxBytes - page.byteCount || page.count == 0 else { return page.isLast = false }
             page.append(row)
         }
