@@ -17,7 +17,6 @@ class Row(enum.Enum):
     LATE_EXPIRY = "late-expiry"
     RESCUED = "rescued"
     FORGOTTEN_DELETE = "forgotten-delete"
-    FORGOTTEN_REMOVAL = "forgotten-removal"
     OWN_HISTORY = "own-history"
     DISMISSED_WRITE = "dismissed-write"
     SILENT_LOSS = "silent-loss"

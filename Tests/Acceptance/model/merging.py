@@ -15,8 +15,6 @@ from .ideal import Write
 from .records import EMPTY, unexpired
 from .rights import OWNERSHIP
 
-COMPACTED_REMOVALS = 64
-
 Excuse = tuple[Row, Write]
 # Where the manual says "may": what happens to which write.
 Choice = tuple[str, Write]
@@ -167,34 +165,11 @@ def written(write: Write, chosen: set[Choice]) -> tuple[Record, Record]:
 def candidates(life: list[Write], name: str, chosen: set[Choice]) -> Iterator[tuple[Any, set[Excuse]]]:
     """The values that a field may have."""
     if name == "tags":
-        for keeps in [False, True]:
-            tags, excuses = elements(life, chosen, keeps)
-            late = {tag: write for tag, write in late_additions(life).items() if tag not in tags}
-            for count in range(len(late) + 1):
-                for back in itertools.combinations(late, count):
-                    yield sorted([*tags, *back]), excuses | {(Row.FORGOTTEN_REMOVAL, late[tag]) for tag in back}
+        yield from (elements(life, chosen, keeps) for keeps in [False, True])
         return
     revivals = [write for write in life if write.creates and write.change.by == "undo" and write.change.creator]
     for sources in itertools.product(*(grants(write, name) for write in revivals if name in OWNERSHIP)):
         yield from latest(sorted({*life, *filter(None, sources)}, key=lambda write: write.number), name, chosen)
-
-
-def late_additions(life: list[Write]) -> dict[str, Write]:
-    """The additions that no removal has seen, while one side was beyond the retention and the set was compacted."""
-    if all(len(write.change.elements) < COMPACTED_REMOVALS for write in life):
-        return {}
-
-    def intents(write: Write) -> dict[str, bool]:
-        old, new = (set((record or EMPTY)["tags"]) for record in [write.before, write.after])
-        return {tag: tag in new for tag in old ^ new} | write.change.elements
-
-    late = {}
-    for index, write in enumerate(life):
-        for tag in [tag for tag, is_added in intents(write).items() if is_added]:
-            removals = [later for later in life[index:] if intents(later).get(tag) is False]
-            if removals and all(write not in one.seen and (write.is_beyond or one.is_beyond) for one in removals):
-                late[tag] = write
-    return late
 
 
 def grants(undo: Write, name: str) -> set[Write | None]:

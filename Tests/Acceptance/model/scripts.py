@@ -14,7 +14,7 @@ from .hosts import Host
 from .pasts import cut, evict, joined_from_outside, rejoin, restore, start, stop
 from .scenes import KEY, Scene
 from .world import patiently, rescued
-from .writes import delete, edit_tags
+from .writes import delete
 
 Script = Callable[[Scene, Host, Host, Host], None]
 DIFFERENCES: dict[Row, Script] = {}
@@ -145,19 +145,6 @@ def provoke_forgotten_delete(scene: Scene, a: Host, b: Host, c: Host) -> None:
         scene.write(c)
         scene.take(c, delete)
     expect(c, title="t1")
-
-
-@difference
-def provoke_forgotten_removal(scene: Scene, a: Host, b: Host, c: Host) -> None:
-    scene.write(a)
-    evict(scene.world, c, a)
-    scene.write(c, tags=["a"])
-    scene.take(a, edit_tags, ["a"], False)
-    # The second write finds the record full, and compacts it.
-    for first in [0, 2_100]:
-        scene.take(a, edit_tags, [str(first + number) for number in range(2_100)], False)
-    rejoin(scene.world, c)
-    expect(a, tags=["a"])
 
 
 @difference

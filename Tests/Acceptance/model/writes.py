@@ -11,7 +11,7 @@ from harness.nodes import PATIENCE_SECONDS, require
 
 from .hosts import TARGETS, Host
 from .ideal import Change
-from .merging import COMPACTED_REMOVALS, begins
+from .merging import begins
 from .records import EMPTY, TEXTS, Key, fields, keys_of, now
 from .rights import GUARDED, OWNERS, TEAMS, USERS
 from .steps import Refused, Skipped, Turn, step
@@ -164,7 +164,7 @@ def edit_tags(turn: Turn, tags: list[str], adds: bool) -> None:
 @step("PATCH /api/{name}/{id}")
 def remove_many(turn: Turn) -> None:
     """So many removals that a sweep compacts the set after the retention."""
-    edit_tags(turn, [turn.pick(TAGS), *map(str, range(COMPACTED_REMOVALS + 1))], adds=False)
+    edit_tags(turn, [turn.pick(TAGS), *map(str, range(65))], adds=False)
 
 
 @step("DELETE /api/{name}/{id}", weight=3)
