@@ -1,0 +1,119 @@
+"""An office that always runs, and two shops that alternate. `simulate shops` plays the same for years."""
+
+import contextlib
+import json
+import pathlib
+from collections.abc import Iterator
+
+import pytest
+from harness.clients import Client
+from harness.files import back_up, query
+from harness.nodes import Node, await_equal, await_settled, eventually, executable, run, start_cluster
+
+COLLECTIONS = {
+    "products": {"fields": {"sold": "counter"}},
+    "floors": {"fields": {"customers": "set"}},
+    "sessions": {"fields": {"cart": "string"}, "ttl": "1s"},
+}
+
+
+class Sites:
+    def __init__(self, office: Node, shops: list[Node]) -> None:
+        self.office = office
+        self.shops = shops
+        self.sold = 0
+
+    @contextlib.contextmanager
+    def turn(self, shop: Node) -> Iterator[Client]:
+        """The shop sells as soon as it is ready, and stops once the office has compared itself with it."""
+        shop.start_ready()
+        till = Client(shop)
+        till.expect(200, "PATCH /api/products/tea", {"sold": {"$add": 1}})
+        self.sold += 1
+        yield till
+        await_equal([self.office, shop])
+        eventually("the office has compared", lambda: shop.name not in json.dumps(self.office.info().get("waits_for")))
+        shop.stop()
+
+    def pass_day(self) -> None:
+        for shop in self.shops:
+            with self.turn(shop):
+                pass
+
+    def size(self, collection: str) -> int:
+        """The bytes of the office's encoded records."""
+        figures = {}
+
+        def is_current() -> bool:
+            figures.update(line.rsplit(" ", 1) for line in self.office.metrics().splitlines() if line)
+            return float(figures.get(f"acs_collection_measurement_age_seconds{label}", 1)) == 0
+
+        label = f'{{collection="{collection}"}}'
+        eventually(f"{collection} is measured", is_current)
+        return int(float(figures[f"acs_collection_bytes{label}"]))
+
+
+@pytest.fixture
+def sites(tmp_path: pathlib.Path, transport: str) -> Iterator[Sites]:
+    """All three have stopped, and the office has started alone."""
+    with contextlib.ExitStack() as ends:
+        nodes = [ends.enter_context(Node(tmp_path, name, transport)) for name in ["office", "north", "south"]]
+        for node in nodes:
+            node.settings["collections"] = COLLECTIONS
+        start_cluster(nodes, executable())
+        office, *shops = nodes
+        office.ask("PUT", "/api/products/tea", {})
+        office.ask("PUT", "/api/floors/all", {})
+        await_settled(nodes)
+        for node in nodes:
+            node.stop()
+        office.start_ready()
+        assert not office.info()["synced"]
+        yield Sites(office, shops)
+
+
+@pytest.mark.extended
+def test_the_office_becomes_synced_and_makes_a_good_backup(sites):
+    sites.pass_day()
+    assert sites.office.info()["synced"]
+    with sites.turn(sites.shops[0]):
+        await_equal([sites.office, sites.shops[0]])
+        # A doubtful backup has the exit status 3.
+        backup = back_up(sites.office)
+    assert json.loads(run(executable(), "export", "--from", backup, "--collection", "products"))["sold"] == 3
+
+
+@pytest.mark.exhaustive
+def test_a_restart_adds_no_share(sites):
+    sites.pass_day()
+    sites.pass_day()
+    size = sites.size("products")
+    for _ in range(5):
+        sites.pass_day()
+        assert sites.size("products") <= size
+    assert sites.office.ask("GET", "/api/products/tea")["sold"] == sites.sold
+
+
+@pytest.mark.exhaustive
+def test_sessions_and_customers_pass_and_the_size_stays_level(sites):
+    def sweeps_in_a_day() -> bool:
+        sites.pass_day()
+        return query(sites.office.database, "SELECT count(*) FROM sessions") == [len(staying)]
+
+    staying, sizes = [], []
+    for week in range(4):
+        for shop in sites.shops:
+            customers = [f"{shop.name}-{week}-{number}" for number in range(600)]
+            staying.append(customers[0])
+            with sites.turn(shop) as till:
+                till.expect(200, "PATCH /api/floors/all", {"customers": {"$add": customers}})
+                till.expect(200, "PATCH /api/floors/all", {"customers": {"$remove": customers[1:]}})
+                till.expect(201, f"PUT /api/sessions/{customers[0]}?ttl=never", {})
+                for customer in customers[1:20]:
+                    till.expect(201, f"PUT /api/sessions/{customer}", {"cart": "tea " * 75})
+        sizes.append(sum(map(sites.size, COLLECTIONS)))
+        eventually("the expired sessions are swept", sweeps_in_a_day)
+    assert sizes[-1] <= 1.2 * sizes[0]
+    assert sites.office.ask("GET", "/api/floors/all")["customers"] == sorted(staying)
+    assert sorted(Client(sites.office).get("/api/sessions").ids) == sorted(staying)
+    assert sites.office.ask("GET", "/api/products/tea")["sold"] == sites.sold
