@@ -153,7 +153,7 @@ struct ReplicationExchangeTests {
         "An exchange ends if its first message opens neither a walk nor a push",
         arguments: [
             ([0xff, 1], WalkError.malformed), ([1, 0xff], .malformed), (WalkMessage.finish.encoded(), .malformed),
-            ([], .malformed), ([5, 9, 1], .refused(.otherVersion)),
+            ([], .malformed), ([6, 9, 1], .refused(.otherVersion)),
         ] as [([UInt8], WalkError)])
     func hostile(message: [UInt8], error: WalkError) throws {
         var node = try open()
@@ -197,14 +197,14 @@ struct ReplicationExchangeTests {
         #expect(node.core.replication.stats.malformedMessages == 1)
     }
 
-    @Test("A refused walk does not count as served", arguments: [(5, NodeID(2)), (1, NodeID(1))] as [(UInt8, NodeID)])
+    @Test("A refused walk does not count as served", arguments: [(6, NodeID(2)), (1, NodeID(1))] as [(UInt8, NodeID)])
     func refusedWalk(version: UInt8, sender: NodeID) throws {
         var node = try open()
         let id = ExchangeID.accepted(1, on: .replication)
         node.feed(.accepted(id, from: peerAddress))
         let open = WalkMessage.Open(
-            lowestVersion: version, highestVersion: 5, node: sender, cluster: .tested, summary: .empty, topSums: [])
-        let refusal = version == 5 ? WalkMessage.Refusal.otherVersion : .sameNode
+            lowestVersion: version, highestVersion: 6, node: sender, cluster: .tested, summary: .empty, topSums: [])
+        let refusal = version == 6 ? WalkMessage.Refusal.otherVersion : .sameNode
         let effects = node.feed(.exchange(id, .received(WalkMessage.open(open).encoded())))
         let step = effects.steps.first?.1
         #expect(step?.messages == [WalkMessage.refusal(refusal).encoded()] && step?.next == .close)

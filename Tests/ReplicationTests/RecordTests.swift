@@ -139,7 +139,7 @@ struct RecordTests {
         let isNews = versions.noteRecords(of: version)
         let choice = versions.choose(among: peers)
         #expect(
-            isNews && versions.own == version...4 && choice.peers == [peers[0]] && choice.newlyLeftOut == [peers[1]])
+            isNews && versions.own == version...5 && choice.peers == [peers[0]] && choice.newlyLeftOut == [peers[1]])
         #expect(versions.leftOutCount == 0 && versions.choose(among: peers).newlyLeftOut == [])
 
         var engine = ReplicationEngine(configuration: .init(), nodeID: NodeID(1), start: 1, seed: 1)

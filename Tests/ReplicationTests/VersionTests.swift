@@ -129,7 +129,7 @@ struct VersionTests {
     @Test("a peer without a common version is left out, and reported once while it is there")
     func leftOut() {
         var engine = TestedEngine(nodeID: NodeID(1))
-        let stranger = peer(3, 5...6)
+        let stranger = peer(3, 6...7)
         func told(_ effects: [ReplicationEngine.Effect]) -> Int {
             effects.count { $0 == .emit(.versionLeftOut(stranger)) }
         }

@@ -62,7 +62,7 @@ enum WalkMessageSamples {
                     lowestVersion: 3, highestVersion: 3, node: NodeID(7), cluster: .tested,
                     summary: TreeSummary(root: 99, count: 3), topSums: sums,
                     terms: WalkTerms(WalkErrand(), digest: 5, isGuest: false), resumeKey: RowKey(.record, "notes/é"))),
-            .foreignOpen(5...9),
+            .foreignOpen(6...9),
             .sums([.init(top: 3, sums: sums), .init(top: 255, sums: sums)]), .sums([]),
             .digests([BucketDigests(bucket: 65_535, entries: [.init(keyHash: 1, rowHash: .max)])]),
             .rows((0..<20).map { EncodedRow(random.row(key: ByteString("k\($0)"))) }), .rows([]),
