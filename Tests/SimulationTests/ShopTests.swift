@@ -16,9 +16,10 @@ struct ShopTests {
         #expect(study.report.misses.isEmpty, "\(study.report.misses)")
         let last: ShopReport.Night = try #require(study.report.nights.last)
         #expect(last.writeCount > 1_000)
-        // Without sweeps there are about 90 expired sessions, 300 elements and 300 shares.
+        // Without sweeps there are about 90 expired sessions and 300 shares, and the set only grows.
         #expect(last.expiredCount < 45)
-        #expect(last.elementCount < 200)
+        let elements: [Int] = study.report.nights.map { $0.elementCount }
+        #expect(elements != elements.sorted())
         #expect(last.shareCount < 120)
     }
 

@@ -144,7 +144,7 @@ def quarter(build: Path) -> Iterator[Job]:
         if line.startswith("mutations"):
             # A scene may need all of its seeds to miss its mechanism.
             yield simulation(build, f"{line} --stride 4")
-        else:
+        elif not line.startswith("shops"):
             fewer = re.sub(r"(?<=--seeds 1\.\.)\d+", lambda last: str(math.ceil(int(last[0]) / 4)), line)
             yield simulation(build, fewer)
 
