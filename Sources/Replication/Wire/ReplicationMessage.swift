@@ -227,7 +227,7 @@ package enum ReplicationMessage: Hashable, Sendable {
         case .pull: return .pull(try readPull(&reader))
         case .question where version >= recordsVersion: return .question(try readHeads(&reader))
         case .answer where version >= recordsVersion: return .answer(try readHeads(&reader))
-        case .fragment where version >= Fragment.version: return .fragment(try Fragment(from: &reader))
+        case .fragment where version == Fragment.version: return .fragment(try Fragment(from: &reader))
         case .question, .answer, .fragment, .deltas, nil: throw Failure.unknownKind
         }
     }
