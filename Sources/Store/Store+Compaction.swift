@@ -15,7 +15,7 @@ extension Store {
             for key in pass.crowded {
                 try await write { (transaction) throws(StoreError) in
                     let record: UserRecord? = try transaction.row(key)?.encoded.record
-                    transaction.context.compactions.note(record, for: key, transaction.compaction)
+                    transaction.context.compactions.note(record, for: key, transaction.sweepCompaction)
                 }
             }
             if !pass.isDone { try? await Pace.rest(since: began) }

@@ -6,7 +6,8 @@ extension Script {
     static let compactions: [Script] = [StoreKind.memory, .sqlite].flatMap { (store: StoreKind) -> [Script] in
         [
             Script(
-                .setCompaction, nodes: 3, store: store, "a set shrinks, and takes an evicted node's writes (\(store))"
+                .setCompaction, nodes: 3, store: store,
+                "a crowded set shrinks, and takes an evicted node's writes (\(store))"
             ) { world in
                 world.found(0..<3)
                 world.write(.create(text: "x"), key: "things/one", on: 0)
@@ -17,13 +18,30 @@ extension Script {
                 world.run(seconds: 15)
                 world.evict(world.nodes[2].nodeID, on: 0)
                 world.edit("stale", isAdded: false, on: 1)
-                for number in 0..<70 { world.edit("\(number)", isAdded: false, on: number % 2) }
-                guard world.reach(within: .seconds(30), { $0.record(on: 1)?.entryCount ?? .max < 20 }) else {
+                for number in 0..<UserRecord.crowdedEntryCount {
+                    world.edit("\(number)", isAdded: false, on: number % 2)
+                }
+                guard world.reach(within: .seconds(30), { $0.record(on: 1)?.entryCount ?? .max < 200 }) else {
                     return false
                 }
                 world.mend([2])
                 world.require("equal replicas") { $0.isWhole && $0.areEqual }
                 return world.record(on: 0)?[Things.tags] == StringSet(["unseen"]).value
+            },
+            Script(.keptRemovals, nodes: 3, store: store, "a removal beats an evicted node's addition (\(store))") {
+                world in
+                world.found(0..<3)
+                world.write(.create(text: "x"), key: "things/one", on: 0)
+                world.run(seconds: 1)
+                world.cut([2])
+                world.edit("0", isAdded: true, on: 2)
+                world.run(seconds: 15)
+                world.evict(world.nodes[2].nodeID, on: 0)
+                for number in 0..<70 { world.edit("\(number)", isAdded: false, on: number % 2) }
+                world.run(seconds: 30)
+                world.mend([2])
+                return world.reach(within: .seconds(90)) { $0.isWhole && $0.areEqual }
+                    && world.record(on: 0)?[Things.tags] == StringSet().value
             },
             Script(.shareHandoff, nodes: 2, store: store, "starts behind a cut leave one share (\(store))") { world in
                 world.found(0..<2)

@@ -14,4 +14,15 @@ package struct Compaction: Hashable, Sendable {
     /// A removal is a delete, and stays for so long unless its record is crowded. It has to beat the earlier additions of
     /// nodes that are no replicas now.
     package var retention: Duration = .zero
+    /// Whether the sets of a record that is not crowded stay as they are while a replica is evicted.
+    package var waitsForEvicted: Bool = true
+    /// Whether they do so now.
+    var isWaiting: Bool = false
+
+    /// The rule of a node with this roster.
+    package func applied(to roster: Roster) -> Compaction {
+        var rule: Compaction = self
+        rule.isWaiting = waitsForEvicted && minElementCount != nil && roster.hasEvictedReplicas
+        return rule
+    }
 }

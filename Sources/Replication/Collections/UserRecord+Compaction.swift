@@ -95,7 +95,7 @@ extension UserRecord {
         if let least = compaction.minShareCount {
             times += closedShares.map { $0.at.milliseconds }.sorted().dropFirst(least - 1).prefix(1)
         }
-        if var least = compaction.minElementCount, entries.count > least {
+        if var least = minElementCount(compaction), entries.count > least {
             let needless: [Field] = needlessElements(upTo: latestStamp.time)
             // A cut lists the elements that stay, so a third of all has to go, unless the record is nearly full.
             if entryCount < 3 * Self.crowdedEntryCount {
@@ -107,6 +107,10 @@ extension UserRecord {
         return times.min()
     }
 
+    private func minElementCount(_ compaction: Compaction) -> Int? {
+        compaction.isWaiting && !isCrowded ? nil : compaction.minElementCount
+    }
+
     private func retainedMilliseconds(_ compaction: Compaction) -> Int64 {
         isCrowded ? 0 : Int64(min(compaction.retention / Duration.milliseconds(1), Double(Stamp.maxMilliseconds)))
     }
@@ -116,7 +120,7 @@ extension UserRecord {
     package func compacted(upTo time: HybridTime, _ compaction: Compaction) -> UserRecord? {
         let aged = HybridTime(milliseconds: time.milliseconds - retainedMilliseconds(compaction), counter: time.counter)
         let added: [Field] =
-            (compaction.minElementCount == nil ? [] : cuts(upTo: aged))
+            (minElementCount(compaction) == nil ? [] : cuts(upTo: aged))
             + (compaction.minShareCount == nil ? [] : sums(upTo: time))
         guard !added.isEmpty else { return nil }
         let new = UserRecord(

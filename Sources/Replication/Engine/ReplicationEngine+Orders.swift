@@ -43,7 +43,7 @@ extension ReplicationEngine {
     private mutating func amendOwnEntry(isIn: Bool) -> [Effect] {
         for peer in peers { walks.resetBackoff(of: .mark, with: peer.nodeID) }
         var roster = gc.state.roster
-        roster.evict(own.id.origin)
+        roster.retire(own.id.origin)
         if isIn, let local = gc.keeper.local { roster.admit(local) }
         return [.collect(.amend(roster))]
     }

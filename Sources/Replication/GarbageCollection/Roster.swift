@@ -25,13 +25,15 @@ package struct Roster: Hashable, Sendable {
 
     private struct Entry: Hashable, Sendable {
         var version: UInt32
-        /// For a node that is out: empty, or `unprovenMark`.
+        /// For a node that is out: empty, `unprovenMark` or `retiredMark`.
         var name: String
         var isOut: Bool { version % 2 == 1 }
     }
 
     /// Release 0.2.0 passes this on, and takes the entry for any other that is out.
     private static let unprovenMark = "?"
+    /// Releases up to 0.5.0 do the same with this one.
+    private static let retiredMark: String = "."
     private static let maxNameBytes = 128
     /// With this many bytes of names, a whole `GCState` still fits into one message of an exchange.
     private static let maxAllNameBytes = 256 << 10
@@ -62,6 +64,9 @@ package struct Roster: Hashable, Sendable {
     /// Whether some node has left for good, or was evicted.
     package var hasFormerReplicas: Bool { entries.values.contains(where: \.isOut) }
 
+    /// Whether some node is out that has neither left nor been replaced. It may run on, and return with its writes.
+    var hasEvictedReplicas: Bool { entries.values.contains { $0.isOut && $0.name != Self.retiredMark } }
+
     /// The nodes that are out, in no order.
     var formerIDs: [NodeID] { entries.compactMap { $1.isOut ? $0 : nil } }
 
@@ -81,6 +86,12 @@ package struct Roster: Hashable, Sendable {
         let version = (entries[node]?.version ?? 0) &+ (isOutUnproven(node) && !isUnproven ? 1 : 0)
         // The last version is even, so that a node can always come back.
         raise(node, to: Entry(version: min(version | 1, .max - 2), name: isUnproven ? Self.unprovenMark : ""))
+    }
+
+    /// Takes a node out that leaves, or whose name another database has taken.
+    mutating func retire(_ node: NodeID) {
+        evict(node)
+        if let entry = entries[node] { raise(node, to: Entry(version: entry.version, name: Self.retiredMark)) }
     }
 
     mutating func join(_ other: Self) { for (node, entry) in other.sorted { raise(node, to: entry) } }

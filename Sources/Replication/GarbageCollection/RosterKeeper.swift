@@ -76,9 +76,9 @@ struct RosterKeeper: Sendable {
             let wall = HybridTime(milliseconds: wallMilliseconds)
             let since = min(state.absences[replica.nodeID] ?? wall, wall)
             let absence = Duration.milliseconds(wall.milliseconds - since.milliseconds)
-            if (mayExpire && isExpired(replica.nodeID, after: absence, at: now))
-                || (isSynced && isReplaced(replica, table))
-            {
+            if isSynced, isReplaced(replica, table) {
+                roster.retire(replica.nodeID)
+            } else if mayExpire, isExpired(replica.nodeID, after: absence, at: now) {
                 roster.evict(replica.nodeID)
             } else if isSynced || state.absences[replica.nodeID] != nil || missedSince[replica.nodeID] != now {
                 absences.raise(to: Stamp(time: since, origin: replica.nodeID))

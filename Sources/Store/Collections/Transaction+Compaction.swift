@@ -7,9 +7,11 @@ extension Transaction {
 
     var compaction: Compaction { admits(ReplicationMessage.deltasVersion) ? context.configuration.compaction() : .off }
 
+    var sweepCompaction: Compaction { compaction.applied(to: state.fence.state.roster) }
+
     /// Compacts the first of these records, and returns the others.
     mutating func compact(_ keys: ArraySlice<RowKey>, upTo time: Int64) throws(StoreError) -> ArraySlice<RowKey> {
-        let rule: Compaction = compaction
+        let rule: Compaction = sweepCompaction
         var rest: ArraySlice<RowKey> = keys
         var bytes: Int = 0
         while keys.count - rest.count < Self.compactionStep.recordCount, bytes < Self.compactionStep.bytes,

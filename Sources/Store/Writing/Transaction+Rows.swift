@@ -243,7 +243,7 @@ extension Transaction {
         if new?.encoded.record?.isCompactedBySweep == true || old?.encoded.hasNotes == true,
             let key = (new ?? old)?.encoded.key
         {
-            context.compactions.note(new?.encoded.record, for: key, compaction)
+            context.compactions.note(new?.encoded.record, for: key, sweepCompaction)
         }
     }
 

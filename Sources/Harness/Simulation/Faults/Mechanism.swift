@@ -178,6 +178,8 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case shareWriter
     /// A sweep drops the removed elements of sets.
     case setCompaction
+    /// While a replica is evicted, it does so only in crowded records.
+    case keptRemovals
     /// A sweep adds up the shares of each node's ended processes.
     case shareHandoff
     /// A merge writes a record for each value that it drops unseen, with `StoreKind.memory`.

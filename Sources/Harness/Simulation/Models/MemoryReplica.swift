@@ -142,7 +142,7 @@ package struct MemoryReplica: Replica, Sendable {
             writer: shareWriter.writer(isProved: knowledge.isProved), collectedUpTo: fence.state.floor.time,
             keepsHistory: keepsHistory,
             compaction: max(recordVersion, knowledge.commonVersion) >= ReplicationMessage.deltasVersion
-                ? knowledge.compaction : .off)
+                ? knowledge.compaction.applied(to: fence.state.roster) : .off)
     }
 
     private mutating func keepConflicts(

@@ -142,6 +142,7 @@ extension World {
     private var compaction: Compaction {
         var rule: Compaction = options.faults.sets > 0 ? .eager : .standard
         rule.retention = tombstoneRetention ?? .zero
+        rule.waitsForEvicted = !options.without.contains(.keptRemovals)
         if options.without.contains(.setCompaction) { rule.minElementCount = nil }
         if options.without.contains(.shareHandoff) { rule.minShareCount = nil }
         return rule
