@@ -114,7 +114,15 @@ extension World {
                 total -= amount
             }
         }
-        return found.union(writes.filter { record?.hasDropped($0.share) == true }.map(\.amount))
+        // A sum counts only if it is what clients have added.
+        for sum in record?.entries ?? [] where sum.dropsEntries && !sum.isCut {
+            let amounts: [Int64] = writes.filter {
+                $0.share.stamp.origin == sum.stamp.origin && $0.share.life == sum.life
+                    && record?.hasDropped($0.share) == true
+            }.map(\.amount)
+            if amounts.reduce(0, +) == sum.value.count { found.formUnion(amounts) }
+        }
+        return found
     }
 
     /// A fault has hit the key, and the record has values from the damaged copy, which has lost its stamps.
