@@ -106,7 +106,7 @@ extension Transaction {
     mutating func collect(_ request: GCRequest) throws(StoreError) -> GCAnswer {
         var next: Fence = state.fence
         let endedCount: Int = changes.ended.count
-        let request: GCRequest = room?.admitsWrites == false ? request.withoutRetention : request
+        let request: GCRequest = room?.admitsBuild(share: 0) == false ? request.withoutRetention : request
         let answer: GCAnswer = try next.carryOut(request, on: &self, at: wallReading)
         if case .enter = request, !state.fence.missedFloor.isEmpty, next.state.floor.time > state.fence.state.floor.time
         {
