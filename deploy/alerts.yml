@@ -187,7 +187,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} keeps the rows of expired records."
-          description: "All must run at the same time. `auto-cluster-sync status` names the replicas or seeds. Start them, or evict those that are gone."
+          description: "One node must meet all others, together or in turn. `auto-cluster-sync status` names the replicas or seeds. Start them, or evict those that are gone."
 
       - alert: HistoryCutShort
         expr: acs_collection_history_cut_short > 0
