@@ -213,6 +213,8 @@ extension World {
                 excuses.lastCopies.contains(row.latestWrite) ? .lostDisk : graveyard.excuse(for: row.todo)
             violate(.leaving, "\(node.name) leaves, and nobody has its \(row.key)", of: row, unless: excuse)
             if excuse == nil { return }
+            // The operator knows of that loss, and keeps this database.
+            if excuse == .lostDisk, node.handOver == .safe { node.handOver = .unsure }
         }
     }
 
