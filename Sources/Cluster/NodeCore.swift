@@ -138,6 +138,7 @@ package struct NodeCore: Sendable {
         noteGC(moment, &out)
         noteRecords(moment, &out)
         replication.noteExpiry(moment.nextExpiry)
+        replication.noteRoot(moment.summary)
         if moment.damageCount != damageCount {
             damageCount = moment.damageCount
             replication.voidProof(at: moment.time)

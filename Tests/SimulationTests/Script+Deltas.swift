@@ -3,7 +3,23 @@ import ACSReplication
 import Transport
 
 extension Script {
-    static let deltas: [Script] = [(StoreKind.memory, TransportKind.udp), (.sqlite, .zmq)].map { store, transport in
+    static let deltas: [Script] =
+        concurrentDeltas + [
+            Script(.recentRoots, nodes: 2, "steady writes need no reconciliation") { world in
+                world.found(0..<2)
+                world.run(seconds: 3)
+                let before: Int = world.stats.walks
+                for number in 0..<3_000 {
+                    world.write(.create(text: "x"), key: "todo-\(number)", on: 0)
+                    world.run(seconds: 0.002)
+                }
+                world.require("equal replicas") { $0.areEqual }
+                return world.stats.walks == before
+            }
+        ]
+
+    private static let concurrentDeltas: [Script] = [(StoreKind.memory, TransportKind.udp), (.sqlite, .zmq)].map {
+        store, transport in
         Script(
             .deltas, nodes: 3, store: store, transport: transport,
             "concurrent changes beside 16 kB take a tenth of its bytes over \(transport)"

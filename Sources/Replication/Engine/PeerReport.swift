@@ -77,6 +77,9 @@ struct PeerReport: Hashable, Sendable {
         return unequalSince.map { now - $0 } ?? (isOverdue ? silence(at: now) : nil)
     }
 
+    /// The earlier difference came from changes in transit. See `RecentRoots`.
+    mutating func noteInStep() { differsSince = nil }
+
     /// A walk with the peer has ended well. `isComplete`: all its data is here; otherwise the two still differ.
     mutating func walkEnded(isComplete: Bool) {
         if isComplete { differsSince = nil }

@@ -101,7 +101,11 @@ extension ReplicationEngine {
         let isUpToDate = streams[node]?.window.head == heartbeat.head && merges.isEmpty
         // A heartbeat that has waited behind a merge, or through a pause, says nothing about the peer's present data.
         let isEqualNow = isFresh && heartbeat.summary == summary
+        let isInStep: Bool =
+            table.state(node).report.differsSince != nil && uses(.recentRoots)
+            && roots.areInStep(from: table.state(node).report.summary, to: heartbeat.summary)
         table.update(node) {
+            if isInStep { $0.report.noteInStep() }
             $0.report.note(heartbeat, own: summary, isUpToDate: isUpToDate, at: now)
             if isEqualNow { $0.standing.noteCovered(until: now) }
         }

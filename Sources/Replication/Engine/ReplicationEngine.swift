@@ -62,6 +62,7 @@ package struct ReplicationEngine: Sendable {
     var merges = MergeLedger()
     var reassembly = Reassembly()
     var inbox = DeltaInbox()
+    var roots = RecentRoots()
     var readiness = Readiness()
     var proof = SyncProof()
     var surroundings = Surroundings()

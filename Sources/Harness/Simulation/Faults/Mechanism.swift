@@ -44,6 +44,8 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case fragments
     /// A change of a large record travels as its new registers.
     case deltas
+    /// A peer that passes through the same root hashes needs no comparison.
+    case recentRoots
     /// A first sync continues with another donor when its donor dies.
     case failover
     /// Lifeguard: local health, and suspicions that last longer until other members confirm them.
