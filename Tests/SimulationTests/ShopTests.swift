@@ -4,14 +4,14 @@ import Testing
 @Suite("An office, and shops that take turns")
 struct ShopTests {
     @Test(
-        "Two weeks with a new disk, a restore and an eviction miss no goal",
+        "Three weeks with a new disk, a restore and an eviction miss no goal",
         arguments: zip([TransportKind.udp, .zmq], [StoreKind.memory, .sqlite]))
-    func twoWeeks(transport: TransportKind, store: StoreKind) throws {
+    func threeWeeks(transport: TransportKind, store: StoreKind) throws {
         var options = WorldOptions()
         options.transport = transport
         options.store = store
         let study = ShopStudy(options, seed: 1)
-        for _ in 1...15 { study.runDay() }
+        for _ in 1...21 { study.runDay() }
         study.finish()
         #expect(study.report.misses.isEmpty, "\(study.report.misses)")
         let last: ShopReport.Night = try #require(study.report.nights.last)

@@ -27,9 +27,11 @@ package final class ShopStudy {
     static let dayMilliseconds: Int64 = 30_000
     /// The calendar of accidents repeats after so many days.
     static let monthDays: Int = 30
-    private static let shift: Duration = .seconds(5)
-    /// A shop that does not serve this long after its start refuses its first sale.
-    private static let patience: Duration = .seconds(3)
+    /// After a start, the errands begin this late, or once the shop serves.
+    private static let warmUp: Duration = .seconds(3)
+    private static let errandTime: Duration = .seconds(2)
+    /// A shop that does not serve this long after its start refuses its sales. It may wait for a killed peer to fail.
+    private static let patience: Duration = .seconds(10)
 
     /// The figures so far.
     package private(set) var report = ShopReport()
@@ -165,6 +167,7 @@ package final class ShopStudy {
         }
         after(.milliseconds(world.pick(4_000..<26_000))) { $0.clients.deleteOrders() }
         pass(.milliseconds(Self.dayMilliseconds))
+        if Self.shops.contains(where: { world.nodes[$0].process != nil }) { pass(Self.patience) }
         for shop in Self.shops where world.nodes[shop].process != nil {
             report.note(["\(world.nodes[shop].name) does not stop"], on: day)
             world.kill(shop)
@@ -185,19 +188,23 @@ package final class ShopStudy {
         if link != .up { setLink(of: shop, isUp: false) }
         if link == .downAtFirst { after(.seconds(3)) { $0.setLink(of: shop, isUp: true) } }
         start(shop)
-        sellOnceReady(in: shop, by: world.now + Self.patience)
+        sellOnceReady(in: shop, link, startedAt: world.now)
+    }
+
+    private func sellOnceReady(in shop: Int, _ link: Link, startedAt: EngineInstant) {
+        let waited: Duration = world.now - startedAt
+        guard world.isServing(shop) || waited >= Self.patience else {
+            return after(.milliseconds(10)) { $0.sellOnceReady(in: shop, link, startedAt: startedAt) }
+        }
+        clients.run(.sale, in: shop)
+        let pause: Duration = max(Self.warmUp - waited, .zero)
         // A till that acted on an outdated file would contradict its own later writes, with no single right result.
         let errands: [ShopClients.Errand] =
             sites[shop].isOutdated && link != .up ? [.sale, .login] : ShopClients.Errand.allCases + [.door]
         for (turn, errand) in errands.shuffled(using: &world.generator).enumerated() {
-            after(Self.patience + .milliseconds(320 * turn + world.pick(0..<250))) { $0.clients.run(errand, in: shop) }
+            after(pause + .milliseconds(320 * turn + world.pick(0..<250))) { $0.clients.run(errand, in: shop) }
         }
-        after(Self.shift) { $0.close(shop, link) }
-    }
-
-    private func sellOnceReady(in shop: Int, by deadline: EngineInstant) {
-        if world.isServing(shop) || world.now >= deadline { return clients.run(.sale, in: shop) }
-        after(.milliseconds(10)) { $0.sellOnceReady(in: shop, by: deadline) }
+        after(pause + Self.errandTime) { $0.close(shop, link) }
     }
 
     /// The last sale is under way when the process is stopped or killed.
