@@ -39,6 +39,7 @@ extension Script {
         },
         Script(.commonVersion, nodes: 3, "version 5 pauses for an old node that joins before its first record") {
             world in
+            world.removedSeeds = [2]
             world.found(0..<2)
             let hasBegun: Bool = world.reach(within: .seconds(20)) { $0.hasDeltasVersion(0) }
             guard hasBegun else { return false }

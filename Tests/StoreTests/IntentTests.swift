@@ -85,12 +85,15 @@ struct IntentTests {
     @Test("an evicted node rescues a record that it has renewed, until that expires", arguments: [false, true])
     func evictedRenewal(isEvicted: Bool) async throws {
         let (one, other) = (try open("one"), try open("other"))
+        var roster = Roster()
+        for store in [one, other] { roster.admit(Roster.Replica(nodeID: store.nodeID, name: "\(store.nodeID)")) }
+        _ = try await other.collect(.amend(roster))
+        time.value += 1
         for id in ["renewed", "forgotten"] { try await write(.create, id, .milliseconds(1_000), to: one) }
         try await send(one, to: other)
         try await write(.patch, "renewed", .milliseconds(60_000), to: other)
         time.value += 5_000
         try await one.sweep(upTo: time.value)
-        var roster = Roster()
         if isEvicted { roster.evict(other.nodeID) }
         _ = try await other.collect(.amend(roster))
         try await send(one, to: other)
