@@ -203,7 +203,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "A record of {{ $labels.collection }} has {{ $value }} of 4096 entries."
-          description: Run `auto-cluster-sync compact` before writes to its counters and sets get 409.
+          description: Old entries go once a node has met all replicas. Start or evict absent ones before writes get 409.
 
       - alert: EditsWait
         expr: acs_store_waiting_edits > 0

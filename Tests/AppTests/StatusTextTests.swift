@@ -94,7 +94,7 @@ struct StatusTextTests {
             logs        -        -       not yet   -
 
             orders: an undo reaches back only 10 minutes; raise history_size
-            orders: 2 records with up to 3000 of 4096 entries; see 'auto-cluster-sync compact'
+            orders: 2 records with up to 3000 of 4096 entries; old ones go once a node has met all replicas
 
             Waiting:
               about 7 writes by SQL, to be taken over and replicated

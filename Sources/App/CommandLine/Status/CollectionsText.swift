@@ -44,7 +44,7 @@ struct CollectionsText {
         }
         if let count = collection.integer("crowded_records"), count > 0, let most = collection.integer("most_entries") {
             lines.append(
-                "\(name): \(count.counted("record")) with up to \(most) of \(UserRecord.maxWrittenEntryCount) entries; see 'auto-cluster-sync compact'"
+                "\(name): \(count.counted("record")) with up to \(most) of \(UserRecord.maxWrittenEntryCount) entries; old ones go once a node has met all replicas"
             )
         }
         return lines
