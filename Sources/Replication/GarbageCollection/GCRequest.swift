@@ -66,6 +66,14 @@ package struct Selection: Hashable, Sendable {
     /// The creates with right stamps that the leader has seen end.
     let timelyBuried: VersionVector
 
+    /// The first tombstones. The others follow in the next round.
+    package func prefix(_ count: Int) -> Selection {
+        var part: Selection = self
+        part.tombstones = Array(tombstones.prefix(count))
+        part.isFull = isFull || tombstones.count > count
+        return part
+    }
+
     /// The proposal to collect these tombstones; `nil`: there are none, or the floor would name too many nodes. `state`
     /// must have the buried creates of all replicas.
     package func proposal(after state: GCState, by leader: NodeID) -> Proposal? {

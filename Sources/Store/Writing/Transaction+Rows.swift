@@ -115,6 +115,8 @@ extension Transaction {
         // A removal first takes over the edit of its row, which may have ended a record's life.
         for ended in changes.ended.dropFirst(endedCount) { next.bury(ended, at: wallReading) }
         state.fence = next
+        // The removal has to fit into the log.
+        if case .selected(let all) = answer, let room { return .selected(all.prefix(room.rowsPerTransaction)) }
         return answer
     }
 
