@@ -4,14 +4,14 @@ import Testing
 @Suite("An office, and shops that take turns")
 struct ShopTests {
     @Test(
-        "Three weeks with a new disk, a restore and an eviction miss no goal",
+        "Four weeks with a new disk, a restore and an eviction miss no goal",
         arguments: zip([TransportKind.udp, .zmq], [StoreKind.memory, .sqlite]))
-    func threeWeeks(transport: TransportKind, store: StoreKind) throws {
+    func fourWeeks(transport: TransportKind, store: StoreKind) throws {
         var options = WorldOptions()
         options.transport = transport
         options.store = store
         let study = ShopStudy(options, seed: 1)
-        for _ in 1...21 { study.runDay() }
+        for _ in 1...28 { study.runDay() }
         study.finish()
         #expect(study.report.misses.isEmpty, "\(study.report.misses)")
         let last: ShopReport.Night = try #require(study.report.nights.last)
