@@ -166,6 +166,8 @@ class Upgrade:
 
     def check_new_form(self, tally: TallyClient) -> None:
         with self.clients:
+            # An old node that has left counts as evicted, so only a crowded set drops its removals.
+            self.nodes[0].ask("PATCH", tally.PATH, {"tags": {"$remove": [f"crowd-{n}" for n in range(1_024)]}})
             for node in self.nodes:
                 eventually(f"{node.name} compacts the set", lambda: self.passed_elements(node) == 0)
                 require(file_format(node.database) == 9, f"{node.name} has a compacted set in a file of the old format")
