@@ -7,7 +7,6 @@ from pathlib import Path
 from .processes import Failure
 from .results import Results, number
 
-START_MARK, END_MARK = "<!-- rivals -->", "<!-- /rivals -->"
 RATIOS = "A ratio above 1 means that auto-cluster-sync is ahead by that factor."
 UNEQUAL = ("etcd is called through gRPC. Its page is a range of keys with a limit, since it has no filters. "
            "CouchDB's page comes from a view, which its writes do not update.")
@@ -33,24 +32,36 @@ def as_json(results: Results) -> str:
     return json.dumps(document, indent=2) + "\n"
 
 
-def split_page(page: Path) -> tuple[str, str]:
-    """The text before and after the marks."""
-    before, start, rest = page.read_text(encoding="utf-8").partition(START_MARK)
-    _, end, after = rest.partition(END_MARK)
-    if not start or not end:
-        raise Failure(f"{page} lacks the marks {START_MARK} and {END_MARK}")
-    return before, after
-
-
-def fill_page(page: Path, plot: Path, results: Results) -> None:
-    before, after = split_page(page)
+def blocks(results: Results, plot: Path) -> list[str]:
+    """All figures, the plot and the systems' promises, as Markdown."""
     promises = [[one.name, one.version, one.promise] for one in results.systems]
-    blocks = [
+    return [
         f"![auto-cluster-sync beside CouchDB and etcd]({plot.name})",
         _markdown(_table(results), "---:"), RATIOS, *_notes(results),
         _markdown([["system", "version", "at the answer to a write"], *promises], "---"),
     ]
-    page.write_text(before + "\n\n".join([START_MARK, *blocks, END_MARK]) + after, encoding="utf-8")
+
+
+def ratio_blocks(results: Results) -> list[str]:
+    """Only our figures and the ratios, as Markdown, for a page that has the rivals' figures already."""
+    table = [[*cells[:2], *cells[1 + len(results.systems):]] for cells in _table(results)]
+    versions = ", ".join(f"{one.name} {one.version}" for one in results.systems)
+    return [_markdown(table, "---:"), *_notes(results), f"Versions: {versions}."]
+
+
+def split_page(page: Path, transport: str) -> tuple[str, str]:
+    """The page up to the end of the transport's first mark, and from the beginning of its second one."""
+    start_mark, end_mark = f"<!-- rivals-{transport} -->", f"<!-- /rivals-{transport} -->"
+    before, start, rest = page.read_text(encoding="utf-8").partition(start_mark)
+    _, end, after = rest.partition(end_mark)
+    if not start or not end:
+        raise Failure(f"{page} lacks the marks {start_mark} and {end_mark}")
+    return before + start, end + after
+
+
+def fill_page(page: Path, transport: str, content: list[str]) -> None:
+    before, after = split_page(page, transport)
+    page.write_text("\n\n".join([before, *content, after]), encoding="utf-8")
 
 
 def _table(results: Results) -> list[list[str]]:
