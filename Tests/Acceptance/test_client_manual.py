@@ -1,4 +1,4 @@
-"""The examples of docs/client.md, as they are written."""
+"""The examples of docs/javascript.md, as they are written."""
 
 import contextlib
 import os
@@ -33,7 +33,8 @@ product.prize;
 
 
 def blocks(language: str) -> list[str]:
-    found = re.findall(rf"^```{language}\n(.*?)^```", (ROOT / "docs/client.md").read_text(), re.MULTILINE | re.DOTALL)
+    page = (ROOT / "docs/javascript.md").read_text()
+    found = re.findall(rf"^```{language}\n(.*?)^```", page, re.MULTILINE | re.DOTALL)
     assert found, f"the manual has no block of {language}"
     return found
 

@@ -1,6 +1,6 @@
-"""Builds the first example of docs/library.md as a user would, in a package outside of this repository.
+"""Builds the first example of docs/swift.md as a user would, in a package outside of this repository.
 
-The README's manifest gets the URL of a clone without tags. The package also gets modules with everyday names, which
+The page's manifest gets the URL of a clone without tags. The package also gets modules with everyday names, which
 must not collide with ours. The test takes a first build's time.
 """
 
@@ -18,7 +18,7 @@ OWN_MODULES = ["Benchmarks", "CSQLite", "Commands", "Operations", "Prometheus", 
 
 
 def install(folder: Path, example: str) -> Path:
-    manifest = block("README.md", "// swift-tools-version")
+    manifest = block("docs/swift.md", "// swift-tools-version")
     url, branch = re.findall(r'url: "(.*?)", branch: "(.*?)"', manifest)[0]
     clone, package = folder / "auto-cluster-sync", folder / "shop"
     subprocess.run(["git", "clone", "--quiet", "--no-tags", ROOT, clone], check=True)

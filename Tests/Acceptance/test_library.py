@@ -1,4 +1,4 @@
-"""Runs the first example of docs/library.md, as Tests/ReadmeExample builds it."""
+"""Runs the first example of docs/swift.md, as Tests/ReadmeExample builds it."""
 
 from pathlib import Path
 

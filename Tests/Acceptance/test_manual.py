@@ -80,8 +80,8 @@ def pair(new_node):
 
 def test_a_repeated_create_makes_a_second_record_only_without_an_id(pair):
     a, b = pair
-    assert statuses(follow(a, "consistency", "Write concern")) == [201]
-    repeated = follow(b, "consistency", "Repeating a write")
+    assert statuses(follow(a, "concurrent-writes", "Write concern")) == [201]
+    repeated = follow(b, "api", "Repeating a request")
     assert statuses(repeated) == [409] and "sync-replicas: 2" in repeated.lower()
     assert ids(a) == ids(b) == ["sencha", "tea"]
     assert len({node.ask("POST", PRODUCTS, {"name": "Mate"})["id"] for node in pair}) == 2
@@ -116,7 +116,7 @@ def test_a_lost_node_comes_back_and_its_rescued_data_is_restored_or_dropped(pair
     eventually("all arrives", lambda: len(ids(b)) == len(todo_keys(b)) == 3)
     b.kill()
     eventually("a member has failed", lambda: "failed" in [each["status"] for each in a.info()["members"]])
-    follow(a, "operations", "Losing a node")
+    follow(a, "cluster", "Losing a node")
     for path in [*(f"{PRODUCTS}/{name}" for name in ids(a)), *map(todo_path, todos)]:
         a.ask("DELETE", path)
     eventually("the tombstones are gone", lambda: a.info()["collection"]["tombstones"] == 0)
@@ -124,8 +124,8 @@ def test_a_lost_node_comes_back_and_its_rescued_data_is_restored_or_dropped(pair
     await_settled(pair)
     eventually("the deleted data is rescued", lambda: b.info()["collection"]["rescued"] == 5)
     assert (ids(b), todo_keys(b)) == ([], ["kept"])
-    assert follow(b, "operations", "A node comes back", "--collection").count('{"_collection":"products","id":') == 3
-    assert follow(b, "operations", "A node comes back", "shopping").count('"extern_id":') == 2
+    assert follow(b, "cluster", "A node comes back", "--collection").count('{"_collection":"products","id":') == 3
+    assert follow(b, "cluster", "A node comes back", "shopping").count('"extern_id":') == 2
     assert run(executable(), "rescued", "drop", "--all", "--url", b.url) == "Dropped: 1. Still rescued: 0.\n"
     eventually("one record is back", lambda: ids(a) == ids(b) == ["tea"])
     eventually("one todo is back", lambda: todo_keys(a) == todo_keys(b) == ["kept", "shopping-1"])
@@ -138,13 +138,13 @@ def test_the_only_copy_survives_the_replacement_of_its_database(lone):
     lone.add("Buy milk")
     records = lone.ask("GET", PRODUCTS)
     for words in ["export products", "export saved"]:
-        follow(lone, "repair", "Replacing a database", words)
+        follow(lone, "troubleshooting", "Replacing a database", words)
     lone.stop()
     for path in list(lone.database.parent.glob(lone.database.name + "*")):
         path.unlink()
     lone.start_ready()
     assert ids(lone) == []
-    follow(lone, "repair", "Replacing a database", "import")
+    follow(lone, "troubleshooting", "Replacing a database", "import")
     assert lone.ask("GET", PRODUCTS) == records and lone.todo("Buy milk")
 
 
@@ -162,7 +162,7 @@ def test_the_examples_of_requests_give_what_their_comments_say(lone):
     follow(lone, "api", "Records")
     assert statuses(follow(lone, "api", "Conditional requests")) == [200, 412]
     assert lone.ask("GET", PRODUCTS + "/assam")["price"] == 450
-    assert '[{"id":"chai","stock":50,"tags":["black"]}]' in follow(lone, "counters", "Counters and sets")
+    assert '[{"id":"chai","stock":50,"tags":["black"]}]' in follow(lone, "concurrent-writes", "Counters and sets")
 
 
 def test_a_report_replaces_a_file_but_backup_and_export_do_not(lone, tmp_path):
@@ -186,6 +186,7 @@ def test_the_settings_name_the_paths_that_need_no_token(lone):
 
 
 def test_a_read_sends_the_token_of_a_write(lone):
-    code = re.sub(r"localhost:\d+", f"{lone.host}:{lone.port}", block("consistency", "Read your writes", "token="))
+    code = block("concurrent-writes", "Read your writes", "token=")
+    code = re.sub(r"localhost:\d+", f"{lone.host}:{lone.port}", code)
     output = run("bash", "-ec", f"export no_proxy='*'\n{code}" + 'test -n "$token"')
     assert json.loads(output)["name"] == "Mate"

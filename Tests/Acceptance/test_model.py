@@ -62,8 +62,8 @@ def test_each_route_and_command_has_a_step_or_a_reason(tmp_path: pathlib.Path) -
     assert surface.claimed() <= offered
 
 
-def test_the_excuses_are_the_rows_of_the_manual() -> None:
-    assert [row.value for row in differences.Row] == differences.rows_of_manual()
+def test_the_excuses_are_the_rows_of_the_table() -> None:
+    assert [row.value for row in differences.Row] == differences.rows_of_table()
     assert list(DIFFERENCES) == list(differences.Row)
 
 

@@ -1,4 +1,4 @@
-"""Runs `make run` over each transport in a copy of its files, and types the README's commands into a shell.
+"""Runs `make run` over each transport in a copy of its files, and types the commands of the README and the tour.
 
 The nodes have the README's ports, so all this happens in a network namespace of its own.
 """
@@ -21,6 +21,7 @@ from harness.nodes import PATIENCE_SECONDS, ROOT, eventually, executable, keep_l
 pytestmark = pytest.mark.isolated("net")
 
 README: str = (ROOT / "README.md").read_text()
+TOUR: str = (ROOT / "docs/tour.md").read_text()
 NOTES: str = "echo '  notes: {fields: {text: string}}'"
 
 
@@ -127,9 +128,9 @@ class Checkout:
 
 def test_make_run_serves_the_commands_of_the_readme(transport: str, tmp_path: pathlib.Path) -> None:
     checkout = Checkout(tmp_path, transport)
-    declare = block("bash", " declare ")
+    declare = block("bash", " declare ", TOUR)
     set_path = declare.splitlines()[0]
-    import_cities, list_cities = block("bash", " import ").splitlines()
+    import_cities, list_cities = block("bash", " import ", TOUR).splitlines()
     create_product, list_products = block("bash", "8080/api/products").splitlines()
     with checkout.running():
         tea = checkout.write(create_product)
@@ -153,7 +154,7 @@ def test_make_run_serves_the_commands_of_the_readme(transport: str, tmp_path: pa
 @pytest.mark.parametrize("past", ["true", "cp -r configs run"], ids=["new", "with copies that have no secret"])
 def test_the_first_user_of_the_manual_needs_two_commands(past: str, tmp_path: pathlib.Path) -> None:
     checkout = Checkout(tmp_path, "udp")
-    page = (ROOT / "docs/owners.md").read_text()
+    page = (ROOT / "docs/access.md").read_text()
     make_token, create = block("bash", "guestbook", page).splitlines()
     checkout.type(past)
     with checkout.running():
@@ -168,7 +169,7 @@ def test_the_first_user_of_the_manual_needs_two_commands(past: str, tmp_path: pa
         ]:
             request = f"localhost:8082/admin/rescued/restore -d '{{{choice}}}'"
             assert checkout.type("curl -o /dev/null -w '%{http_code}' " + request) == status, choice
-        (tmp_path / "run/fourth").write_text(block("yaml", "node-4.db", (ROOT / "docs/operations.md").read_text()))
+        (tmp_path / "run/fourth").write_text(block("yaml", "node-4.db", (ROOT / "docs/cluster.md").read_text()))
         checkout.type("cp run/fourth 4.yaml && .build/release/auto-cluster-sync check-config 4.yaml && rm 4.yaml")
     assert "warning" not in checkout.type(".build/release/auto-cluster-sync check-config run/local_1.yaml 2>&1")
     assert "Check the configuration" not in checkout.type("cat run/*.log")

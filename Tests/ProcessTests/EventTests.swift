@@ -2,7 +2,7 @@ import ACSTestSupport
 import Foundation
 import Testing
 
-/// `/events` of real nodes. The readers are curl and the clients of docs/events.md.
+/// `/events` of real nodes. The reader is curl.
 @Suite("Events of processes", .serialized)
 struct EventTests {
     @Test("Visible changes of any node, a write of another program and a farewell become events")
@@ -38,44 +38,37 @@ struct EventTests {
         #expect(curl.waitForExit()?.status == 0)
     }
 
-    @Test("The documented clients, and curl over HTTP/2, follow a node with TLS and a token")
-    func clients() async throws {
+    @Test("curl over HTTP/2 follows a node with TLS and a token, and gets a reset after a restart")
+    func secureStream() async throws {
         let (node, files, token) = (try SingleNode(), try TestCertificates(), "the-token-of-the-readers")
         try files.selfSigned("node")
         let (pem, url) = (files.path("node.pem"), "https://127.0.0.1:\(node.port)")
         let yaml = node.http(", token: \(token), tls: { cert: \(pem), key: \(files.path("node.key")) }")
-        var process = try node.start(yaml)
-        let document = try String(
-            contentsOf: URL(fileURLWithPath: "../../docs/events.md", relativeTo: URL(fileURLWithPath: #filePath)),
-            encoding: .utf8)
-        let programs = [("python", "/usr/bin/python3", "client.py"), ("js", "node", "client.mjs")]
-        func start(_ language: String, _ program: String, _ name: String, token: String) throws -> NodeProcess {
-            let code = try #require(document.split(separator: "```").first { $0.hasPrefix("\(language)\n") })
-            let file = try files.write(String(code.dropFirst(language.count)), to: name)
-            let command = [
-                "/usr/bin/env", "SSL_CERT_FILE=\(pem)", "NODE_EXTRA_CA_CERTS=\(pem)", program, file, url + "/", token,
-            ]
-            return try NodeProcess(command: command, in: node.directory, log: "\(name)-\(token).log")
+        func start() async throws -> NodeProcess {
+            let started = try node.start(yaml)
+            try await started.eventually("the node is ready") {
+                try await Curl.get("\(url)/health/ready", ["--cacert", pem]).status == 200
+            }
+            return started
         }
-        let clients = try programs.map { try start($0, $1, $2, token: token) }
-        for client in clients { try await client.prints("ready {}") }
-        for (language, program, name) in programs {
-            try await start(language, program, "refused-\(name)", token: "wrong").prints("401")
-        }
+        var process = try await start()
         #expect(try await Curl.get("\(url)/events", ["--cacert", pem]).status == 401)
-        let curl = try NodeProcess(
-            command: ["/usr/bin/curl", "-siN", "--http2", "--cacert", pem, "--oauth2-bearer", token, "\(url)/events"],
-            in: node.directory, log: "curl.log")
+        #expect(try await Curl.get("\(url)/events", ["--cacert", pem, "--oauth2-bearer", "wrong"]).status == 401)
+        let command = ["/usr/bin/curl", "-siN", "--http2", "--cacert", pem, "--oauth2-bearer", token, "\(url)/events"]
+        let curl = try NodeProcess(command: command, in: node.directory, log: "curl.log")
         try await curl.prints("ready")
         let options = "--url \(url) --cacert \(pem) --token-file \(try files.write(token, to: "token"))"
         try node.directory.command("todos add a secret plan \(options)")
-        for client in clients + [curl] { try await client.prints("a secret plan") }
+        try await curl.prints("a secret plan")
         let page = try await Curl.get(url, ["--cacert", pem])
         #expect(page.status == 200 && !page.body.contains("a secret plan"))
         process.stop()
         #expect(curl.waitForExit()?.status == 0 && curl.output.hasPrefix("HTTP/2 200"))
-        process = try node.start(yaml)
-        for client in clients { try await client.prints("reset {}") }
+        let lastID = try #require(curl.output.split(separator: "\n").last { $0.hasPrefix("id: ") }).dropFirst(4)
+        process = try await start()
+        let resumed = try NodeProcess(
+            command: command + ["--header", "Last-Event-ID: \(lastID)"], in: node.directory, log: "resumed.log")
+        try await resumed.prints("event: reset")
         process.stop()
         extendLifetime((node, files))
     }

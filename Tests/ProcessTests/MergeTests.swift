@@ -74,9 +74,9 @@ struct MergeTests {
         return cluster
     }
 
-    @Test("each row of the table in docs/consistency.md holds on every node", arguments: Transports.all)
+    @Test("each row of the table in docs/concurrent-writes.md holds on every node", arguments: Transports.all)
     func table(transport: String) async throws {
-        let lines = try text(of: "docs/consistency.md").components(separatedBy: "\n")
+        let lines = try text(of: "docs/concurrent-writes.md").components(separatedBy: "\n")
             .drop { !$0.hasPrefix("| two things happen at once |") }.dropFirst(2).prefix { $0.hasPrefix("|") }
         try #require(lines.count == Self.rows.count)
         let rows: [(id: String, row: Row)] = try lines.enumerated().map { number, line in

@@ -96,7 +96,7 @@ struct OtherToolsTests {
     @Test("the copy that the library's manual advises takes the place of a lost file")
     func vacuumInto() async throws {
         let root = URL(fileURLWithPath: #filePath).appendingPathComponent("../../..").standardized
-        let manual = try String(contentsOf: root.appendingPathComponent("docs/library.md"), encoding: .utf8)
+        let manual = try String(contentsOf: root.appendingPathComponent("docs/swift.md"), encoding: .utf8)
         let advice = try #require(manual.firstMatch(of: /`(sqlite3 FILE [^`]*)`/)?.1)
         try shell(String(advice).replacing("FILE", with: file))
         cluster.crash(0)

@@ -44,7 +44,7 @@ def insert(session):
 
 
 def find(session):
-    """The comparison that docs/collections.md shows."""
+    """The comparison that docs/sql.md shows."""
     noon = func.julianday(datetime(2026, 3, 1, 12))
     assert session.scalars(select(Item.id).where(func.julianday(Item.at) < noon)).all() == ["tea"]
     assert session.scalars(select(Item.id).where(func.julianday(Item.at) > noon)).all() == []

@@ -1,4 +1,4 @@
-"""The first example of docs/library.md, and the checks of its executable."""
+"""The first example of docs/swift.md, and the checks of its executable."""
 
 import contextlib
 import re
@@ -19,7 +19,7 @@ def block(page: str, beginning: str) -> str:
 
 
 def manual_example() -> str:
-    return block("docs/library.md", "import AutoClusterSyncNode")
+    return block("docs/swift.md", "import AutoClusterSyncNode")
 
 
 def check_contents(executable: Path) -> None:

@@ -1,7 +1,7 @@
 """The model of test_model.py. It follows the manual, and knows nothing of the source.
 
 ideal.py is one node. Nodes that reach each other must answer exactly as the ideal node with their writes. When nodes
-meet again, merging.py says what they may show, and names a row of docs/differences.md for each exception.
+meet again, merging.py says what they may show, and names a row of differences.md for each exception.
 invariants.py says what no user can do, and knows neither of the two. It alone judges unequal.py, whose collections
 differ between the nodes.
 rights.py says which records a caller reaches. entries.py has the records whose ids the node chooses.
@@ -14,5 +14,5 @@ A new verb is a function in writes.py, reads.py, history.py or admin.py. Its tur
         turn.wrote(Change(add=1))
 
 An expected error ends the step as refused. After each step the nodes are compared with the ideal one.
-A new kind of past is a function in pasts.py. A new row of the manual needs a history in scripts.py.
+A new kind of past is a function in pasts.py. A new row of differences.md needs a history in scripts.py.
 """

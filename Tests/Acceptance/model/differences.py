@@ -1,9 +1,10 @@
 """The ways in which a cluster may differ from one node."""
 
 import enum
+import pathlib
 import re
 
-from harness.nodes import ROOT
+TABLE = pathlib.Path(__file__).with_name("differences.md")
 
 
 class Row(enum.Enum):
@@ -23,5 +24,5 @@ class Row(enum.Enum):
     NO_ANSWER = "no-answer"
 
 
-def rows_of_manual() -> list[str]:
-    return re.findall(r"^\| `([a-z-]+)` \|", (ROOT / "docs/differences.md").read_text(), re.MULTILINE)
+def rows_of_table() -> list[str]:
+    return re.findall(r"^\| `([a-z-]+)` \|", TABLE.read_text(), re.MULTILINE)

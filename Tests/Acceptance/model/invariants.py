@@ -1,4 +1,4 @@
-"""What no user can do, by docs/rights.md and docs/owners.md, however nodes merge.
+"""What no user can do, by docs/access.md, however nodes merge.
 
 These checks predict no record. They know who sent each request, what its node showed before and after it, and which
 requests had reached that node. They must import neither the ideal node nor its merge.
@@ -22,12 +22,12 @@ class Breach(Exception):
 class Caveat(enum.Enum):
     """The only exceptions. Each is a page of the manual, and the words in which it warns users."""
 
-    FORMER_OWNER = "differences.md", "The node answers, and judges `If-Match` and owners, by what it has"
-    UNSEEN_RECORD = "collections.md", "a delete also removes a record of that id which another node created earlier"
-    CREATED_AGAIN = "rights.md", "A user who may delete a record can create it again, with the default"
-    RESCUED = "collections.md", "Then the later create stays, and the earlier record is [rescued]"
-    GIVEN_AWAY = "internals/requests.md", "An owner's create loses to an owner that a wider role has written"
-    LATER_EXPIRY = "internals/records.md", "Of two writes the later one sets the end, also with `ttl=never`"
+    FORMER_OWNER = "concurrent-writes.md", "The node answers, and judges `If-Match` and owners, by what it has"
+    UNSEEN_RECORD = "concurrent-writes.md", "a delete also removes a record of that id which another node created earlier"
+    CREATED_AGAIN = "access.md", "A user who may delete a record can create it again, with the default"
+    RESCUED = "concurrent-writes.md", "Then the later create stays, and the earlier record is [rescued]"
+    GIVEN_AWAY = "access.md", "An owner's create loses to an owner that a wider role has written"
+    LATER_EXPIRY = "collections.md", "Of two writes the later one sets the end, also with `ttl=never`"
 
 
 @dataclasses.dataclass(eq=False)

@@ -1,6 +1,6 @@
 """What a record may be after writes that have not all seen each other.
 
-Each exception from their plain order is an excuse: a row of the manual, and the one write that it concerns.
+Each exception from their plain order is an excuse: a row of differences.md, and the one write that it concerns.
 """
 
 import dataclasses
@@ -16,7 +16,7 @@ from .records import EMPTY, unexpired
 from .rights import OWNERSHIP
 
 Excuse = tuple[Row, Write]
-# Where the manual says "may": what happens to which write.
+# Where differences.md says "may": what happens to which write.
 Choice = tuple[str, Write]
 ROWS = {
     "begins anew": Row.WRITTEN_ANEW, "displaces": Row.RESCUED, "is set aside": Row.RESCUED,

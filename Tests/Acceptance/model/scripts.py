@@ -1,4 +1,4 @@
-"""Short histories: one that provokes each row of docs/differences.md, and attempts to break the invariants."""
+"""Short histories: one that provokes each row of differences.md, and attempts to break the invariants."""
 
 import contextlib
 from collections.abc import Callable

@@ -195,7 +195,7 @@ class World:
                 return outcome
             if view(outcome.stored) not in allowed:
                 allowed.append(view(outcome.stored))
-        raise Failure(f"{key} is {found}, and the manual allows only {allowed[:6]}")
+        raise Failure(f"{key} is {found}, and differences.md allows only {allowed[:6]}")
 
     def audit_merge(self, key: Key, hosts: list[Host], merged: Ideal, found: Record | None) -> None:
         requests = merged.requests[key]

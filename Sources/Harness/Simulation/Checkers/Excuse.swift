@@ -25,29 +25,30 @@ package enum Excuse: String, Sendable, CaseIterable {
     package var limit: (page: String, words: String) {
         switch self {
         case .lostDisk: ("README.md", "It is lost if that disk fails before the write is replicated.")
-        case .damage: ("docs/consistency.md", "A token promises nothing after damage to a disk")
-        case .oldFile: ("docs/consistency.md", "or for a node that was put back to an older copy of its own file")
-        case .snapshot: ("docs/repair.md", "deleted records, which the snapshot has brought back")
+        case .damage: ("docs/concurrent-writes.md", "A sync token promises nothing after damage to a disk")
+        case .oldFile:
+            ("docs/concurrent-writes.md", "or for a node that was put back to an older copy of its own file")
+        case .snapshot: ("docs/troubleshooting.md", "deleted records, which the snapshot has brought back")
         case .rescued:
-            ("docs/operations.md", "quarantined if the cluster deleted a later record or todo from the same node")
+            ("docs/cluster.md", "quarantined if the cluster deleted a later record or todo from the same node")
         case .unknownCreate:
             (
-                "docs/operations.md",
+                "docs/cluster.md",
                 "even if the cluster has deleted and garbage-collected another record or todo with its id"
             )
         case .wrongClock: ("README.md", "The nodes' clocks should agree within 2 s.")
-        case .evictedRenewal: ("docs/consistency.md", "The cluster does not wait for an evicted node")
+        case .evictedRenewal: ("docs/collections.md", "The cluster does not wait for an evicted node")
         case .secondCreate:
-            ("docs/collections.md", "the later create stays, and the earlier record is")
+            ("docs/concurrent-writes.md", "the later create stays, and the earlier record is")
         case .oldForm: ("docs/upgrading.md", "Until every replica has the new release, writes keep their old form")
-        case .oldShare: ("docs/counters.md", "can overwrite increments of its own that it has forgotten")
-        case .collectedDelete: ("docs/history.md", "an evicted node's write to a record that the cluster has deleted")
-        case .replicaCount: ("docs/consistency.md", "can count too many replicas, or take too few for a majority")
-        case .forgottenWrite:
-            ("docs/internals/records.md", "can replace a write that it has forgotten without a conflict")
-        case .forgottenRenewal: ("docs/internals/records.md", "can make a sweep miss a renewal")
+        case .oldShare: ("docs/concurrent-writes.md", "can overwrite increments of its own that it has forgotten")
+        case .collectedDelete: ("docs/history.md", "An evicted node's write to a record that the cluster has deleted")
+        case .replicaCount:
+            ("docs/concurrent-writes.md", "can count too many replicas, or take too few for a majority")
+        case .forgottenWrite: ("docs/history.md", "can replace a write that it has forgotten without a conflict")
+        case .forgottenRenewal: ("docs/collections.md", "can make the cluster miss a renewal")
         case .noHistory: ("docs/history.md", "on all nodes, or conflicts can be missed")
-        case .partOfBatch: ("docs/collections.md", "peers can keep a part of a batch if the node that took it is lost")
+        case .partOfBatch: ("docs/api.md", "peers can keep a part of a batch if the node that took it is lost")
         }
     }
 }
