@@ -15,7 +15,7 @@ final class Procedure {
         case losing = "Losing a node"
         case comingBack = "A node comes back"
         case merging = "Two clusters become one"
-        case deleted = "The room of deleted records"
+        case deleted = "Disk space of deleted records"
         case changingKey = "Changing the key"
         case backup = "Backup and restore"
         case undelete = "Undelete"
@@ -35,7 +35,7 @@ final class Procedure {
     static let repository = URL(fileURLWithPath: #filePath).appendingPathComponent("../../../..").standardized
 
     /// The pages in docs/ that hold procedures.
-    private static let pages = ["operations", "keys", "backup", "import", "repair", "upgrading"]
+    private static let pages = ["cluster", "security", "backup", "todos", "troubleshooting", "upgrading"]
 
     private let cluster: TestCluster
     private let blocks: [String: [String]]
