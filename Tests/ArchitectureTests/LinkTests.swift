@@ -9,7 +9,8 @@ struct LinkTests {
     @Test("Each relative link leads to a file, and its anchor to a heading")
     func links() throws {
         let pages = try Self.files(below: ["docs", "Sources"]).filter { $0.pathExtension == "md" }
-        let front = ["README.md", "DESIGN.md", "CONTRIBUTING.md"].map { Self.root.appendingPathComponent($0) }
+        let front = ["README.md", "CHANGELOG.md", "DESIGN.md", "CONTRIBUTING.md"]
+            .map { Self.root.appendingPathComponent($0) }
         var count = 0
         for page in front + pages {
             for rest in try Self.prose(of: page).joined(separator: " ").components(separatedBy: "](").dropFirst() {
