@@ -4,7 +4,7 @@
 #   auto-cluster-sync -config configs/local_2.yaml
 #   auto-cluster-sync -config configs/local_3.yaml
 #
-# `make run` reads its own copy, run/local_3.yaml. configs/reference.yaml lists every key with its default.
+# `make run` reads its own copy, run/local_3.yaml. configs/reference.yaml lists every setting with its default.
 
 log_level: info # debug, info, warn, error
 

@@ -147,7 +147,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} answers writes with 503."
-          description: The node is overloaded or not ready, its disk fails, or it lacks the writes of a Sync-Token. Its answers name the cause.
+          description: The node is overloaded or not ready, its disk fails, or it lacks the writes of a sync token. Its answers name the cause.
 
       - alert: DatabaseDamaged
         expr: |
@@ -164,14 +164,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The clock of {{ $labels.instance }} is off by {{ $value | humanizeDuration }}."
-          description: Set the clock right. A write of a clock that is ahead can win over a later write.
+          description: Correct the clock. A write on a node whose clock is ahead can win over a later write.
 
       - alert: CollectionHeldUp
         expr: time() - min by (job, peer) (acs_replication_holdup_start_time_seconds) > 86400
         labels: { severity: warning }
         annotations:
           summary: "Tombstones have waited for {{ $labels.peer }} for {{ $value | humanizeDuration }}."
-          description: All members must run at the same time. Start this one, or evict it if it is gone for good.
+          description: Deleted records keep their disk space until all members run at the same time. Start this one, or evict it if it is gone for good.
 
       - alert: MajorityUnreachable
         expr: acs_replication_stalled{work="majority"} > 0
@@ -202,7 +202,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "A record of {{ $labels.collection }} has {{ $value }} of 4096 entries."
+          summary: "A record of {{ $labels.collection }} has {{ $value }} of 4096 entries in its counters and sets."
           description: Old entries go once a node has met all replicas. Start or evict absent ones before writes get 409.
 
       - alert: EditsWait
@@ -218,7 +218,7 @@ groups:
         for: 5m
         labels: { severity: info }
         annotations:
-          summary: "{{ $labels.instance }} has set todos or records aside: {{ $value }}."
+          summary: "{{ $labels.instance }} has set records or todos aside: {{ $value }}."
           description: Restore or drop them with `auto-cluster-sync rescued`.
 
       # Both gauges are 0 on a node without a schedule. The age is +Inf until the first good backup.
@@ -230,14 +230,14 @@ groups:
           summary: "The age of the last good backup of {{ $labels.instance }} is {{ $value | humanizeDuration }}."
           description: "`auto-cluster-sync status` tells what holds up the backups."
 
-      # A node fetches the keys every 10 minutes. The age is 0 on a node without jwks_url.
+      # A node fetches the JWT public keys every 10 minutes. The age is 0 on a node without jwks_url.
       - alert: LoginKeysStale
         expr: acs_jwks_age_seconds > 3600 or (acs_jwks_age_seconds > 60 and acs_jwks_keys == 0)
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} has not fetched the login service's keys for {{ $value | humanizeDuration }}."
-          description: Tokens of new keys are refused, and withdrawn keys stay valid. The node's log has the cause.
+          summary: "{{ $labels.instance }} has not fetched the JWT public keys for {{ $value | humanizeDuration }}."
+          description: JWTs signed with new keys are refused, and withdrawn keys stay valid. The node's log has the cause.
 
       # The gauge is 0 on a node without TLS.
       - alert: CertificateExpiring

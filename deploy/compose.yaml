@@ -20,7 +20,7 @@ x-node: &node
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
 
-# The host name is the name of the node. Only this machine reaches the ports, since the nodes ask for no token.
+# The host name is the name of the node. Only this machine reaches the ports, since the nodes ask for no API token.
 services:
   node-1:
     <<: *node
@@ -44,7 +44,7 @@ configs:
       node:
         transport:
           kind: udp # or zmq; to change it later, see docs/transports.md
-        http: { balanced: true } # clients may use any node: docs/consistency.md
+        http: { balanced: true } # clients may use any node: docs/todos.md#behind-a-load-balancer
         database: { path: /data/todos.db }
       cluster:
         name: todos

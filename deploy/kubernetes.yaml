@@ -17,9 +17,9 @@ data:
         kind: udp # or zmq; to change it later, see docs/transports.md
       http:
         port: 8080
-        # The Service spreads requests over the nodes: docs/consistency.md.
+        # The Service spreads requests over the nodes: docs/todos.md#behind-a-load-balancer.
         balanced: true
-        # With tokens, the node also accepts every name under which clients call the Service.
+        # With API tokens, the node also accepts every name under which clients call the Service.
         tokens_file: /run/secrets/auto-cluster-sync/tokens
         admin: "[::]:9090"
         # For balancers that ask /health/ready themselves.
@@ -144,7 +144,7 @@ spec:
             # Requests arrive until every machine knows that the pod has left the Service.
             preStop:
               exec: { command: [sleep, "5"] }
-          # docs/internals/memory.md helps to choose a limit.
+          # docs/limits.md#size helps to choose a limit.
           resources:
             requests: { cpu: 100m, memory: 128Mi }
           securityContext:

@@ -1,4 +1,4 @@
-# An example for nodes with HTTPS and tokens. Paths are relative to this file. Prometheus itself notices changed files.
+# An example for nodes with HTTPS and API tokens. Paths are relative to this file. Prometheus notices changed files.
 global:
   scrape_interval: 15s
 
@@ -7,7 +7,7 @@ rule_files: [alerts.yml]
 scrape_configs:
   - job_name: auto-cluster-sync
     scheme: https
-    # A file with one token only: one line of node.http.tokens_file. Without tokens remove this section.
+    # A file with one API token only: one line of node.http.tokens_file. Without API tokens, remove this section.
     authorization:
       credentials_file: token
     tls_config:

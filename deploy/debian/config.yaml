@@ -1,4 +1,4 @@
-# The configuration of this node. It may hold keys, so only root and the group auto-cluster-sync can read it.
+# The configuration of this node. It may hold secrets, so only root and the group auto-cluster-sync can read it.
 # /usr/share/doc/auto-cluster-sync/examples/reference.yaml explains every setting. After a change:
 #
 #   auto-cluster-sync check-config /etc/auto-cluster-sync/config.yaml && systemctl restart auto-cluster-sync
@@ -17,7 +17,7 @@ node:
 
 # Without this section the node stands alone. All nodes of a cluster have the same section, and different host names.
 # They reach each other at port 7946, over UDP and TCP. zmq needs one more TCP port: behind a firewall, set
-# node.transport.publish_addr to ":7947". `auto-cluster-sync -keygen` prints a new key.
+# node.transport.publish_addr to ":7947". `auto-cluster-sync -keygen` prints a new cluster key.
 # Name all machines as seeds, or at least three: an empty node waits only for those.
 #cluster:
 #  name: todos
