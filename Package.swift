@@ -91,7 +91,7 @@ let package = Package(
         .executable(name: "auto-cluster-sync", targets: ["ACSExecutable"]),
         // The simulator alone, for scripts.
         .executable(name: "simulator", targets: ["ACSSimulator"]),
-        // A node inside a Swift program: docs/library.md. `TransportKit` has the type of the transports' plugins.
+        // A node inside a Swift program: docs/swift.md. `TransportKit` has the type of the transports' plugins.
         .library(name: "AutoClusterSyncNode", targets: ["AutoClusterSyncNode", "TransportKit"]),
         .library(name: "AutoClusterSyncHummingbird", targets: ["AutoClusterSyncHummingbird"]),
         .library(name: "TransportInMemory", targets: ["TransportInMemory"]),
