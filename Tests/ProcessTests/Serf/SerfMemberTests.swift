@@ -5,7 +5,7 @@ import Testing
 /// Membership with real agents. Each scene runs in clear and encrypted.
 @Suite("Serf agents as members", .serialized)
 struct SerfMemberTests {
-    /// The length of `restarts`. docs/internals/serf.md has the command for a long run.
+    /// The length of `restarts`. docs/internals/clusters.md has the command for a long run.
     private static let seconds = ProcessInfo.processInfo.environment["AUTO_CLUSTER_SYNC_SERF_SECONDS"].flatMap(Int.init)
 
     @Test("members of both kinds join, leave, fail and return, and all others see it; the nodes replicate")
