@@ -298,7 +298,7 @@ extension Logger {
         }
         for name in changes.unindexed.sorted() {
             log(
-                .warning, "The disk has no room for an index, so lists are slow: make room, and restart the node",
+                .warning, "There is no disk space for an index, so lists are slow: free some, and restart the node",
                 [.collection: name])
         }
         if changes.damaged > 0 {

@@ -113,7 +113,7 @@ public struct NodeError: LocalizedError, Sendable, CustomStringConvertible {
 
     init(_ failure: SyncToken.Failure) {
         let found = failure == .otherCluster ? "one of another cluster" : "one that no node has issued"
-        let message = "expected a token of this cluster, found \(found); go on without it"
+        let message = "expected a sync token of this cluster, found \(found); go on without it"
         self.init(faults: [RequestFault(message: message, location: "header.Sync-Token")], code: .unusableToken)
     }
 

@@ -11,7 +11,7 @@ extension NodeReadiness {
         case .closed(.syncing): "the node is still syncing"
         case .closed(.halfLoaded):
             "the node has only a part of the data: start a member with the rest, or evict all that are gone for good"
-        case .closed(.otherKey): "a seed has another key, or only one side has a key: check cluster.encrypt_key"
+        case .closed(.otherKey): "a seed has another cluster key, or only one side has one: check cluster.encrypt_key"
         case .closed(.otherTransport): "a seed has another transport: check node.transport.kind"
         case .closed(.nameTaken): "another node has this node's name: change node.name, or stop one of them"
         case .closed(.guest): "the node was evicted or has old data, and catches up first"

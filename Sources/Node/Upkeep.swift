@@ -46,7 +46,9 @@ struct Upkeep: Sendable {
                 note(message, reason: "\(error)")
             }
             if store.outsideChanges.mismatchedBuckets > mismatchCount {
-                note("The scrub has found damage: check the disk", reason: "\(store.path) differs from its hash tree")
+                note(
+                    "The background check of the database has found damage: check the disk",
+                    reason: "\(store.path) differs from its hash tree")
             }
             // A store that has read all rows at its start is proved by the first step.
             if job == .prove, outcome == .unfinished { hasSavedTree = true }
@@ -58,7 +60,7 @@ struct Upkeep: Sendable {
 
     private static func message(for error: StoreError, of job: UpkeepSchedule.Job) -> Logger.Message? {
         switch (job, error) {
-        case (.collect, _), (.shrink, _): "The room of deleted records and todos could not be freed"
+        case (.collect, _), (.shrink, _): "The disk space of deleted records and todos could not be freed"
         // The next pass finds the same buckets. `watchDisk` reports a disk that hangs.
         case (.scrub, _), (_, .overloaded), (_, .diskHangs), (_, .cancelled), (.advanceTables, .busy): nil
         case (.advanceTables, _): "Could not take over SQL writes, or build a table or search index: trying on"

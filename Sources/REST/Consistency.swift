@@ -9,7 +9,7 @@ internal import HTTPTypes
 internal import HummingbirdCore
 internal import Logging
 
-/// `Sync-Token` and write concern, around the operations on todos and records. See docs/consistency.md.
+/// `Sync-Token` and write concern, around the operations on todos and records. See docs/concurrent-writes.md.
 final class Consistency: Sendable {
     /// The writes of one request.
     struct Transaction {

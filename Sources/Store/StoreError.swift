@@ -100,7 +100,7 @@ extension StoreError: CustomStringConvertible {
             "\(path): the todo with id \(id) cannot be taken over: \(reason)"
         case .rowChanged(let path, let id): "\(path): the row \(id) was damaged"
         case .stampsUsedUp: "the record or todo was stamped in the year 9999, and no later write can follow"
-        case .diskFull(let path): "no room left to write \(path)"
+        case .diskFull(let path): "no disk space left to write \(path)"
         case .ioError(let path, let reason): "reading or writing \(path) failed: \(reason)"
         case .diskHangs: "the disk of the database does not answer"
         case .corrupt(let path, let reason): "\(path) is damaged: \(reason)"

@@ -189,7 +189,7 @@ def test_a_new_index_leaves_the_reserve_alone(tmp_path, by_restart):
             reload(node)
         index = "SELECT 1 FROM sqlite_schema WHERE name = 'acs:notes:text'"
         assert not query(node.database, index)
-        eventually("the log has a warning", lambda: "no room for an index" in node.log.read_text())
+        eventually("the log has a warning", lambda: "no disk space for an index" in node.log.read_text())
         client.expect(507 if by_restart else 201, "POST /api/others", {"text": "tea"})
         assert client.get(f"/api/notes?text:starts_with={prose(7, 1)}").ids == ["n7"]
         node.stop()

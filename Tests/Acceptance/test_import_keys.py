@@ -80,7 +80,7 @@ def test_only_replace_gives_a_key_to_another_id(node):
     take(node, f"id,{HEADER}a,ann,1,yes\n")
     export = command(node, "export", "--collection", "votes")[0]
     text = f"id,{HEADER}b,bob,1,no\nz,ann,1,no\n"
-    has(refusal(node, text, "--update"), '"z" has the key of the record "a"')
+    has(refusal(node, text, "--update"), '"z" has the unique key of the record "a"')
     has(refusal(node, f"id,{HEADER}b,bob,1,no\na,ann,2,no\n", "--update"), '"a"', "poll")
     assert take(node, text) == {"created": 1, "skipped": 1}
     has(refusal(node, text + "c,cat,many,no\n", "--replace"), "line 4")

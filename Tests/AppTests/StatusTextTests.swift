@@ -21,7 +21,7 @@ struct StatusTextTests {
         ]
         let fields: [(String, JSONValue)] = [
             ("node_name", "a"), ("transport", "udp"), ("todo_count", 1), ("fingerprint", "1111111122"),
-            ("held_back", 2),
+            ("record_count", 2), ("held_back", 2),
             ("members", members),
             (
                 "collection",
@@ -33,7 +33,7 @@ struct StatusTextTests {
         ]
         let info = JSONObject(fields)
         let expected = """
-            a over udp: ready, not synced, 12.0s behind, 1 todo
+            a over udp: ready, not synced, 12.0s behind, 2 records, 1 todo
 
             MEMBER  ADDRESS  STATE   LINK  RTT    LAG    CLOCK  FINGERPRINT
             a       a:1      alive   -     -      0.0ms  -      11111111 this node
@@ -43,10 +43,10 @@ struct StatusTextTests {
 
             Waiting:
               changes of b, for 12.0s: the peer refuses
-              2 held-back rows, for a repair: another program has spoilt the data
-              1 tombstone, for the next collection
-              the collection of tombstones, for c: down since 2026-01-02T03:04:05Z
-              the room of deleted and expired records, until all members run at the same time
+              2 held-back rows, for a repair: another program has made the data invalid
+              1 tombstone, for the next garbage collection
+              the garbage collection of tombstones, for c: down since 2026-01-02T03:04:05Z
+              freeing the disk space of deleted and expired records, until all members run at the same time
             """
         #expect(StatusText(info: info, terminal: Terminal()).lines.joined(separator: "\n") == expected)
     }

@@ -15,7 +15,7 @@ struct SyncedTests {
             3, transports: [old, new, new], seeds: { $0 == 0 ? [0] : [0, 1, 2] },
             keys: { Self.keys[$0 > 0 && old == new ? 1 : 0] }, joinTimeout: 1)
         for index in 0..<3 { try cluster.start(index) }
-        let reason = old == new ? "another key" : "another transport"
+        let reason = old == new ? "another cluster key" : "another transport"
         for index in 1...2 { try await cluster.isClosed(index, because: reason) }
         try await cluster.staysClosed(1)
         #expect(try await !cluster[2].info().synced)

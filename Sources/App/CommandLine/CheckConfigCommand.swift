@@ -13,7 +13,7 @@ struct CheckConfigCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "check-config", abstract: "Checks a configuration file without starting a node.",
         discussion: """
-            Also reads the certificates, tokens and keys that the file names. Binds no port and does not open the database, \
+            Also reads the certificates, API tokens and other secrets that the file names. Binds no port and does not open the database, \
             so the node may be running. Flags beat the file, as for a node. The file of the Debian package is checked in \
             the service's directory, and for root as the service's user.
 

@@ -28,7 +28,7 @@ struct ServeCommand: AsyncParsableCommand {
               A new key for cluster.encrypt_key.
 
         Flags take one dash or two and beat the file; the file beats the defaults. \
-        configs/reference.yaml explains every key of the file.
+        configs/reference.yaml explains every setting.
         """
 
     static let configuration = CommandConfiguration(
@@ -67,13 +67,14 @@ struct ServeCommand: AsyncParsableCommand {
         guard isNamed else {
             throw ValidationError(
                 "The database \(path) has declared collections, such as \(first). Name its configuration with "
-                    + "-config FILE, which must not be empty. To start without declarations and tokens, "
+                    + "-config FILE, which must not be empty. To start without declarations and API tokens, "
                     + "name a database with -db. Nothing was changed.")
         }
         var logger = Logger(label: "auto-cluster-sync") { LineLogHandler(label: $0, writer: .standardError) }
         logger.logLevel = settings.logLevel
         logger.log(
-            .warning, "The database has declared collections: without -config they are hidden, and no token is needed",
+            .warning,
+            "The database has declared collections: without -config they are hidden, and no API token is needed",
             [.path: path])
     }
 }

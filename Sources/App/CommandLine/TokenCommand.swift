@@ -14,7 +14,7 @@ struct TokenCommand: AsyncParsableCommand {
 
               auto-cluster-sync token --config node.yaml --sub ann --claim groups=red
 
-            Exit status: 0 with a token; 1 if the configuration has no usable secret; 2 for wrong arguments, and for \
+            Exit status: 0 with a JWT; 1 if the configuration has no usable JWT secret; 2 for wrong arguments, and for \
             faults in the configuration.
             """, helpNames: CommandLineNames.help)
 
@@ -22,7 +22,7 @@ struct TokenCommand: AsyncParsableCommand {
     private static let maximumDepth: Int = 8
     /// The claims that `--claim` cannot set, each with its advice.
     private static let reserved: [String: String] = [
-        "sub": "use --sub", "exp": "use --ttl", "iat": "a token begins now", "nbf": "a token begins now",
+        "sub": "use --sub", "exp": "use --ttl", "iat": "a JWT begins now", "nbf": "a JWT begins now",
         "iss": "set node.http.jwt.issuer", "aud": "set node.http.jwt.audience",
     ]
 
@@ -67,7 +67,7 @@ struct TokenCommand: AsyncParsableCommand {
         }
         let token: String = try await issuer.token(subject: subject, further: furtherClaims(), lifetime: lifetime())
         guard "Authorization: Bearer \(token)".utf8.count <= http.limits.maximumHeaderFieldBytes else {
-            throw ValidationError("--claim: the token would exceed node.http.limits.header_field_bytes")
+            throw ValidationError("--claim: the JWT would exceed node.http.limits.header_field_bytes")
         }
         try ResultOptions.write(token + "\n")
     }

@@ -46,7 +46,7 @@ struct HTTPCredentials: Sendable {
                 "Tokens without node.http.tls: any host that sees the traffic of this node can read and use them")
         }
         if case .url(let url)? = settings.jwt?.keys, url.hasPrefix("http:") {
-            logger.warning("node.http.jwt.jwks_url without https: any host that can change its answer can forge tokens")
+            logger.warning("node.http.jwt.jwks_url without https: any host that can change its answer can forge JWTs")
         }
         if !roles.isEmpty, adminTokens == nil {
             logger.warning("Roles without node.http.admin_token: a backup needs a token that may read every collection")
@@ -92,7 +92,7 @@ struct HTTPCredentials: Sendable {
                     continue
                 }
                 logger.log(
-                    .error, "Could not reload a file of tokens: only its readable tokens stay valid",
+                    .error, "Could not reload a file of API tokens: only its readable tokens stay valid",
                     [.reason: "\(error)"])
             }
         }

@@ -47,7 +47,7 @@ extension Node {
                     core.replication.holdups(at: moment.time).filter { $0.cause == .down }.map(\.replica.nodeID))
                 let others = moment.gc.roster.replicas.map(\.nodeID).filter { $0 != own }
                 let isCutOff: Bool = !others.isEmpty && others.allSatisfy(down.contains)
-                return isCutOff ? "the node reached none of the other replicas of its roster" : nil
+                return isCutOff ? "the node reached none of the other replicas" : nil
             }
         }
     }

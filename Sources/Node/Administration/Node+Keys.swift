@@ -77,7 +77,7 @@ extension Node {
 
 extension NodeError {
     /// Keys belong to a cluster.
-    package static let noKeys: NodeError = NodeError(.refused, "the node stands alone, and has no keys")
+    package static let noKeys: NodeError = NodeError(.refused, "the node stands alone, and has no cluster keys")
 
     /// `reason` is a clause.
     package static func keysRefused(_ reason: String) -> NodeError {

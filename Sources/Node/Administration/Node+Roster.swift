@@ -59,7 +59,7 @@ extension NodeError {
     fileprivate static let handOverFailed: Self = Self(
         .refused, "no synced node has confirmed in time that it has the data, so this node stays")
     fileprivate static let noSuchReplica: Self = Self(
-        .notFound, "the roster has no member of this name; /health/info lists the roster")
+        .notFound, "the cluster has no replica of this name; 'status' lists the members")
     fileprivate static let replicaIsAlive: Self = Self(
         .refused, "the member is alive: run 'leave' on it, or evict it by force")
     fileprivate static let evictsItself: Self = Self(.refused, "that is the name of this node: use 'leave'")

@@ -66,7 +66,7 @@ struct DeclarationCheck {
         }
         guard hasOtherKey else { return }
         logger.log(
-            .warning, "Stored records have the ids of another key, so a create can meet an unrelated record",
+            .warning, "Stored records have the ids of another unique key, so a create can meet an unrelated record",
             [
                 .collection: collection.name,
                 .advice: "Declare the former key and its types again, and give the new key a collection of its own",
@@ -94,7 +94,7 @@ struct DeclarationCheck {
             + "WHERE \(fields.joined(separator: " || ")) NOTNULL GROUP BY \(fields.joined(separator: ", ")) "
             + "HAVING count(*) > 1"
         logger.log(
-            .warning, "Stored records share a key, so an import refuses their export",
+            .warning, "Stored records share a unique key, so an import refuses their export",
             [.collection: collection.name, .advice: advice])
     }
 

@@ -47,7 +47,7 @@ extension RecordRules {
         case .below(let least): invalid("expected a result >= \(least)")
         case .above(let most): invalid("expected a result <= \(most)")
         case .missing: invalid("expected required property \(name) to be present, since the record is new")
-        case .fixed: invalid("expected the stored value, since a field of the key cannot change")
+        case .fixed: invalid("expected the stored value, since a field of the unique key cannot change")
         case .otherID: NodeError(faults: [RequestFault(message: Self.derivedIDExpectation, location: "body.id")])
         case .recordTooLarge(let most): NodeError(.tooLarge, "the record would exceed its record_size of \(most) bytes")
         case .overQuota(let most):
@@ -63,7 +63,8 @@ extension RecordRules {
             NodeError(
                 .full,
                 "\(name) is full: a record's counters and sets may have \(UserRecord.maxWrittenEntryCount) entries, "
-                    + "removed elements included; write fewer at once, or make room with 'auto-cluster-sync compact'")
+                    + "removed elements included; write fewer at once, or drop old entries with 'auto-cluster-sync compact'"
+            )
         }
     }
 }

@@ -35,7 +35,8 @@ extension Node {
         }
         do { try await store?.declare(new.collections.map(\.layout)) } catch {
             guard case .diskFull = error else { throw NodeError(error) }
-            throw NodeError(NodeError(error).code, "\(error): a change needs room for its new tables, and 64 MiB more")
+            throw NodeError(
+                NodeError(error).code, "\(error): a change needs disk space for its new tables, and 64 MiB more")
         }
         let former: [CollectionDeclaration] = declarations.collections
         var unannounced: Declarations = new

@@ -48,7 +48,7 @@ extension Node {
             guard case .diskFull = error else { throw NodeError(error, of: query) }
             throw NodeError(
                 .unavailable,
-                "the disk has no room for a copy of this list; read it in pages, or in the order of the ids")
+                "there is no disk space for a copy of this list; read it in pages, or in the order of the ids")
         }
     }
 

@@ -15,7 +15,7 @@ package final class RecordRules: Sendable {
 
     /// For a new record with another id than its key gives.
     package static let derivedIDExpectation: String =
-        "expected no id, since the node derives it from the key; create the record by POST"
+        "expected no id, since the node derives it from the unique key; create the record by POST"
 
     private static let ids: LockedBox<RecordIDGenerator> = LockedBox(RecordIDGenerator())
 

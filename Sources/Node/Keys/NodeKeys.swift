@@ -30,7 +30,7 @@ struct NodeKeys: Sendable {
         if ring != cluster.keyring {
             logger.log(
                 .warning,
-                "The keyring file overrides the keys of the configuration, and all its keys open: update the configuration, or remove the file",
+                "The keyring file overrides the keys of the configuration, and all its keys decrypt: update the configuration, or remove the file",
                 [.path: path, .keys: ring.names.text])
         }
         if saved != nil, SmallFile.isReadableByAll(path) {

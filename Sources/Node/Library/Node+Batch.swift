@@ -109,7 +109,7 @@ extension Node {
                 switch outcome {
                 case .created, .updated, .unchanged, .deleted, .rejected: nil
                 case .exists(let row) where row.key != writes[index].key:
-                    NodeError(.alreadyExists, "a record with this key already exists")
+                    NodeError(.alreadyExists, "a record with this unique key already exists")
                 case .exists: NodeError(.alreadyExists, "a record with this id already exists")
                 case .missing: .noSuchRecord
                 case .refused: .otherVersion

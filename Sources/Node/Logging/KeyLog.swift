@@ -14,15 +14,17 @@ struct KeyLog {
 
     mutating func note(_ event: KeyEvent, at now: EngineInstant) {
         switch event {
-        case .changed(let names): logger.log(.info, "The keys have changed; the first one seals", [.keys: names.text])
+        case .changed(let names):
+            logger.log(.info, "The cluster keys have changed; the first one encrypts", [.keys: names.text])
         case .lacking(let key, let ring, let peer):
             guard warnings.take(of: Self.maxWarnings, at: now) else { return }
             logger.log(
-                .error, "This node lacks the key that a member seals with: repeat 'keys add' and 'keys use'",
+                .error, "This node lacks the cluster key that a member encrypts with: repeat 'keys add' and 'keys use'",
                 [.lackedKey: key, .keys: ring.text, .peerAddress: peer])
         case .memberLacking(let name, let key):
             logger.log(
-                .warning, "A member lacks the key that this node seals with: 'keys list' shows which node is behind",
+                .warning,
+                "A member lacks the cluster key that this node encrypts with: 'keys list' shows which node is behind",
                 [.peerName: name, .lackedKey: key])
         }
     }

@@ -56,14 +56,14 @@ struct MembershipLog {
             logger.log(
                 conflict.isOwnName ? .error : .warning,
                 conflict.isOwnName
-                    ? "Another node has this node's name: rename one of them (node.name). A node that starts does not open meanwhile"
+                    ? "Another node has this node's name: rename one of them (node.name). A node that starts is not ready meanwhile"
                     : "A node was kept out: its name is taken",
                 [.peerName: conflict.name, .peerAddress: conflict.claimant.address])
         case .copyFound(let name, let place):
             guard let repeats = repeated.note("copy \(place)", at: now) else { return }
             logger.log(
                 .error,
-                "A copy of this node's database runs elsewhere, and this node does not open meanwhile: stop one of them, or run 'auto-cluster-sync adopt' on this file",
+                "A copy of this node's database runs elsewhere, and this node is not ready meanwhile: stop one of them, or run 'auto-cluster-sync adopt' on this file",
                 [.peerName: name, .peerAddress: place, .repeats: repeats])
         case .otherCluster(let theirs, _, let place): note(otherCluster: theirs.name, at: place, now)
         case .unreachable(let address):

@@ -102,7 +102,7 @@ struct ReplicationLog {
                 ])
         case .stalled(let stall): logger.note(stall)
         case .resumed(.majority): logger.info("A majority of the replicas is in reach again")
-        case .resumed(.sweep): logger.info("Expired records are swept again")
+        case .resumed(.sweep): logger.info("Expired records are removed again")
         case .cannotEnter(let peer):
             logger.log(
                 .error,
@@ -114,7 +114,7 @@ struct ReplicationLog {
             )
         case .leftRoster(let replica):
             logger.log(
-                .info, "A member is out of the roster: tombstones no longer wait for it",
+                .info, "A member has left or was evicted: tombstones no longer wait for it",
                 [.peerName: replica.name, .peerID: replica.nodeID])
         case .handedOver(.safe): logger.debug("Another node has everything that was acknowledged here")
         case .handedOver(.alone), .retirementEnded: break
@@ -137,7 +137,7 @@ struct ReplicationLog {
     private mutating func note(_ closure: Closure?) {
         defer { isRetiring = closure == .retiring }
         switch closure {
-        case .guest where isRetiring: logger.warning("Leaving has failed: this node returns to the roster")
+        case .guest where isRetiring: logger.warning("Leaving has failed: this node rejoins the cluster")
         case nil where isRetiring: logger.warning("Leaving has failed: this node serves data again")
         case nil: if isReady { logger.info("Node serves data again") }
         case .guest: logger.warning("This node was evicted or has old data: it serves no data until it has caught up")
@@ -146,7 +146,8 @@ struct ReplicationLog {
                 "Another node has taken this node's name, so this node stops serving. It may have writes that no other node has: give it another node.name, and start it again"
             )
         case .otherKey, .otherTransport:
-            logger.error("A seed has another key or transport, and this node has no data: it serves no data meanwhile")
+            logger.error(
+                "A seed has another cluster key or transport, and this node has no data: it serves no data meanwhile")
         case .awaitingSeeds, .syncing, .halfLoaded: break
         case .retiring: logger.info("Leaving for good: this node serves no more clients, and hands its data over")
         case .copy:

@@ -42,18 +42,18 @@ extension SettingsTable {
         ) { $0.jwt.caFile = $1 },
         Setting(
             "node.http.jwt.secret_file", .secretsPath, default: "null",
-            "A file with the secret of HS256, of at least 32 bytes, in place of jwks_file. Line ends at its end do not count."
+            "A file with the JWT secret for HS256, of at least 32 bytes, in place of jwks_file. Line ends at its end do not count."
         ) { $0.jwt.keys = .secretFile($1) },
-        Setting("node.http.jwt.issuer", .claim, default: "null", "The claim iss that a token must have. null: any.") {
+        Setting("node.http.jwt.issuer", .claim, default: "null", "The claim iss that a JWT must have. null: any.") {
             $0.jwt.issuer = $1
         },
         Setting.list(
             "node.http.jwt.audience", upTo: 100, "audiences", .claim, splitsTexts: false,
-            "A text, or a list of up to 100. The claim aud of a token must name one. null: a token with aud is refused.",
+            "A text, or a list of up to 100. The claim aud of a JWT must name one. null: a JWT with aud is refused.",
             \.jwt.audiences),
         Setting(
             "node.http.jwt.roles_claim", .claim, default: "null",
-            "The claim with the roles of a token: a list, or names between blanks. Dots lead into objects: realm_access.roles."
+            "The claim with the roles of a JWT: a list, or names between blanks. Dots lead into objects: realm_access.roles."
         ) { $0.jwt.rolesClaim = $1 },
     ]
 }

@@ -36,7 +36,7 @@ extension SettingsTable {
         Setting(
             "node.transport.rpc_auth", .accessToken, default: "null",
             "The secret that the serf program has to show with -rpc-auth: 16 to 512 characters, as in node.http.token. It "
-                + "travels in clear."
+                + "travels unencrypted."
         ) { $0.rpcAuth = $1 },
     ]
 }

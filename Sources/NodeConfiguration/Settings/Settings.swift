@@ -124,7 +124,7 @@ extension NodeSettings.Cluster {
         guard keyring.acceptsClear, !allowsClear,
             let open = ([bindAddress] + others).first(where: { !$0.isLoopback })
         else { return nil }
-        let wanted = encryptKeys == nil ? "a key, such as -keygen makes" : "a list without clear"
+        let wanted = encryptKeys == nil ? "a cluster key, such as -keygen makes" : "a list without clear"
         return ConfigurationFault(
             location: encryptKeys == nil ? "cluster.encrypt_key" : "cluster.encrypt_keys",
             message:

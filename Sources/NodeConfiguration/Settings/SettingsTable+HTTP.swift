@@ -15,7 +15,7 @@ extension SettingsTable {
                 "node.http.hosts", upTo: 100, "names", .clientHost,
                 "Further host names by which clients may call this node, up to 100. Addresses, names without a dot, this machine's name, and "
                     + "the names in host, admin, bind_addr and advertise_addr are always allowed. A request to another name gets 421, so that no "
-                    + "page in a browser reaches the data by pointing its own name at this node. With tokens or tls all names are allowed, "
+                    + "page in a browser reaches the data by pointing its own name at this node. With API tokens or tls all names are allowed, "
                     + "except for admin.", \.hosts),
             Setting.list(
                 "node.http.cors.origins", upTo: 100, "origins", .origin,
@@ -34,7 +34,7 @@ extension SettingsTable {
             Setting(
                 "node.http.admin", .address(ports: 0...UInt16.max, schemes: ["tcp", "http"]),
                 "host:port of a second listener for probes and scrapes. It serves only /health/* and /metrics, "
-                    + "without TLS and tokens: bind it where only probes and scrapes reach it. The first listener serves them too."
+                    + "without TLS and API tokens: bind it where only probes and scrapes reach it. The first listener serves them too."
             ) { $0.settings.http.adminAddress = $1 },
             Setting(
                 "node.http.drain", .secondsOrNone, default: "0",
@@ -54,17 +54,17 @@ extension SettingsTable {
             ) { $0.clientCA = $1 },
             Setting(
                 "node.http.token", .accessToken, default: "null",
-                "A token that every request has to show: \"Authorization: Bearer TOKEN\". Only /health/live, /health/ready, /client.js and the page / need none. A token "
+                "The API token that requests have to show: \"Authorization: Bearer TOKEN\". Only /health/live, /health/ready, /client.js and the page / need none, unless a collection or view allows public access: that opens it, and its entry in /api. An API token "
                     + "has 16 to 512 characters of A-Z a-z 0-9 - . _ ~ + /, with = only at the end."
             ) { $0.token = $1 },
             Setting(
                 "node.http.tokens_file", .secretsPath, default: "null",
-                "A file with up to 100 such tokens, one a line, in place of token. Blank lines and comments with # are ignored. SIGHUP "
+                "A file with up to 100 API tokens, one per line, in place of token. Blank lines and comments with # are ignored. SIGHUP "
                     + "makes the node read the file again."
             ) { $0.tokensFile = $1 },
             Setting(
                 "node.http.admin_token", .accessToken, default: "null",
-                "The token for the operations below /admin, such as backups. They accept no other token. Without an admin token they "
+                "The admin token, for the operations below /admin, such as backups. They accept no other token. Without an admin token they "
                     + "answer only over loopback. Set one if a proxy runs on the machine of the node. It also opens every collection."
             ) { $0.settings.http.adminTokens = .token($1) },
             Setting(

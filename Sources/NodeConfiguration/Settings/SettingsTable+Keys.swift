@@ -7,16 +7,16 @@ extension SettingsTable {
     static let keys = [
         Setting(
             SettingsDraft.keyFileSetting, .secretsPath, default: "null",
-            "A file with the key, instead of encrypt_key, such as a secret of Kubernetes or Compose. The node reads it at the start."
+            "A file with the cluster key, instead of encrypt_key, such as a secret of Kubernetes or Compose. The node reads it at the start."
         ) { $0.keyFile = $1 },
         Setting.list(
             "cluster.encrypt_keys", upTo: Keyring.maxCount, "keys", .keyringEntry,
-            "Up to 8 keys, instead of encrypt_key: the first key encrypts, and any key decrypts. The word clear stands for no key, while a "
+            "Up to 8 cluster keys, instead of encrypt_key: the first key encrypts, and any key decrypts. The word clear stands for no key, while a "
                 + "cluster goes from clear to encrypted or back. \"auto-cluster-sync keys\" changes the keys of a running cluster.",
             \.cluster.encryptKeys),
         Setting(
             NodeSettings.keyringFileSetting, .path,
-            "The file in which the node keeps its keys once \"auto-cluster-sync keys\" has changed them. The file then overrides "
+            "The file in which the node keeps its cluster keys once \"auto-cluster-sync keys\" has changed them. The file then overrides "
                 + "encrypt_key and encrypt_keys. Default: the path of the database with .keyring appended."
         ) { $0.cluster.keyringFile = $1 },
     ]

@@ -28,7 +28,7 @@ package struct SettingsTable: Sendable {
         (
             "node.http.tls",
             "HTTPS, over HTTP/1.1 and HTTP/2, with these PEM files. SIGHUP makes the node read the files again. Without cert and key: "
-                + "HTTP in clear."
+                + "unencrypted HTTP."
         ),
         (
             "node.http.jwt",
@@ -46,7 +46,7 @@ package struct SettingsTable: Sendable {
         },
         Setting(
             "collections_file", .path,
-            "A file with the keys collections and views, which all nodes can share. These may also stand in this file. SIGHUP applies changes."
+            "A file with the sections collections and views, which all nodes can share. These may also stand in this file. SIGHUP applies changes."
         ) { $0.collectionsFile = $1 },
         Setting(
             "node.name", flag: "node-name", .nodeName,
@@ -113,7 +113,7 @@ package struct SettingsTable: Sendable {
         ) { $0.settings.database.synchronous = $1 },
         Setting(
             "node.database.collection_interval", .longSeconds, default: "10",
-            "Seconds between collections of tombstones, the marks that deletes leave. Give all nodes the same value."
+            "Seconds between garbage collections of tombstones, the marks that deletes leave. Give all nodes the same value."
         ) { $0.gcInterval = $1 },
         Setting(
             "node.database.tombstone_retention", .longSeconds, default: "7d",
@@ -141,7 +141,7 @@ package struct SettingsTable: Sendable {
                     + "attempt, tries again for ever, and skips its own address.", \.seeds),
             Setting(
                 "cluster.profile", .profile, default: "lan",
-                "lan, or wan for slow or metered lines: under a tenth of the idle traffic, and a failure shows after a minute. Unless they "
+                "lan, or wan for slow or metered links: under a tenth of the idle traffic, and a failure shows after a minute. Unless they "
                     + "are set, wan makes collection_interval 60, sync_timeout 120, and join_timeout 2 for a node with data."
             ) { $0.cluster.profile = $1 },
             Setting(
@@ -156,8 +156,8 @@ package struct SettingsTable: Sendable {
             ) { $0.joinTimeout = $1 },
             Setting(
                 "cluster.sync_timeout", .seconds, default: "30",
-                "Seconds that the first sync may stand still. Then the node opens, and says that it is not synced. A new node with a part "
-                    + "of the data stays closed."
+                "Seconds that the first sync may stand still. Then the node becomes ready, and says that it is not synced. A new node with a part "
+                    + "of the data does not become ready."
             ) { $0.syncTimeout = $1 },
             Setting(
                 "cluster.member_retention", .longSeconds, default: "null",
@@ -171,13 +171,13 @@ package struct SettingsTable: Sendable {
             ) { $0.cluster.maxStaleness = $1 },
             Setting(
                 "cluster.encrypt_key", .clusterKey, default: "null",
-                "The secret that all nodes share: base64 of 32 bytes. \"auto-cluster-sync -keygen\" makes one. It encrypts and authenticates "
+                "The cluster key, a secret that all nodes share: base64 of 32 bytes. \"auto-cluster-sync -keygen\" makes one. It encrypts and authenticates "
                     + "everything that nodes send each other. An empty value is no key. Without a key a node runs only on loopback addresses, or "
                     + "with allow_clear."
             ) { $0.cluster.encryptKey = $1 },
             Setting(
                 "cluster.allow_clear", .flag, default: "false",
-                "true: a cluster without a key may listen where other machines reach it. Any host that reaches bind_addr can then read and change "
+                "true: a cluster without a cluster key may listen where other machines reach it. Any host that reaches bind_addr can then read and change "
                     + "all data, and stop nodes. Only for a network of the nodes alone."
             ) { $0.cluster.allowsClear = $1 },
         ]

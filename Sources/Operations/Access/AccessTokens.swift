@@ -12,10 +12,10 @@ package final class AccessTokens: Sendable {
             switch self {
             // RFC 6750 §3.1: the answer to a request without a token has no error code.
             case .missing:
-                Problem(status: .unauthorized, detail: "an access token is required", headers: challenge(realm))
+                Problem(status: .unauthorized, detail: "an API token or a JWT is required", headers: challenge(realm))
             case .unknown:
                 Problem(
-                    status: .unauthorized, detail: "the access token is not valid",
+                    status: .unauthorized, detail: "the API token or JWT is not valid",
                     headers: challenge(realm, "invalid_token"))
             case .repeated:
                 Problem(

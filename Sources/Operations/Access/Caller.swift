@@ -53,7 +53,7 @@ package struct Caller: Sendable {
         }
         if api.identify != nil { fault = AccessTokens.refusal(of: request) { _ in false } }
         switch identity {
-        case .success(let found)? where !found.isKeyValid(): identityFault = .invalid("its key was withdrawn")
+        case .success(let found)? where !found.isKeyValid(): identityFault = .invalid("its signing key was withdrawn")
         case .success(let found)? where found.expiry ?? .infinity > Double(WallClock.milliseconds()) / 1_000:
             (fault, subject, roles, claim) = (nil, found.subject, found.roles, found.claim)
             user = found.subject?.hashValue
@@ -93,13 +93,13 @@ package struct Caller: Sendable {
     /// RFC 6750 §3.1.
     static func forbidden(realm: String) -> Problem {
         Problem(
-            status: .forbidden, detail: "the access token has no role with this right",
+            status: .forbidden, detail: "the API token or JWT has no role with this right",
             headers: [.wwwAuthenticate: "Bearer realm=\"\(realm)\", error=\"insufficient_scope\""])
     }
 }
 
 extension Problem {
     static let noKeys: Problem = Problem(
-        status: .serviceUnavailable, detail: "the keys of the login service cannot be fetched",
+        status: .serviceUnavailable, detail: "the JWT public keys of the login service cannot be fetched",
         headers: [.retryAfter: "1"])
 }

@@ -59,7 +59,7 @@ extension HTTPField.Name {
 extension Operation {
     private static let doubt = Header(
         name: .mayLackWrites,
-        note: "The reason, if the node is not synced, or reaches none of the other replicas of its roster.")
+        note: "The reason, if the node is not synced, or reaches none of the other replicas.")
 
     /// `GET` of a consistent copy of the database.
     package static let backup = Operation(
@@ -67,7 +67,7 @@ extension Operation {
         summary: "Make a backup",
         note:
             "The backup has every write that the node has acknowledged, and the node's fingerprint. Writes go on meanwhile. "
-            + "The node needs room for a copy of its database.",
+            + "The node needs disk space for a copy of its database.",
         answer: Answer(
             status: .ok, note: "An SQLite database.", mediaType: "application/vnd.sqlite3", headers: [doubt]),
         errors: [.downloadRuns], isAdmin: true)
@@ -117,7 +117,7 @@ extension Operation {
             tag: AdminEndpoints.tag.name,
             summary: "Import records",
             note:
-                "A record whose id or key exists stays as it is; with `update` the named fields that differ are written. "
+                "A record whose id or unique key exists stays as it is; with `update` the named fields that differ are written. "
                 + "An unchanged line of an export becomes the record that it was, whatever the declaration is now.",
             parameters: [.collection, .importRun, .importMode],
             body: .closedObject(
@@ -140,7 +140,8 @@ extension Operation {
                     ]
                         + Schema.examplesOfImport)),
             errors: [
-                .noSuchCollection, Problem(status: .conflict, detail: "a row has the key of a record with another id"),
+                .noSuchCollection,
+                Problem(status: .conflict, detail: "a row has the unique key of a record with another id"),
             ], isAdmin: true
         ).onRecords()
         // The request puts two levels around each record.

@@ -211,7 +211,7 @@ final class ImportEndpoints: Sendable {
             guard let key = writes[index].uniqueKey?.values.map({ $0.value }),
                 let earlier = places.updateValue(index, forKey: key), records[earlier] != records[index]
             else { continue }
-            let message: String = "expected another key than that of body.records[\(earlier)]"
+            let message: String = "expected another unique key than that of body.records[\(earlier)]"
             throw NodeError(faults: [RequestFault(message: message, location: "body.records[\(index)]")])
         }
     }

@@ -76,5 +76,5 @@ extension Operation.Parameter {
     /// A header for the same reason.
     package static let importMode = Operation.Parameter(
         "Import-Mode", in: .header, .string(values: ["replace"]),
-        "`replace`: the caller will delete all other records, so their keys are no obstacle.")
+        "`replace`: the caller will delete all other records, so their unique keys are no obstacle.")
 }

@@ -33,7 +33,7 @@ extension Schema {
         [
             .required("name", string().example("node-1")),
             .required("followed", boolean.noted("Whether the member has answered, and has made the change.")),
-            .optional("keys", array(of: string().example("3fa94c1e")).noted("Names, or `clear`. The first one seals.")),
+            .optional("keys", array(of: string().example("3fa94c1e")).noted("Names, or `clear`. The first encrypts.")),
             .optional("problem", string().noted("The reason why the member has not followed.").example("is down")),
         ])
 
@@ -43,7 +43,7 @@ extension Schema {
             .required("complete", boolean.noted("Whether all members have followed.")),
             .required("members", array(of: memberKeys).noted("This node comes first.")),
             .optional("name", keyName.noted("The key that the change concerns.")),
-            .optional("lacks", string().noted("A key that a member seals with, and that this node does not have.")),
+            .optional("lacks", string().noted("A cluster key that a member encrypts with, and this node lacks.")),
         ])
 }
 
@@ -55,12 +55,13 @@ extension Operation {
     /// Lists the keys of the cluster.
     package static let listKeys = Operation(
         id: "admin-list-keys", method: .get, path: "/admin/keys", tag: AdminEndpoints.tag.name,
-        summary: "List the keys", note: "Asks every member for the names of its keys. No key is shown.",
+        summary: "List the cluster keys", note: "Asks every member for the names of its keys. No key is shown.",
         answer: keyAnswer, errors: [.noKeys, .notReady, .unavailable], isAlwaysServed: true, isAdmin: true)
 
     /// Gives all nodes a further key.
     package static let addKey = Operation(
-        id: "admin-add-key", method: .post, path: "/admin/keys/add", tag: AdminEndpoints.tag.name, summary: "Add a key",
+        id: "admin-add-key", method: .post, path: "/admin/keys/add", tag: AdminEndpoints.tag.name,
+        summary: "Add a cluster key",
         note: "Every member accepts the key from now on. Send this request over TLS or loopback only.", body: .newKey,
         answer: keyAnswer,
         errors: [.noKeys, .keysRefused("node-1 cannot write its keyring file"), .notReady, .unavailable],
@@ -69,15 +70,15 @@ extension Operation {
     /// Makes a key the one that encrypts.
     package static let useKey = Operation(
         id: "admin-use-key", method: .post, path: "/admin/keys/use", tag: AdminEndpoints.tag.name,
-        summary: "Seal with a key",
-        note: "Every member seals with the key from now on. The node refuses while a running member lacks the key.",
+        summary: "Encrypt with a cluster key",
+        note: "Every member encrypts with the key from now on. The node refuses while a running member lacks the key.",
         body: .keyChoice, answer: keyAnswer, errors: [.noKeys, .keysRefused("node-2 lacks the key")], isAdmin: true)
 
     /// Takes a key from all nodes.
     package static let removeKey = Operation(
         id: "admin-remove-key", method: .post, path: "/admin/keys/remove", tag: AdminEndpoints.tag.name,
-        summary: "Remove a key",
-        note: "Every member forgets the key. The node refuses while a member seals with the key, or does not answer.",
+        summary: "Remove a cluster key",
+        note: "Every member forgets the key. The node refuses while a member encrypts with it, or does not answer.",
         body: .keyChoice, answer: keyAnswer, errors: [.noKeys, .keysRefused("node-2 still seals with the key")],
         isAdmin: true)
 }

@@ -43,7 +43,8 @@ extension RecordWrite {
     func takenKey(by holder: RowKey) -> Problem {
         Problem(
             status: .conflict,
-            detail: "the row \(key.id.debugDescription) has the key of the record \(holder.id.debugDescription); "
+            detail:
+                "the row \(key.id.debugDescription) has the unique key of the record \(holder.id.debugDescription); "
                 + "leave out the row's id to update that record, or delete that record first")
     }
 }

@@ -39,7 +39,7 @@ extension Operation {
     package static let leave = Operation(
         id: "admin-leave", method: .post, path: "/admin/leave", tag: AdminEndpoints.tag.name,
         summary: "Leave the cluster for good",
-        note: "The node stops serving, leaves the roster, and hands its data over. Its process ends after the answer.",
+        note: "The node stops serving, leaves the cluster, and hands its data over. Its process ends after the answer.",
         answer: Answer(status: .ok, note: "Another node has all data of this one.", schema: .roster),
         errors: NodeError.ofLeave.map { Problem($0) }, isAdmin: true)
 
@@ -47,7 +47,7 @@ extension Operation {
     package static let evict = Operation(
         id: "admin-evict", method: .post, path: "/admin/evict", tag: AdminEndpoints.tag.name, summary: "Evict a member",
         note:
-            "The cluster no longer waits for the member, and no longer looks for it. If it comes back, it enters as a guest.",
+            "The cluster no longer waits for the member, and no longer looks for it. If it comes back, it catches up before it serves.",
         body: .eviction,
         answer: Answer(status: .ok, note: "The eviction is on the disk, and spreads.", schema: .roster),
         errors: NodeError.ofEviction.map { Problem($0) } + [
@@ -59,7 +59,7 @@ extension Operation {
         id: "admin-list-rescued", method: .get, path: "/admin/rescued", tag: AdminEndpoints.tag.name,
         summary: "List the rescued todos and records",
         note:
-            "This node had these when it entered as a guest, and the cluster did not. Most of them were deleted. The line of "
+            "This node had these when it came back after an eviction or with old data, and the cluster did not. Most of them were deleted. The line of "
             + "a record has `_collection`, `id`, `created_at`, and all its fields.",
         answer: exportTodos.answer, errors: [.downloadRuns], isAdmin: true)
 

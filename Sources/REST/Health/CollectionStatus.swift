@@ -10,7 +10,7 @@ struct CollectionStatus: Sendable, Equatable {
         named: "CollectionStatus",
         [
             .required("name", Schema.string().example("orders")),
-            .optional("records", count.noted("Expired records count until they are swept.")),
+            .optional("records", count.noted("Expired records count until they are removed.")),
             .optional("bytes", count.noted("The encoded records, without their table, indexes and history.")),
             .optional("crowded_records", count.noted("Records with at least 1,024 entries of counters and sets.")),
             .optional("most_entries", count.noted("The entries of the fullest of them. The limit is 4,096.")),

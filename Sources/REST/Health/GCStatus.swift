@@ -11,11 +11,11 @@ struct GCStatus: Sendable, Equatable {
         [
             .required("tombstones", count.noted("Marks of deleted todos and records that are not collected yet.")),
             .optional("overdue", Schema.boolean.noted("Whether some of them have outlasted `tombstone_retention`.")),
-            .optional("floor", time.noted("The latest delete that was collected.")),
+            .optional("floor", time.noted("The latest delete whose tombstone was garbage-collected.")),
             .required(
                 "roster", Schema.array(of: name).noted("The members that must have a tombstone before it is collected.")
             ),
-            .required("held_up_by", Schema.array(of: holdup).noted("Those of them that a collection has to wait for.")),
+            .required("held_up_by", Schema.array(of: holdup).noted("Those that garbage collection has to wait for.")),
             .required(
                 "rescued", count.noted("Todos and records that this node has set aside: see `GET /admin/rescued`.")),
         ])

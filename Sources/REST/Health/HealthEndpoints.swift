@@ -87,8 +87,10 @@ extension Schema {
                         .boolean(true))),
                 .optional(
                     "settled",
-                    boolean.noted("In a cluster: whether the node has stored its roster, and writes nothing just now.")
-                        .example(.boolean(true))),
+                    boolean.noted(
+                        "In a cluster: whether the node has stored the list of replicas, and writes nothing just now."
+                    )
+                    .example(.boolean(true))),
                 .optional(
                     "waits_for",
                     array(of: string().example("the seed 10.0.0.2:7946, which does not answer"))
@@ -100,7 +102,7 @@ extension Schema {
                             "the sweep of expired records and of old entries in sets and counters: start node-3")
                     )
                     .noted(
-                        "What needs an operator: a failed reload, little disk space, repeated crashes, an unreachable majority or a late sweep."
+                        "What needs an operator: a failed reload, little disk space, repeated crashes, an unreachable majority or a late removal of expired records."
                     )),
                 .optional("cut_off", cutOff.noted("Present while the node reaches no other replica.")),
                 .optional(
@@ -125,7 +127,7 @@ extension Schema {
                 .optional(
                     "collections",
                     array(of: CollectionStatus.schema).noted(
-                        "The declared collections. Those that `access` closes appear only if the node has tokens, or at `node.http.admin`."
+                        "The declared collections. Those that `access` closes appear only if the node has API tokens, or at `node.http.admin`."
                     )),
                 .optional(
                     "waiting_edits",
@@ -157,7 +159,7 @@ extension Schema {
                 .optional(
                     "held_back",
                     integer(0...Int64.max).noted(
-                        "Rows that another program has spoilt. They are not shown and not replicated."
+                        "Rows that another program has made invalid. They are not shown and not replicated."
                     ).example(0)),
                 .optional(
                     "disk_fault",

@@ -32,7 +32,7 @@ extension MissingSeed {
             case .refused: "refuses connections\(remedy)"
             case .resolutionFailed: "has no address"
             case .ownAddress: "leads to this node alone: set cluster.bootstrap if there is no other node"
-            case .otherKey: "has another key"
+            case .otherKey: "has another cluster key"
             case .otherTransport: "has another transport"
             case .otherVersion: "speaks another version"
             case .otherCluster: "belongs to another cluster"

@@ -22,7 +22,7 @@ struct RefusalLog: Sendable {
     func note(_ client: SocketAddress?) {
         guard let client, let repeats = repeats(of: client, user: nil) else { return }
         logger.log(
-            .warning, "A client shows access tokens that are not valid",
+            .warning, "A client shows API tokens or JWTs that are not valid",
             [.clientAddress: client.ipAddress ?? "", .repeats: repeats])
     }
 

@@ -23,7 +23,7 @@ extension NodeMetrics {
         ) { $0.replication.stats.sentRows },
         .counters(
             "acs_replication_sent_changes_total", by: "way",
-            "Messages with changed rows that this node sent, by broadcast or, where they are too large for it, by exchange. A message counts once, however many peers there are. Messages of other nodes that this node passed on are included."
+            "Messages with changed rows that this node sent, by broadcast or, where they are too large for it, over a direct connection. A message counts once, however many peers there are. Messages of other nodes that this node passed on are included."
         ) { [("broadcast", $0.replication.stats.sentMessages), ("exchange", $0.replication.stats.pushedMessages)] },
         .counter(
             "acs_replication_relayed_changes_total",
@@ -31,7 +31,7 @@ extension NodeMetrics {
         ) { $0.replication.stats.relayedMessages },
         .counter(
             "acs_replication_received_changes_total",
-            "Messages of changes received by broadcast, by exchange or after a pull, duplicates included."
+            "Messages of changes received by broadcast, over a direct connection or on request, duplicates included."
         ) { $0.replication.stats.receivedMessages },
         .counter(
             "acs_replication_received_rows_total", "Rows in received messages of changes, without those of duplicates."
@@ -44,7 +44,8 @@ extension NodeMetrics {
             "acs_replication_foreign_changes_total", "Dropped messages of changes that belong to another cluster."
         ) { $0.replication.stats.foreignMessages },
         .counter(
-            "acs_replication_malformed_messages_total", "Unreadable messages: changes, heartbeats and pulls."
+            "acs_replication_malformed_messages_total",
+            "Unreadable messages: changes, heartbeats and requests for missing changes."
         ) { $0.replication.stats.malformedMessages },
         .counter(
             "acs_replication_unknown_versions_total",
@@ -60,7 +61,7 @@ extension NodeMetrics {
         ) { $0.replication.stats.mergedRows },
         .counter(
             "acs_replication_ahead_rows_total",
-            "The part of acs_replication_merged_rows_total with a stamp further in the future than a right clock gives: a clock was ahead."
+            "The part of acs_replication_merged_rows_total with a timestamp further in the future than a right clock gives: a clock was ahead."
         ) { $0.replication.stats.aheadRows },
         .counter("acs_replication_failed_merges_total", "Messages of changes that the store failed to merge.") {
             $0.replication.stats.failedMerges
@@ -70,7 +71,7 @@ extension NodeMetrics {
         },
         .counter(
             "acs_replication_pulled_gaps_total",
-            "The part of acs_replication_gaps_total that a pull closed, without a comparison of hash trees."
+            "The part of acs_replication_gaps_total that a request for the missing changes closed, without a comparison of hash trees."
         ) { $0.replication.stats.pulledGaps },
         .gauge("acs_replication_open_gaps", "Peers of which some changes are missing now.") {
             $0.replication.openGaps
@@ -81,7 +82,7 @@ extension NodeMetrics {
         .counter("acs_replication_received_pulls_total", "Requests of peers for changes that they miss.") {
             $0.replication.stats.receivedPulls
         },
-        .counter("acs_replication_answered_pulls_total", "Messages that this node sent again for a peer's pull.") {
+        .counter("acs_replication_answered_pulls_total", "Messages that this node sent again at a peer's request.") {
             $0.replication.stats.answeredPulls
         },
         .counter(
@@ -109,7 +110,7 @@ extension NodeMetrics {
         ) { [("sent", $0.replication.stats.walkRowsSent), ("received", $0.replication.stats.walkRowsReceived)] },
         .counters(
             "acs_replication_exchange_bytes_total", by: "direction",
-            "Bytes of replication's messages in exchanges: comparisons, changes too large for a broadcast, and their answers."
+            "Bytes of replication's messages over direct connections: comparisons, changes too large for a broadcast, and their answers."
         ) { [("sent", $0.replication.traffic.sentBytes), ("received", $0.replication.traffic.receivedBytes)] },
         .metric(
             "acs_replication_clock_error_seconds", .gauge,
@@ -138,7 +139,7 @@ extension NodeMetrics {
         ) { $0.lags },
         .metric(
             "acs_replication_holdup_start_time_seconds", .gauge, by: ["peer", "id", "cause"],
-            "Since when the collection of tombstones has to wait for this member, in seconds since 1970. cause is down, or behind for a running member whose comparisons fail. No value for other members, or while no tombstone has outlasted its retention."
+            "Since when the garbage collection of tombstones has to wait for this member, in seconds since 1970. cause is down, or behind for a running member whose comparisons fail. No value for other members, or while no tombstone has outlasted its retention."
         ) { figures in
             guard let gc = figures.database?.gc, gc.tombstoneCount > 0, gc.state.hasOverdueTombstones else { return [] }
             return figures.replication.holdups.map {
@@ -148,7 +149,7 @@ extension NodeMetrics {
         },
         .counter(
             "acs_replication_fenced_rows_total",
-            "Rows in messages of changes that were dropped, since their tombstones were collected."
+            "Received rows that were dropped as old copies of deleted data, whose tombstones are already garbage-collected."
         ) { $0.replication.stats.fencedRows },
     ]
 
@@ -191,7 +192,8 @@ extension NodeMetrics {
             $0.membership.stats.pushPulls
         },
         .counter(
-            "acs_membership_malformed_messages_total", "Unreadable messages of membership, also in exchanges."
+            "acs_membership_malformed_messages_total",
+            "Unreadable messages of membership, also over direct connections."
         ) { $0.membership.malformedMessages },
         .counter(
             "acs_membership_ignored_messages_total",
@@ -221,7 +223,7 @@ extension NodeMetrics {
     static let transport: [Metric<NodeFigures>] = [
         .counters(
             "acs_transport_sent_messages_total", by: "channel",
-            "Messages handed to the network, without exchanges. A broadcast counts once for each peer, and again for each repetition."
+            "Messages handed to the network, except over direct connections. A broadcast counts once for each peer, and again for each repetition."
         ) { $0.byChannel(\.sent.messages) },
         .counters(
             "acs_transport_sent_bytes_total", by: "channel",
@@ -229,7 +231,7 @@ extension NodeMetrics {
         ) { $0.byChannel(\.sent.bytes) },
         .counters(
             "acs_transport_received_messages_total", by: "channel",
-            "Messages taken from the network, without exchanges. Repetitions count."
+            "Messages taken from the network, except over direct connections. Repetitions count."
         ) { $0.byChannel(\.received.messages) },
         .counters(
             "acs_transport_received_bytes_total", by: "channel",
@@ -256,7 +258,7 @@ extension NodeMetrics {
         ) { $0.byChannel(\.receiveQueue.bytes) },
         .gauge(
             "acs_transport_open_exchanges",
-            "Exchanges with other nodes that are open, or being opened or closed, whichever side began them."
+            "Direct connections (exchanges) with other nodes that are open, or being opened or closed, whichever side began them."
         ) { $0.transport.openExchanges },
         .counters(
             "acs_transport_refusals_total", by: "reason", "Nodes and packets that this node turned away, by reason."

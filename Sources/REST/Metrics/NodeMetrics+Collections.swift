@@ -3,7 +3,7 @@ internal import ACSStore
 extension NodeMetrics {
     static let collections: [Metric<NodeFigures>] = [
         perCollection(
-            "acs_collection_records", "Records of a declared collection. Expired ones count until they are swept."
+            "acs_collection_records", "Records of a declared collection. Expired ones count until they are removed."
         ) { $0.recordCount },
         perCollection(
             "acs_collection_bytes", "Size of the collection's encoded records, without its table, indexes and history."

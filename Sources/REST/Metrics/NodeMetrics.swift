@@ -63,7 +63,7 @@ enum NodeMetrics {
             "http_certificate_end_time_seconds",
             "End of the validity of the certificate in node.http.tls.cert, in seconds since 1970; 0 without TLS."
         ) { $0.certificateEnd },
-        .gauge("acs_jwks_keys", "Usable keys from node.http.jwt.jwks_url; 0 without that setting.") {
+        .gauge("acs_jwks_keys", "Usable JWT public keys from node.http.jwt.jwks_url; 0 without that setting.") {
             $0.fetcher?.keyCount ?? 0
         },
         .gauge(
@@ -113,7 +113,7 @@ enum NodeMetrics {
         },
         .gauge(
             "acs_store_rescued_todos",
-            "Todos and records that this node has set aside as a guest. An operator restores or drops them."
+            "Todos and records that this node set aside when it came back after an eviction or with old data, since the cluster no longer had them. An operator restores or drops them."
         ) { $0.database?.rescuedCount ?? 0 },
         .metric(
             "acs_store_commit_rows", .histogram,
@@ -144,8 +144,9 @@ enum NodeMetrics {
                 ("damaged", changes.allDamage),
             ]
         },
-        .counter("acs_store_scrub_passes_total", "Passes in which the scrub has compared all rows with the hash tree.")
-        {
+        .counter(
+            "acs_store_scrub_passes_total", "Passes of the background check that compares all rows with their hashes."
+        ) {
             $0.scrubPasses
         },
         .counter(

@@ -69,7 +69,7 @@ final class RecordResource: Sendable {
             throw problem
         case .exists(let row):
             var problem = Problem.duplicateRecord
-            if row.key != plan.write.key { problem.detail = "a record with this key already exists" }
+            if row.key != plan.write.key { problem.detail = "a record with this unique key already exists" }
             if row.key == plan.write.key || !isHidden(row) { problem.headers[.location] = location(of: row.key) }
             if !isHidden(row) { problem.members = JSONObject([("record", json(row))]) }
             throw problem

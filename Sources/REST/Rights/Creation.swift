@@ -73,7 +73,7 @@ struct Creation {
         if teams.contains(ownership.team) {
             supply(ownership.team, as: column)
         } else if ownership.team == .null, teams.count > 1 {
-            refusal = refusal ?? .invalid("expected one of the token's teams, since it has several", at: column.name)
+            refusal = refusal ?? .invalid("expected one of the JWT's teams, since it has several", at: column.name)
         } else {
             refusal = refusal ?? .foreignTeam
         }
@@ -121,9 +121,9 @@ struct Creation {
 
 extension CollectionDeclaration {
     fileprivate var idRule: String {
-        guard key.isEmpty else { return "derived from its key, so create it by POST" }
-        guard team != nil else { return "SUB:NAME, with the sub of the token and no colon in NAME" }
-        return (owner == nil ? "TEAM:NAME, with" : "SUB:TEAM:NAME, with the sub of the token,")
+        guard key.isEmpty else { return "derived from its unique key, so create it by POST" }
+        guard team != nil else { return "SUB:NAME, with the sub of the JWT and no colon in NAME" }
+        return (owner == nil ? "TEAM:NAME, with" : "SUB:TEAM:NAME, with the sub of the JWT,")
             + " the record's team and no colon in NAME"
     }
 

@@ -6,8 +6,8 @@ internal import HTTPTypes
 extension Problem {
     static let otherOwner: Problem = forbidden("an owner cannot give a record another owner")
     static let otherTeam: Problem = forbidden("a member cannot move a record to another team")
-    static let foreignTeam: Problem = forbidden("a new record must belong to a team that the access token names")
-    static let noSubject: Problem = forbidden("a new record needs an owner, and the access token has no sub")
+    static let foreignTeam: Problem = forbidden("a new record must belong to a team that the JWT names")
+    static let noSubject: Problem = forbidden("a new record needs an owner, and the request has no JWT with a sub")
     static let chosenID: Problem = forbidden("choosing an id needs the right to update; create the record by POST")
     static let longerTimeToLive: Problem = forbidden("ttl can only shorten the time to live of the collection")
     static let earlierEnd: Problem = forbidden(

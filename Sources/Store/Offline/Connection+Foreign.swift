@@ -83,7 +83,7 @@ extension Connection {
         // On a shared folder, the lock may not reach the other program.
         try revision.confirm(readBy: source)
         guard code == SQLITE_DONE else {
-            let advice: String = code == SQLITE_FULL ? ". Set TMPDIR to a directory with room for it" : ""
+            let advice: String = code == SQLITE_FULL ? ". Set TMPDIR to a directory with enough disk space" : ""
             let cause: String = String(cString: sqlite3_errstr(code))
             throw .cannotOpen(path: path, reason: "no temporary copy was made: \(cause)\(advice)")
         }

@@ -24,7 +24,8 @@ extension Restamping {
         guard latest <= now else {
             let days = (latest - now) / 86_400_000 + 1
             throw .cannotOpen(
-                path: file.path, reason: "its stamps are so far ahead that the time must lie \(days) more days back")
+                path: file.path, reason: "its timestamps are so far ahead that the time must lie \(days) more days back"
+            )
         }
         let copyPath = file.path + ".before-restamp"
         guard access(copyPath, F_OK) != 0 else {

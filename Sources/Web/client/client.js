@@ -1,5 +1,5 @@
 // @ts-check
-// The JavaScript client of auto-cluster-sync, for browsers and Node.js 18 or later. See docs/client.md. MIT licence.
+// The JavaScript client of auto-cluster-sync, for browsers and Node.js 18 or later. See docs/javascript.md. MIT licence.
 
 /**
  * @typedef {string | number | bigint | boolean | Date} Parameter

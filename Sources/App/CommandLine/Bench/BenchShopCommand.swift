@@ -11,7 +11,7 @@ struct BenchShopCommand: AsyncParsableCommand {
         commandName: "shop", abstract: "Measures a shop with many orders, also during changes and a backup.",
         discussion: """
             Starts nodes on free ports of 127.0.0.1, and ends them. Takes about four minutes by default. The disk needs \
-            room for each node's database and two more copies. Each table also goes to the standard error as soon as it \
+            disk space for each node's database and two more copies. Each table also goes to the standard error as soon as it \
             is known.
             """, helpNames: CommandLineNames.help)
 

@@ -33,7 +33,8 @@ extension NodeClient {
                     + "\nAfter you declare one, send the node SIGHUP, or restart it.")
         }
         guard found["fields"] != nil else {
-            throw CommandFailure("\(collection) needs an admin token, or a token that may use it; see --token-file")
+            throw CommandFailure(
+                "\(collection) needs an admin token, or an API token or JWT that may use it; see --token-file")
         }
         guard let declaration = CollectionDeclaration(found) else {
             throw CommandFailure("the node declares \(collection) in a way that this program does not know")

@@ -47,13 +47,13 @@ struct CarriedDeclarations {
         func list(_ names: [String]) -> String { Set(names).sorted().joined(separator: ", ") }
         let unguarded: [String] = ["the todos"] + all.filter(\.readers.followsServer).map(\.name)
         var lines: [String] = [
-            "A backup has no tokens, keys or other settings. The configuration needs:",
+            "A backup has no API tokens, cluster key or other settings. The configuration needs:",
             "- node.http.token or tokens_file, or anybody may use \(unguarded.joined(separator: ", "))",
         ]
         if !roles.isEmpty { lines.append("- node.http.roles, or node.http.jwt.roles_claim, for \(list(roles))") }
         if needsJWT {
             let claims: String = list(["sub"] + all.compactMap { $0.team?.claim })
-            lines.append("- node.http.jwt, whose tokens give each user the former values of \(claims)")
+            lines.append("- node.http.jwt, whose JWTs give each user the former values of \(claims)")
         }
         return lines + warnings
     }
@@ -87,7 +87,7 @@ extension FileCollections {
             "\(path) is \(kind) declarations. Take them from the configuration of its node.",
             "If that is lost, write them anew. The file does not tell access, owner, team, key, limits, history, ttl, "
                 + "write_concern, the rules of fields, or views.",
-            "Without access, the ordinary token opens a collection. Without history, the first start removes its history.",
+            "Without access, the API token of node.http.token opens a collection. Without history, the first start removes its history.",
         ]
         lines += tables.map { "- " + CollectionsFile.outline(of: $0) }
         lines += undeclared.map { "- \($0) has records, and was not declared" }

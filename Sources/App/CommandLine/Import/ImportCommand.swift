@@ -15,7 +15,7 @@ struct ImportCommand: AsyncParsableCommand {
         "import", "Creates records or todos from CSV, TSV, JSON, JSON lines or an SQLite database.",
         """
         With --collection, each column goes into the declared field of its name, and an empty cell is null. A record \
-        whose id or key exists is skipped. An unchanged line of 'export' comes back as it was, whatever the declaration is now. \
+        whose id or unique key exists is skipped. An unchanged line of 'export' comes back as it was, whatever the declaration is now. \
         An SQLite database needs no --collection: each table goes into the collection that 'declare' has proposed for it.
 
         For todos, each row or object needs extern_id and todo, and may have completed and created_at. A table needs a header \

@@ -14,7 +14,7 @@ struct InitCommand: ParsableCommand {
     static let configuration = CommandConfiguration.ofOperator(
         "init", "Writes the files of a new cluster, and prints the commands that remain.",
         """
-        Each host gets a folder with its configuration, the cluster's key, tokens, the declaration, and two scripts: \
+        Each host gets a folder with its configuration, the cluster key, API tokens, the declaration, and two scripts: \
         'install' runs the node with the Debian package, and 'start' without it. Only you can read them. Nothing is \
         overwritten, started or copied to a host.
 

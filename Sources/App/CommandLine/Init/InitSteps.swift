@@ -31,9 +31,9 @@ struct InitSteps {
             ? "TCP ports \(port) and \(ClusterFiles.publishPort)"
             : "port \(port), over \(cluster.transport.kind.uppercased()) and TCP"
         let notes: [String] = [
-            wrote + " They hold the cluster's key and tokens.",
+            wrote + " They hold the cluster key and the API tokens.",
             "# The hosts must reach each other at \(ports).",
-            "# The API at port \(cluster.port) has no TLS, so tokens travel in clear. Unless you trust the network, first",
+            "# The API at port \(cluster.port) has no TLS, so API tokens travel unencrypted. Unless you trust the network, first",
             "# turn it on: docs/deploy.md#tls.",
             "# These commands need the Debian package in this directory or on the hosts, and ssh with root or sudo.",
             "# For other hosts, see docs/deploy.md#without-the-package.",
@@ -48,7 +48,8 @@ struct InitSteps {
 
     private var secrets: [String] {
         guard isBackup else { return [] }
-        let tokens: String = "# A backup has no secrets, so all tokens are new. Put in the old ones if you have them."
+        let tokens: String =
+            "# A backup has no secrets, so all API tokens are new. Put in the old ones if you have them."
         let jwt: String = "# Set node.http.jwt in each config.yaml as it was. Until then, your users' JWTs get 401."
         return cluster.needsJWT ? [tokens, jwt] : [tokens]
     }

@@ -9,7 +9,7 @@ internal import ArgumentParser
 /// Shows the state of a database file on one page.
 struct CheckCommand: ParsableCommand {
     static let configuration = CommandConfiguration.ofOperator(
-        "check", "Checks pages, schema, stamps and tree of a file.",
+        "check", "Checks a database file or a backup for damage.",
         """
         Only reads the file. A node may run on it meanwhile. The fingerprint is the one that /health/info shows for \
         these rows.

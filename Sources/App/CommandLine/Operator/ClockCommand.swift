@@ -7,11 +7,11 @@ internal import ArgumentParser
 /// Shows the clock and the stamps of a database file, and repairs a file whose clock was ahead.
 struct ClockCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "clock", abstract: "A database file's clock and stamps; puts them right after a wrong clock.",
+        commandName: "clock", abstract: "Shows a database's timestamps, or corrects them after a wrong clock.",
         discussion: """
             Without --restamp nothing is changed: the file is only read, also while a node runs on it.
 
-            --restamp --at TIME moves all stamps later than TIME, and the file's clock with them, into the 24 hours after \
+            --restamp --at TIME moves all timestamps later than TIME, and the file's clock with them, into the 24 hours after \
             TIME, in their order. TIME lies at least 24 hours back, and is best a moment before the wrong clock was \
             first written with. Stop ALL nodes, restamp ALL files of the cluster with the SAME time, and start the nodes \
             then. Equal rows stay equal. A file that is left out stays apart from the others until it is restamped with \
@@ -22,10 +22,10 @@ struct ClockCommand: ParsableCommand {
     @Argument(help: ArgumentHelp("Database file of a node, or a backup.", valueName: "file"), completion: .file())
     var file: String
 
-    @Option(help: ArgumentHelp("Count, or move, stamps later than this: 2026-01-02T03:04:05Z.", valueName: "time"))
+    @Option(help: ArgumentHelp("Count, or move, timestamps later than this: 2026-01-02T03:04:05Z.", valueName: "time"))
     var at: String?
 
-    @Flag(help: "Move the stamps that are later than --at. The node must not run.")
+    @Flag(help: "Move the timestamps that are later than --at. The node must not run.")
     var restamp = false
 
     func run() throws {

@@ -8,12 +8,12 @@ struct EvictCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration.ofOperator(
         "evict", "Tells a running node that another member is gone for good.",
         """
-        The whole cluster stops waiting for the member, and collects tombstones without it. The member may still come back \
-        with its database. It then enters as a guest: deleted data stays deleted, and its own new data is kept.
+        The whole cluster stops waiting for the member, and forgets old deletes without it. The member may still come back \
+        with its database. It then catches up before it serves: deleted data stays deleted, and its own new data is kept.
         """, failure: "no member was evicted")
 
     @Argument(help: "The node.name of the member.") var name: String
-    @Flag(help: "Evict a member that is alive. It returns to the roster as soon as it has caught up.") var force = false
+    @Flag(help: "Evict a member that is alive. It counts as a replica again once it has caught up.") var force = false
     @OptionGroup var node: NodeOptions
     @OptionGroup var result: ResultOptions
 

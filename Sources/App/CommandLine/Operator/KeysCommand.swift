@@ -13,13 +13,13 @@ internal import NIOCore
 /// Shows and changes the keys of a running cluster, through one of its nodes.
 struct KeysCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "keys", abstract: "Shows and changes the keys of a running cluster.",
+        commandName: "keys", abstract: "Shows and changes the cluster keys of running nodes.",
         discussion: "To replace a key: add the new key, use it, and remove the old key.",
         subcommands: [List.self, Add.self, Use.self, Remove.self], helpNames: CommandLineNames.help)
 
     struct List: AsyncParsableCommand {
         static let configuration = described(
-            "list", "Shows the keys of every member.", "The list has short names, and never a key itself.")
+            "list", "Shows the cluster keys of every member.", "The list has short names, and never a key itself.")
 
         @OptionGroup var call: Call
 
@@ -28,8 +28,8 @@ struct KeysCommand: ParsableCommand {
 
     struct Add: AsyncParsableCommand {
         static let configuration = described(
-            "add", "Gives every member one more key.",
-            "The members accept the key, and do not seal with it yet. --url must be https, or on this machine.")
+            "add", "Gives every member one more cluster key.",
+            "The members accept the key, and do not encrypt with it yet. --url must be https, or on this machine.")
 
         @Argument(help: "A file with the output of -keygen; - is the standard input.", completion: .file()) var file:
             String
@@ -43,7 +43,8 @@ struct KeysCommand: ParsableCommand {
             let host = (parts?.host ?? "").filter { $0 != "[" && $0 != "]" }
             guard parts?.scheme == "https" || HostAndPort(host: host, port: 1).isLoopback || call.node.host != nil
             else {
-                throw ValidationError("--url: the key would travel in clear; use https, or a loopback address")
+                throw ValidationError(
+                    "--url: the cluster key would travel unencrypted; use https, or a loopback address")
             }
         }
 
@@ -62,19 +63,19 @@ struct KeysCommand: ParsableCommand {
 
     struct Use: AsyncParsableCommand {
         static let configuration = described(
-            "use", "Makes every member seal with a key.",
+            "use", "Makes every member encrypt with a cluster key.",
             "The node refuses while a running member lacks the key. A member that is down does not hold the change up.")
 
         @OptionGroup var choice: Choice
         @OptionGroup var call: Call
 
-        func run() async throws { try await call.make(.useKey, choice.json, heading: "Sealing with \(choice.name)") }
+        func run() async throws { try await call.make(.useKey, choice.json, heading: "Encrypting with \(choice.name)") }
     }
 
     struct Remove: AsyncParsableCommand {
         static let configuration = described(
-            "remove", "Takes a key from every member.",
-            "The node refuses while a member seals with the key, or does not answer.")
+            "remove", "Takes a cluster key from every member.",
+            "The node refuses while a member encrypts with the key, or does not answer.")
 
         @OptionGroup var choice: Choice
         @OptionGroup var call: Call
@@ -107,7 +108,7 @@ struct KeysCommand: ParsableCommand {
             let report = try await NodeClient.with(node) { try await $0.call(operation, body) }
             let members = report.objects("members")
             let terminal = Terminal.output
-            var table = TextTable("MEMBER", "SEALS WITH", "ALSO ACCEPTS", "PROBLEM")
+            var table = TextTable("MEMBER", "ENCRYPTS WITH", "ALSO ACCEPTS", "PROBLEM")
             for member in members { table.add(Self.row(member)) }
             var lines = table.takeLines(for: terminal)
             if let heading {
@@ -115,7 +116,7 @@ struct KeysCommand: ParsableCommand {
                 lines.insert("\(heading) on \(count) of \(members.count.counted("member")).", at: 0)
             }
             if let name = report.string("lacks") {
-                lines.append(terminal.paint("This node lacks the key \(name).", .bad))
+                lines.append(terminal.paint("This node lacks the cluster key \(name).", .bad))
             }
             try result.show(lines: lines, .object(report))
             guard report.boolean("complete") == true else { throw ExitCode(incompleteStatus) }

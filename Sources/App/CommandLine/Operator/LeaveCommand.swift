@@ -8,8 +8,8 @@ struct LeaveCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration.ofOperator(
         "leave", "Takes a running node out of its cluster for good, and stops it.",
         """
-        The node stops serving, and leaves the roster. When another node has confirmed that it has all data, the node says \
-        farewell and ends with status 0. Its database is no longer needed then. A node that is started again enters as a guest.
+        The node stops serving, and the cluster stops waiting for it. When another node has confirmed that it has all data, the node \
+        ends with status 0. Its database is no longer needed then. If it is started again, it catches up before it serves.
         """, failure: "the node stays a member")
 
     @OptionGroup var node: NodeOptions

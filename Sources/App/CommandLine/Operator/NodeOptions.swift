@@ -25,7 +25,7 @@ struct NodeOptions: ParsableArguments {
     @Option(
         name: CommandLineNames.both("token-file"),
         help: ArgumentHelp(
-            "A file with the token: an access token for status, todos and records, else an admin token.",
+            "A file with the token: an API token for status, todos and records, else an admin token.",
             valueName: "file"),
         completion: .file())
     var tokenFile: String?
@@ -41,7 +41,7 @@ struct NodeOptions: ParsableArguments {
     var certificate: String?
 
     @Option(
-        name: CommandLineNames.both("key"), help: ArgumentHelp("The key of --cert.", valueName: "file"),
+        name: CommandLineNames.both("key"), help: ArgumentHelp("The TLS key of --cert.", valueName: "file"),
         completion: .file())
     var key: String?
 

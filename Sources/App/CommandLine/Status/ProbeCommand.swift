@@ -9,7 +9,7 @@ struct ProbeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration.ofOperator(
         "probe", "Tells by its exit status whether a node is ready.",
         """
-        For health checks on machines without curl. --url may be the probe listener. The node asks for no token, except \
+        For health checks on machines without curl. --url may be the probe listener. The node asks for no API token, except \
         for --synced at its REST API.
         """,
         failure: "the node is not ready, or with --synced is not synced")

@@ -48,8 +48,8 @@ struct StatusText {
             info.string("activity").map { Cell("not ready: \($0)", .bad) } ?? Cell("ready", .good),
             info.boolean("synced") == true ? Cell("synced", .good) : Cell("not synced", .warning),
             behind, faulty,
-            info.integer("todo_count").map { Cell($0.counted("todo")) },
             info.integer("record_count").map { Cell($0.counted("record")) },
+            info.integer("todo_count").map { Cell($0.counted("todo")) },
         ]
         return terminal.paint(info.string("node_name") ?? "", .strong)
             + terminal.paint(info.string("transport").map { " over \($0): " } ?? ", standing alone: ")
@@ -145,12 +145,12 @@ struct StatusText {
         // Nodes up to 0.5.0 have no retention, and do not tell.
         let isOverdue: Bool = gc.boolean("overdue") ?? true
         let counts = [
-            (info.integer("held_back"), "held-back row", "for a repair: another program has spoilt the data"),
+            (info.integer("held_back"), "held-back row", "for a repair: another program has made the data invalid"),
             (
                 gc.integer("rescued"), "rescued row",
                 "for a decision: see 'auto-cluster-sync rescued'"
             ),
-            (isOverdue ? gc.integer("tombstones") : nil, "tombstone", "for the next collection"),
+            (isOverdue ? gc.integer("tombstones") : nil, "tombstone", "for the next garbage collection"),
         ]
         for case (let count?, let noun, let purpose) in counts where count > 0 {
             lines.append("\(count.counted(noun)), \(purpose)")
@@ -158,10 +158,11 @@ struct StatusText {
         guard isOverdue else { return lines }
         for holdup in gc.objects("held_up_by") {
             let (cause, since) = (holdup.string("cause") ?? "", Self.date(holdup.string("since") ?? ""))
-            lines.append("the collection of tombstones, for \(Self.name(holdup)): \(cause) since \(since)")
+            lines.append("the garbage collection of tombstones, for \(Self.name(holdup)): \(cause) since \(since)")
         }
         if gc.objects("held_up_by").contains(where: { $0.string("cause") == "down" }) {
-            lines.append("the room of deleted and expired records, until all members run at the same time")
+            lines.append(
+                "freeing the disk space of deleted and expired records, until all members run at the same time")
         }
         return lines
     }

@@ -92,7 +92,8 @@ enum TLSContext {
         // PKCS #8 and OpenSSL's older format mark encrypted keys in these two ways.
         let text = file.text
         guard !text.contains("-----BEGIN ENCRYPTED PRIVATE KEY-----"), !text.contains("Proc-Type: 4,ENCRYPTED") else {
-            throw UnusableFile(key: key, path: path, reason: "the key is encrypted; expected one without a passphrase")
+            throw UnusableFile(
+                key: key, path: path, reason: "the TLS key is encrypted; expected one without a passphrase")
         }
         guard let privateKey = try? NIOSSLPrivateKey(bytes: Array(text.utf8), format: .pem) else {
             throw UnusableFile(key: key, path: path, reason: "it holds no private key in PEM, or a damaged one")

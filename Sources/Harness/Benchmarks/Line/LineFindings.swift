@@ -53,7 +53,7 @@ extension [LineFindings] {
         ]
         return [
             .init(title: "Writes of records, three nodes", rows: writeRows),
-            .init(title: "One node's line", rows: lineRows),
+            .init(title: "One node's link", rows: lineRows),
         ]
     }
 }

@@ -6,7 +6,7 @@ extension TransportsAnswer {
         relay holds each IP packet between nodes for half the round trip, and drops packets at random. It does not limit \
         the bandwidth. The client's requests are not delayed. A write creates a record with 40 or 4,000 random letters, \
         and is timed until a GET finds it on both other nodes, or with w=majority until its answer. A first sync lasts \
-        from the start of an empty fourth node until it serves all records. Bytes are those of one node's line in both \
+        from the start of an empty fourth node until it serves all records. Bytes are those of one node's link in both \
         directions, with IP headers. Other clusters are idle meanwhile. The transports take turns. A transport is better \
         if it leads by at least 5 %, and the ratios of the rounds confirm that (paired t-test, 95 % confidence).
         """
