@@ -78,7 +78,7 @@ private func run(
     let rest = NodeAPI(
         parts, tokens: credentials.tokens, limits: limits, certificateEnd: { credentials.certificateEnd },
         basePath: settings.http.basePath,
-        pages: { [PageEndpoint(parts: parts, health: $0, wantsToken: tokens != nil).endpoint, ClientScript.endpoint] })
+        pages: { [PageEndpoint(health: $0, wantsToken: tokens != nil).endpoint, ClientScript.endpoint] })
     let listening = ListeningPort()
     let http = HTTPServer(
         rest.api, host: MachineAddresses.usable(settings.http.host), port: settings.http.port, limits: limits,

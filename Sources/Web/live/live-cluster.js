@@ -1,7 +1,7 @@
 // Shows /health/info: this node, the members, and the work that waits.
 
 import { byID, make, makeShape } from "../frame/page.js";
-import { counted, durationText, momentText, numberText, patch, pill, shortened } from "./live-view.js";
+import { counted, durationText, momentText, numberText, patch, pill } from "./live-view.js";
 
 const statusTones = { alive: "good", suspect: "warn", failed: "bad", down: "bad" };
 const linkWords = {
@@ -16,11 +16,6 @@ const notableOffsetSeconds = 2;
 export function showCluster(answer, isStale) {
     const members = membersOf(answer).sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
     const info = { ...answer, members };
-    // The line may be cut, so the members in trouble come first.
-    const isWell = (member) => isAlive(member) && !member.linkFault;
-    patch(byID("brief"), [...members].sort((a, b) => isWell(a) - isWell(b)).map((member) => (
-        pill(toneOf(member),
-            shortened(member.name, 20) + (isWell(member) ? "" : `: ${member.linkFault ?? member.status}`)))));
     patch(byID("node"), overview(info));
     patch(byID("verdict"), isStale ? pill("calm", "Last known state") : verdict(info));
     patch(byID("members"), members.map((member) => memberRow(member, info)));
@@ -85,8 +80,8 @@ function overview(info) {
         make("dl", {},
             fact("Transport", info.transport ?? "none"),
             fact("Members alive", `${info.members.filter(isAlive).length} of ${info.members.length}`),
-            fact("Todos", info.todo_count === undefined ? "–" : numberText(info.todo_count)),
-            ...(info.record_count ? [fact("Records", numberText(info.record_count))] : [])),
+            ...(info.record_count ? [fact("Records", numberText(info.record_count))] : []),
+            fact("Todos", info.todo_count === undefined ? "–" : numberText(info.todo_count))),
     ];
 }
 
@@ -167,11 +162,11 @@ function waits(info) {
         !info.synced && ["warn", "The first synchronisation is not finished."],
         ...lagging.map(({ name, lag, obstacle }) => ["warn",
             `Changes of ${name} are missing here for ${durationText(lag)}${obstacle ? `: ${obstacle}` : ""}.`]),
-        info.held_back
-            && ["warn", `${counted(info.held_back, "row is", "rows are")} held back: another program spoilt the data.`],
-        tombstones && ["plain", `${counted(tombstones, "tombstone waits", "tombstones wait")} for collection.`],
+        info.held_back && ["warn",
+            `${counted(info.held_back, "row is", "rows are")} held back: another program has made the data invalid.`],
+        tombstones && ["plain", `${counted(tombstones, "tombstone waits", "tombstones wait")} for garbage collection.`],
         ...holdups.map(({ name, cause, since }) => (
-            ["warn", `${name} holds up the collection: ${cause} since ${momentText(since)}.`])),
+            ["warn", `${name} holds up garbage collection: ${cause} since ${momentText(since)}.`])),
         rescued && ["warn", `${counted(rescued, "rescued row waits", "rescued rows wait")} for an operator.`],
     ].filter(Boolean);
     return pending.length ? pending : [["good", "Nothing pending."]];

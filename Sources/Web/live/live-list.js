@@ -1,4 +1,4 @@
-// The scrolling list of todos or records. Only the rows near the viewport are elements, so its length costs nothing.
+// The scrolling list of a table. Only the rows near the viewport are elements, so its length costs nothing.
 
 import { ListLoader } from "./live-loader.js";
 
@@ -6,12 +6,10 @@ import { ListLoader } from "./live-loader.js";
 const spareRows = 6;
 /** Browsers make no element much higher than this. */
 const maximumPixels = 15_000_000;
-const busyDrawMilliseconds = 200;
 
 /**
  * The `source` is that of a `ListLoader`. It also has `onDraw(items, top)` and `makeRow()`, for a row with an `element`
- * and `show(item, index, count)`. While the source `isBusy`, the list draws less often, and holds still under the
- * pointer and the focus.
+ * and `show(item, index, count)`.
  */
 export class ScrollingList {
     #rows = new Map();
@@ -28,8 +26,8 @@ export class ScrollingList {
         body.addEventListener("keydown", (event) => this.#moveFocus(event));
     }
 
-    restart(items, isComplete) {
-        this.loader.restart(items, isComplete);
+    restart() {
+        this.loader.restart();
         this.scrollToTop();
     }
 
@@ -44,7 +42,7 @@ export class ScrollingList {
         this.#drawTimer ??= setTimeout(() => {
             this.#drawTimer = undefined;
             this.draw();
-        }, this.source.isBusy ? busyDrawMilliseconds : 0);
+        });
     }
 
     draw() {
@@ -84,11 +82,10 @@ export class ScrollingList {
     #keepPlace(places, count) {
         const { scroller, rowPixels } = this;
         const before = scroller.scrollTop;
-        const isHeld = before > 0 || (this.source.isBusy && scroller.matches(":hover, :focus-within"));
         const [shift] = [...this.#rows].filter(([key, row]) => places.has(key) && row.index >= this.#top)
             .map(([key, row]) => places.get(key) - row.index).sort((a, b) => Math.abs(a) - Math.abs(b));
         this.body.style.height = `${Math.min(count, this.maximumRows) * rowPixels}px`;
-        if (isHeld && shift) scroller.scrollTop = before + shift * rowPixels;
+        if (before > 0 && shift) scroller.scrollTop = before + shift * rowPixels;
         this.#top = Math.max(0, Math.floor(scroller.scrollTop / rowPixels));
     }
 

@@ -19,10 +19,6 @@ export function randomID() {
     return [...crypto.getRandomValues(new Uint8Array(12))].map((byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
-export function todoPath(todo) {
-    return `/todos/by-extern-id/${encodeURIComponent(todo.extern_id)}`;
-}
-
 export function bearer(token) {
     return token ? { Authorization: `Bearer ${token}` } : {};
 }
@@ -81,10 +77,8 @@ class StreamTurn {
  * The node, as the page knows it. Events:
  *
  * - `health`: `health` or `isLive` has changed.
- * - `todo`: a todo has changed: `{ kind, todo, local, origin }`.
  * - `member`: a member has another status.
- * - `reset`: changes may be missing, so the todos must be listed again.
- * - `records`: the records of the followed query may have changed.
+ * - `records`: the todos, or the records of the followed query, may have changed.
  * - `query`: the followed query has begun, or begun anew.
  */
 export class NodeLink extends EventTarget {
@@ -133,7 +127,6 @@ export class NodeLink extends EventTarget {
         if (JSON.stringify([path, headers]) === JSON.stringify([this.#followed.path, this.#followed.headers])) return;
         this.#closeStream();
         this.#followed = { path, headers };
-        if (path === todoEvents) this.#emit("reset");
         this.#wake();
     }
 
@@ -148,8 +141,7 @@ export class NodeLink extends EventTarget {
     /** Returns the `value`, the `status` and the `headers` of the answer. Throws a `NodeFault`. */
     async request(method, path, body, headers = {}, parse = path.startsWith("/api/") ? parseExactly : JSON.parse) {
         try {
-            // A page sends its waiting deletes while it closes.
-            const options = { body, parse, headers: { ...this.#headers, ...headers }, keepalive: method === "DELETE" };
+            const options = { body, parse, headers: { ...this.#headers, ...headers } };
             return await this.#client.request(method, path, options);
         } catch (error) {
             throw new NodeFault(error instanceof ClientError ? error : {});
@@ -207,7 +199,7 @@ export class NodeLink extends EventTarget {
             this.health = { contact: "answering", info, rates: await this.#rates(), heardAt: Date.now() };
             // A page without a stream learns of changes from the fingerprint.
             const hasChanged = info.fingerprint !== before.info?.fingerprint || before.contact !== "answering";
-            if (!this.isLive && hasChanged) this.#emit(this.#followsTodos ? "reset" : "records");
+            if (!this.isLive && hasChanged) this.#emit("records");
         } catch (fault) {
             this.health = { ...before, contact: fault.isDenial ? "locked" : "away", refusal: fault.status };
             if (fault.isDenial) this.#useToken();
@@ -226,9 +218,9 @@ export class NodeLink extends EventTarget {
 
     #receive(name, data) {
         if (["created", "updated", "deleted"].includes(name)) {
-            this.#emit("todo", { kind: name, ...data });
+            this.#emit("records");
         } else if (name === "ready" || name === "reset") {
-            this.#emit("reset");
+            this.#emit("records");
             this.#emit("health");
         } else if (name === "member") {
             this.#emit(name, data);

@@ -2,13 +2,10 @@
 
 import { byID, embeddedDocument, onShortcut } from "../frame/page.js";
 import { clusterState, memberLink, showCluster } from "./live-cluster.js";
-import { TodoEditor } from "./live-editor.js";
 import { apiRoot, bearer, NodeLink, tabTokens } from "./live-node.js";
 import { showRates } from "./live-rates.js";
 import { RecordTabs } from "./live-record-tabs.js";
-import { TodoList } from "./live-todos.js";
-import { momentText, notice, onSubmit, patch, pill, showLength, speak } from "./live-view.js";
-import { TodoWrites } from "./live-writes.js";
+import { momentText, notice, onSubmit, patch, pill, speak } from "./live-view.js";
 
 function showHealth(node) {
     const { contact, info, rates } = node.health;
@@ -26,7 +23,7 @@ function showHealth(node) {
     byID("lock").hidden = !isLocked;
     byID("content").hidden = isLocked || !info;
     byID("content").classList.toggle("stale", contact === "away");
-    if (isLocked !== wasLocked) byID(isLocked ? "token" : "new").focus({ preventScroll: true });
+    if (isLocked && !wasLocked) byID("token").focus({ preventScroll: true });
     if (info) showCluster(info, contact === "away");
     if (rates) showRates(rates);
 }
@@ -53,23 +50,6 @@ function banner({ contact, info, heardAt }) {
     return !info.ready && notice("warn", `${info.node_name} is not ready:`, `${info.activity}.`, others);
 }
 
-function connectTodos(node, state) {
-    const writes = new TodoWrites(node);
-    const { list } = new TodoList(node, writes, new TodoEditor(node));
-    const typed = () => byID("new").value.trim();
-    const add = async (text) => {
-        if (typed() === text) byID("new").value = "";
-        showLength("new", typed());
-        if (await writes.add(text, () => add(text))) list.scrollToTop();
-        else byID("new").value ||= text;
-        showLength("new", typed());
-    };
-    byID("new").addEventListener("input", () => showLength("new", typed()));
-    onSubmit("add", () => typed() && showLength("new", typed()) && add(typed()));
-    onShortcut("n", () => byID("new").focus());
-    if (state?.todos) list.restart(state.todos, state.todos.length === state.info.todo_count);
-}
-
 function startPage(state) {
     const node = new NodeLink(state);
     node.on("health", () => showHealth(node));
@@ -86,13 +66,12 @@ function startPage(state) {
             : status && "The node does not accept this token.";
         if (!refusal) byID("token").value = "";
         patch(byID("refusal"), refusal ?? (opensCollections && "Your token opens collections only. "
-            + "The cluster and the todos need the node's own token."));
+            + "The cluster and the todos need the node's API token."));
     });
-    onShortcut("/", () => byID(tabs.table.collection ? "search" : "filter").focus());
+    onShortcut("/", () => byID("search").focus());
     byID("docs").href = `${apiRoot}/docs`;
     tabTokens.reloadWhenOutdated();
     showHealth(node);
-    connectTodos(node, state);
     node.run();
 }
 

@@ -87,7 +87,7 @@ export class RecordAccess {
 
     /**
      * A node may have other declarations and other tokens at any time. An answer counts also while later reads are
-     * under way, since on a slow line they may follow each other without a pause.
+     * under way, since on a slow link they may follow each other without a pause.
      */
     async read() {
         this.isStale = false;

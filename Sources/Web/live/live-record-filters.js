@@ -30,6 +30,8 @@ export class RecordFilters {
     conditions = {};
     sort = "";
     #name;
+    /** The names of the columns that the list can be sorted by. */
+    #sortable = [];
     /** What the URL had when the inputs last agreed with it. */
     #query;
     #typingTimer;
@@ -50,6 +52,7 @@ export class RecordFilters {
     /** Makes the head of the table. `tick` stands before the first column. */
     showColumns(requests, columns, tick) {
         [this.#name, this.#query] = [requests.collection.name, undefined];
+        this.#sortable = columns.filter(({ isFixed, isUnsorted }) => !isFixed && !isUnsorted).map(({ name }) => name);
         byID("grid-head").replaceChildren(...columns.map((column, index) => make("div",
             { role: "columnheader", class: column.type }, index === 0 && tick,
             column.isFixed ? make("span", {}, column.name)
@@ -64,7 +67,7 @@ export class RecordFilters {
         const before = JSON.stringify([this.conditions, this.sort]);
         for (const input of this.#inputs) input.value = query.get(input.name) ?? "";
         const sort = query.get("_sort") ?? "";
-        this.sort = this.#inputs.slice(1).some(({ name }) => [name, `-${name}`].includes(sort)) ? sort : "";
+        this.sort = this.#sortable.includes(sort.replace(/^-/, "")) ? sort : "";
         this.#read();
         return JSON.stringify([this.conditions, this.sort]) !== before;
     }
@@ -79,7 +82,7 @@ export class RecordFilters {
         return [...byID("records").querySelectorAll("[type=search]")];
     }
 
-    #controls({ name, type }, requests) {
+    #controls({ name, type, isUnsorted }, requests) {
         const target = requests.referredBy(name);
         const input = make("input", {
             id: `page-filter-${name}`, type: "search", name, "data-type": target ? "reference" : type,
@@ -87,6 +90,7 @@ export class RecordFilters {
             "aria-label": `Filter by ${name}`, autocomplete: "off",
             placeholder: target ? "pick" : type === "set" ? "has" : textTypes.includes(type) ? "text" : "= < >",
         });
+        if (isUnsorted) return [make("span", {}, name), Object.assign(input, { placeholder: "true, false" })];
         const picker = target && new RecordPicker(input, target, ({ id }) => {
             input.value = `= ${id}`;
             this.#change();

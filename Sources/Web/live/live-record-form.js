@@ -43,7 +43,8 @@ function formFields(requests, record, presets) {
             : new FieldInput(name, rule, value, Boolean(record));
     });
     if (record || collection.key) return fields;
-    return [...fields, new FieldInput("id", { type: "string", remarks: ["the node makes one if empty"] }, null, false)];
+    const remarks = [collection.isTodos ? "random if empty" : "the node makes one if empty"];
+    return [...fields, new FieldInput("id", { type: "string", remarks }, null, false)];
 }
 
 async function referrerLinks({ access, collection }, record) {

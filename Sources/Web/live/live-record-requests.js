@@ -1,4 +1,4 @@
-// The requests about single records, their history and their conflicts.
+// The requests about records, their history and their conflicts.
 
 import { nextCursor } from "../client/client.js";
 import { idTwin } from "./live-record-names.js";
@@ -33,6 +33,13 @@ export class RecordRequests {
     referredBy(field) {
         const target = this.access.find(this.collection.fields[field]?.references);
         return target && new ReferenceRequests(this, field, target);
+    }
+
+    /** A page of a list: its `value`, the cursor `next`, and with `count` the `total` number of matching records. */
+    async list(parameters, parse) {
+        const path = `${this.#path()}?${new URLSearchParams(parameters)}`;
+        const { value, headers } = await this.access.request(this.collection, "GET", path, undefined, parse);
+        return { value, next: nextCursor(headers), total: Number(headers.get("X-Total-Count")) };
     }
 
     async search(words, limit) {

@@ -3,7 +3,7 @@
 import { byID, make } from "../frame/page.js";
 import { counted, numberText, patch, quoted } from "./live-view.js";
 
-/** One batch takes this many, so a delete takes all of them or none. */
+/** One batch takes this many, so a delete of records takes all of them or none. */
 const maximumSelection = 1000;
 
 export class RecordSelection {
@@ -52,8 +52,8 @@ export class RecordSelection {
         this.table.list.draw();
     }
 
-    /** `total` is the number of matching records. */
-    draw(total = 0) {
+    /** `total` is the number of matching records, if it is known. */
+    draw(total = Infinity) {
         const { size } = this.#ids;
         Object.assign(this.allBox, { checked: size > 0 && size >= total, indeterminate: size > 0 && size < total });
         byID("selection").hidden = size === 0;
@@ -91,7 +91,8 @@ export class RecordSelection {
             this.clear();
             this.table.showWritten(answer, [...ids]);
         } catch (fault) {
-            patch(byID("purge-fault"), fault.status < 500 && "Nothing is deleted. ", fault.keptID === undefined
+            const isUntouched = fault.status < 500 && !fault.isPartial;
+            patch(byID("purge-fault"), isUntouched && "Nothing is deleted. ", fault.keptID === undefined
                 ? requests.access.explain(requests.collection, "delete", fault)
                 : `Your token may not delete ${quoted(fault.keptID)}.`);
         } finally {

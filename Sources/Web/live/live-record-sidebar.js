@@ -24,12 +24,15 @@ export class Sidebar {
     }
 
     /** `offer` is the title of the button that asks for a token, if there is to be one. */
-    show(collections, shown, { offer, isSignedIn }) {
+    show(collections, shown, { offer, isSignedIn, hasTodos }) {
         const hasMoved = shown?.name !== this.#shown?.name;
         [this.#collections, this.#shown] = [collections, shown];
-        document.body.classList.toggle("has-sidebar", collections.length > 0 || Boolean(offer) || isSignedIn);
+        const hasContent = collections.length > 0 || hasTodos || Boolean(offer) || isSignedIn;
+        document.body.classList.toggle("has-sidebar", hasContent);
         if (hasMoved) byID("find").value = "";
         byID("find").hidden = collections.length === 0;
+        byID("todos").hidden = !hasTodos;
+        byID("todos").ariaCurrent = shown?.isTodos ? "page" : null;
         byID("cluster").ariaCurrent = shown ? null : "page";
         byID("sign-out").hidden = !isSignedIn;
         byID("ask").hidden = !offer;

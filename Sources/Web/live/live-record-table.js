@@ -1,4 +1,4 @@
-// A collection or a view as the source of a scrolling list: its columns, its rows, and their download.
+// A collection, a view or the todos as the source of a scrolling list: its columns, its rows, and their download.
 
 import { button, byID, make } from "../frame/page.js";
 import { ScrollingList } from "./live-list.js";
@@ -12,16 +12,18 @@ import { idTwin, recordName, referenceLink } from "./live-record-names.js";
 import { RecordRequests } from "./live-record-requests.js";
 import { showSchema } from "./live-record-schema.js";
 import { RecordSelection } from "./live-record-selection.js";
+import { TodoRequests } from "./live-record-todos.js";
 import { ColumnWidths } from "./live-record-widths.js";
 import { counted, notice, patch, quoted, valueText } from "./live-view.js";
 
 /**
  * The `name` and the `type` of each column, and the `target` of a reference. A list can neither filter nor sort by a
- * column that `isFixed`.
+ * column that `isFixed`. It can only filter by one that `isUnsorted`.
  */
-function columnsOf({ fields, ttl, isView }, access) {
+function columnsOf({ fields, ttl, isView, isTodos }, access) {
     const types = { id: { type: "string" }, ...fields, ...(!isView && { created_at: { type: "timestamp" } }) };
     const columns = Object.entries(types).map(([name, { type, references }]) => {
+        if (isTodos) return { name, type, isFixed: name !== "completed", isUnsorted: true };
         const target = access.find(references);
         // An integer that refers to a record shows as a name.
         return { name, type: target ? "string" : type, target };
@@ -37,7 +39,7 @@ function newestFirst(a, b) {
 export class RecordTable {
     key = "id";
     keptRows = 1000;
-    /** `undefined` while the page shows the todos. */
+    /** `undefined` while the page shows the cluster. */
     collection;
     #columns;
     requests;
@@ -83,12 +85,13 @@ export class RecordTable {
         const isSame = declarations === this.#declarations && !this.#isNamed(this.#twin, query);
         this.#declarations = declarations;
         this.collection = collection;
-        this.requests = collection && new RecordRequests(this.access, collection);
+        this.requests = collection && new (collection.isTodos ? TodoRequests : RecordRequests)(this.access, collection);
         this.conflicts.show(this.requests);
         if (!collection) return this.node.follow(todoEvents);
         if (!isSame) {
             this.#showColumns(this.#isNamed(idTwin(collection), query) ? undefined : idTwin(collection));
             byID("history-open").hidden = !collection.history;
+            byID("schema-open").hidden = byID("csv").hidden = Boolean(collection.isTodos);
             byID("record-new").hidden = collection.isView;
             byID("grid").classList.toggle("view", collection.isView);
             byID("grid").scrollLeft = 0;
@@ -115,8 +118,17 @@ export class RecordTable {
 
     /** The ids of the first matching records; `undefined` after a fault, which the table shows. */
     async firstIDs(limit) {
+        const { collection } = this;
         try {
-            return (await this.#list({ limit, fields: "id" })).value.map(({ id }) => id);
+            const ids = [];
+            let cursor;
+            // A page of a search among todos may be short.
+            do {
+                const { value, next } = await this.#list({ limit, fields: "id", ...(cursor && { cursor }) });
+                ids.push(...value.map(({ id }) => id));
+                cursor = next;
+            } while (cursor && ids.length < limit && collection === this.collection);
+            return ids.slice(0, limit);
         } catch (fault) {
             this.#remark(notice("bad", "The records cannot be selected.", fault.message));
         }
@@ -134,9 +146,10 @@ export class RecordTable {
         this.list.loader.refresh();
     }
 
-    /** Each read of a view runs its SQL. */
+    /** Each read of a view runs its SQL, and a search among todos may read them all. */
     get refreshMilliseconds() {
-        return this.collection?.isView ? 2000 : 250;
+        const { isView, isTodos } = this.collection ?? {};
+        return isView || (isTodos && this.#filters.conditions._q) ? 2000 : 250;
     }
 
     get canRead() {
@@ -154,7 +167,7 @@ export class RecordTable {
         }
         if (this.#sort && !this.#filters.sort) answer.value.sort(newestFirst);
         // The id of a view's row may be a number, which is an object here and so no key.
-        return { ...answer, value: answer.value.map((record) => ({ ...record, id: valueText(record.id) })) };
+        return { ...answer, items: answer.value.map((record) => ({ ...record, id: valueText(record.id) })) };
     }
 
     makeRow() {
@@ -178,7 +191,8 @@ export class RecordTable {
         const { total, fault } = this.list.loader;
         const noun = this.collection.isView ? "row" : "record";
         const rest = total > this.list.maximumRows ? "; filter to see the last ones" : "";
-        patch(byID("records-count"), total !== undefined && counted(total, noun) + rest);
+        patch(byID("records-count"), total !== undefined ? counted(total, noun) + rest
+            : records.length > 0 && `at least ${counted(records.length, noun)}`);
         const isFiltered = Object.keys(this.#filters.conditions).length > 0;
         patch(byID("records-empty"), total === 0 && (isFiltered ? `No ${noun} matches.` : `No ${noun}s yet.`));
         this.selection.draw(total);
@@ -230,11 +244,8 @@ export class RecordTable {
     }
 
     #list(parameters, parse) {
-        const { collection } = this;
         const [{ conditions }, sort] = [this.#filters, this.#sort];
-        const query = new URLSearchParams({ ...conditions, ...(sort && { sort }), ...parameters });
-        const path = `/api/${collection.name}?${query}`;
-        return this.access.request(collection, "GET", path, undefined, parse).catch((fault) => {
+        return this.requests.list({ ...conditions, ...(sort && { sort }), ...parameters }, parse).catch((fault) => {
             if (fault.isDenial || fault.status === 404) this.access.read();
             throw fault;
         });
@@ -277,7 +288,8 @@ export class RecordTable {
     }
 
     #follow() {
-        const { name, isView } = this.collection;
+        const { name, isView, isTodos } = this.collection;
+        if (isTodos) return this.node.follow(todoEvents);
         const path = `/events/${name}?${new URLSearchParams(this.#filters.conditions)}`;
         this.node.follow(isView ? undefined : path, this.access.headers(this.collection));
     }

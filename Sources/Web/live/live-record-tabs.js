@@ -5,6 +5,7 @@ import { declarationDigest } from "./live-cluster.js";
 import { RecordAccess } from "./live-record-access.js";
 import { Sidebar } from "./live-record-sidebar.js";
 import { RecordTable } from "./live-record-table.js";
+import { todoCollection } from "./live-record-todos.js";
 import { notice, patch } from "./live-view.js";
 
 function decodedID(text) {
@@ -16,7 +17,7 @@ function decodedID(text) {
 }
 
 export class RecordTabs {
-    /** A URL that names no tab leads to the first collection, but only before the reader has seen the todos. */
+    /** A URL that names no tab leads to the first collection, but only before the reader has seen the cluster. */
     #hasLanded = false;
     /** The form of the record that the URL names has been opened. */
     #hasOpened = false;
@@ -27,8 +28,8 @@ export class RecordTabs {
         this.table = new RecordTable(node, this.access);
         this.sidebar = new Sidebar(this.access);
         const mayDeclare = Boolean(declarationDigest(node.health.info)) || node.hasToken || this.access.hasToken;
-        document.body.classList.toggle("is-landing", mayDeclare && location.hash !== "#/");
-        document.body.classList.toggle("has-sidebar", mayDeclare);
+        document.body.classList.toggle("is-landing", location.hash ? location.hash !== "#/" : mayDeclare);
+        document.body.classList.toggle("has-sidebar", mayDeclare || node.health.contact !== "locked");
         let before;
         const onHealth = () => {
             const { contact, info } = node.health;
@@ -70,13 +71,16 @@ export class RecordTabs {
         }
         document.body.classList.remove("is-landing");
         const [, named, id, query] = /^#\/(\w+)(?:\/([^?]+))?(?:\?(.*))?$/s.exec(location.hash) ?? [];
-        const shown = collections.find(({ name }) => name === named);
+        // The todos need the same token as the health.
+        const hasTodos = Boolean(this.access.collections) && this.node.health.contact !== "locked";
+        const namesTodos = named === todoCollection.name;
+        const shown = namesTodos && hasTodos ? todoCollection : collections.find(({ name }) => name === named);
         const ask = (title) => button(title, () => this.access.ask());
         // The form of a locked page takes the token of a role too.
         const offersToken = hasToken || (hasMore && (collections.length > 0 || this.node.health.contact !== "locked"));
         const offer = offersToken && (hasToken ? "Change the token" : "More with a token");
-        this.sidebar.show(collections, shown, { offer, isSignedIn: hasToken || this.node.hasToken });
-        const wanted = !shown && hasMore && named;
+        this.sidebar.show(collections, shown, { offer, hasTodos, isSignedIn: hasToken || this.node.hasToken });
+        const wanted = !shown && !namesTodos && hasMore && named;
         const reason = hasToken ? "Your token's role may not read it" : "It needs the token of a role";
         const denial = wasRevoked ? ["The node no longer accepts your token."]
             : wanted && [`${wanted} is not shown.`, `${reason}, or there is no such collection. `];

@@ -48,21 +48,6 @@ export function notice(tone, title, ...children) {
     return make("div", { class: `notice ${tone}` }, make("span", {}, make("strong", {}, title), " "), children);
 }
 
-/** The limit of the API, in Unicode scalars. */
-const maximumTextLength = 500;
-
-/** Shows a counter below the field `name` while `text` is near the limit. Returns whether the text fits. */
-export function showLength(name, text) {
-    const { length } = [...text];
-    const fits = length <= maximumTextLength;
-    const counter = byID(`${name}-length`);
-    counter.className = `length ${fits ? "calm" : "bad"}`;
-    byID(name).ariaInvalid = fits ? null : "true";
-    patch(counter, fits ? length > 0.8 * maximumTextLength && `${length} of ${maximumTextLength} characters`
-        : `At most ${maximumTextLength} characters; this has ${length}.`);
-    return fits;
-}
-
 /** A value as the reader sees and types it. */
 export function valueText(value, type) {
     if (value === null || value === undefined) return "";
@@ -113,8 +98,4 @@ export function timeElement(moment) {
     const date = new Date(moment);
     const day = date.toDateString() === new Date().toDateString() ? "" : `${dayFormat.format(date)} `;
     return make("time", { datetime: moment, title: moment }, `${day}at ${timeFormat.format(date)}`);
-}
-
-export function originText({ local, origin }) {
-    return local ? "this node" : origin ?? "another node";
 }
