@@ -23,7 +23,7 @@ class Caveat(enum.Enum):
     """The only exceptions. Each is a page of the manual, and the words in which it warns users."""
 
     FORMER_OWNER = "concurrent-writes.md", "The node answers, and judges `If-Match` and owners, by what it has"
-    UNSEEN_RECORD = "concurrent-writes.md", "a delete also removes a record of that id which another node created earlier"
+    UNSEEN_RECORD = "concurrent-writes.md", "delete also removes a record of that id which another node created earlier"
     CREATED_AGAIN = "access.md", "A user who may delete a record can create it again, with the default"
     RESCUED = "concurrent-writes.md", "Then the later create stays, and the earlier record is [rescued]"
     GIVEN_AWAY = "access.md", "An owner's create loses to an owner that a wider role has written"
