@@ -4,6 +4,10 @@ package struct ShopReport: Sendable {
     package struct Night: Sendable {
         /// The encoded records, also the expired ones, without tombstones.
         package var dataBytes: Int = 0
+        /// The part of `dataBytes` that nodes with a replaced disk have left in counters and sets.
+        package var formerBytes: Int = 0
+        /// Disks that were replaced by an empty one or by a backup.
+        package var formerCount: Int = 0
         /// Records that clients see.
         package var livingCount: Int = 0
         /// Records that wait for a sweep.
@@ -29,6 +33,9 @@ package struct ShopReport: Sendable {
     /// The day with which `growth` compares the last one.
     package static let baseDay: Int = 100
     private static let maxGrowth: Double = 1.2
+    /// A replaced disk may still return with its running totals, so they stay: 110 bytes in each of the three counters,
+    /// 40 in the set, and a mark of 16 in each of the four records.
+    private static let maxFormerBytes: Int = 434
     private static let maxFaultCount: Int = 20
 
     /// From day 1 on.
@@ -37,11 +44,16 @@ package struct ShopReport: Sendable {
 
     /// The data for each living record now, as a multiple of that on `baseDay`; `nil` up to that day. Both are means
     /// over the month before, since the size rises and falls with each compaction and accident.
-    package var growth: Double? {
+    package var growth: Double? { growth { $0.dataBytes } }
+
+    /// The same without `Night.formerBytes`.
+    package var growthWithoutFormerNodes: Double? { growth { $0.dataBytes - $0.formerBytes } }
+
+    private func growth(of bytes: (Night) -> Int) -> Double? {
         func size(_ nights: ArraySlice<Night>) -> Double {
             let month: ArraySlice<Night> = nights.suffix(ShopStudy.monthDays)
             let living: Int = month.reduce(0) { $0 + $1.livingCount }
-            return Double(month.reduce(0) { $0 + $1.dataBytes }) / Double(max(living, 1))
+            return Double(month.reduce(0) { $0 + bytes($1) }) / Double(max(living, 1))
         }
         return nights.count > Self.baseDay ? size(nights[...]) / max(size(nights.prefix(Self.baseDay)), 1) : nil
     }
@@ -54,7 +66,12 @@ package struct ShopReport: Sendable {
         if last.unsyncedDayCount > 0 {
             misses.append("days on which the office was not synced: \(last.unsyncedDayCount)")
         }
-        if let growth, growth > Self.maxGrowth { misses.append("the data has grown more than \(Self.maxGrowth) times") }
+        if let growth = growthWithoutFormerNodes, growth > Self.maxGrowth {
+            misses.append("apart from replaced disks, the data has grown more than \(Self.maxGrowth) times")
+        }
+        if nights.count > Self.baseDay, last.formerBytes > Self.maxFormerBytes * last.formerCount {
+            misses.append("a replaced disk leaves more than \(Self.maxFormerBytes) bytes")
+        }
         return misses
     }
 

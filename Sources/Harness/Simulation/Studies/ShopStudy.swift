@@ -37,16 +37,16 @@ package final class ShopStudy {
     package private(set) var report = ShopReport()
     private let world: World
     private let clients: ShopClients
-    private let diskMonths: Int
     private var sites = [Shop](repeating: Shop(), count: ShopStudy.shops.upperBound)
     private var backup: (shop: Int, file: any NodeDatabase)?
+    /// The node ids that have gone with a disk.
+    private var formerIDs: Set<NodeID> = []
 
     private var day: Int { clients.day }
     private var isOfficeRestarted: Bool { day % Self.monthDays == 1 }
 
     /// Runs day 0, on which the shops join in turns. Takes transport, store and switches from `options`.
-    /// One month in `diskMonths` has an empty disk and a restored backup, each of which brings a new node id.
-    package init(_ options: WorldOptions, seed: UInt64, diskMonths: Int = 1, watch: ((String) -> Void)? = nil) {
+    package init(_ options: WorldOptions, seed: UInt64, watch: ((String) -> Void)? = nil) {
         var options: WorldOptions = options
         options.nodeCount = Self.shops.upperBound
         options.hasCheckers = false
@@ -58,7 +58,6 @@ package final class ShopStudy {
         options.membership.joining.joinTimeout = .seconds(1)
         world = World(options, seed: seed, watch: watch)
         clients = ShopClients(world)
-        self.diskMonths = diskMonths
         // Two shops become seeds too, once they exist.
         world.removedSeeds = Set(Self.shops)
         start(Self.office)
@@ -99,13 +98,12 @@ package final class ShopStudy {
 
     private func causeAccident() {
         let shop: Int = world.pick(Self.shops)
-        let losesDisks: Bool = (day / Self.monthDays).isMultiple(of: diskMonths)
         switch day % Self.monthDays {
         case 1:
             // No shop runs now, so the office starts without a proof.
             world.end(Self.office, world.chance(0.5) ? .closed : .powerCut)
             start(Self.office)
-        case 4 where losesDisks:
+        case 4:
             replaceDisk(of: shop, with: nil)
             sites[shop].isEmpty = true
         // The restored backup is 2 or 12 days old.
@@ -113,7 +111,7 @@ package final class ShopStudy {
             let id = NodeID(world.generator.next() | 1)
             backup = (shop, world.nodes[shop].replica.restored(as: id, seed: world.diskGenerator.next()))
         case 8:
-            guard let taken = backup.take(), losesDisks else { return }
+            guard let taken = backup.take() else { return }
             replaceDisk(of: taken.shop, with: taken.file)
             sites[taken.shop].isOutdated = true
         case 12:
@@ -127,6 +125,7 @@ package final class ShopStudy {
 
     private func replaceDisk(of shop: Int, with file: (any NodeDatabase)?) {
         world.say("\(world.nodes[shop].name) gets \(file == nil ? "an empty disk" : "a backup")")
+        formerIDs.insert(world.nodes[shop].nodeID)
         world.discardDatabase(of: shop, for: file, isExempt: false)
         clients.ledger.noteLostDisk(of: shop)
     }
@@ -138,6 +137,7 @@ package final class ShopStudy {
         for row in office.replica.rows.values where !row.header.isDeleted {
             night.dataBytes += row.bytes.count
             guard let record = row.record, !Conflict.isKey(record.key) else { continue }
+            night.formerBytes += formerBytes(in: record)
             if record.isAlive(at: world.trueMilliseconds) { living.append(record) } else { night.expiredCount += 1 }
             if record.key == ShopClients.customers {
                 night.elementCount += record.entries.count
@@ -149,6 +149,7 @@ package final class ShopStudy {
         let isSynced: Bool = office.process?.withCore { $0.replication.isSynced } == true
         if !isSynced { world.say("the office is NOT SYNCED") }
         night.livingCount = living.count
+        night.formerCount = formerIDs.count
         night.tombstoneCount = office.replica.gc.tombstoneCount
         night.sentBytes = world.stats.packetBytes + world.stats.exchangeBytes
         night.writeCount = clients.writeCount
@@ -156,6 +157,15 @@ package final class ShopStudy {
         night.unsyncedDayCount = (report.nights.last?.unsyncedDayCount ?? 0) + (isSynced ? 0 : 1)
         night.rescuedCount = sites.reduce(office.replica.rescuedCount) { $0 + $1.rescuedCount }
         return night
+    }
+
+    /// What the replaced disks have left in the record.
+    private func formerBytes(in record: UserRecord) -> Int {
+        let rest = UserRecord(
+            key: record.key, presence: record.presence, since: record.since, fields: record.fields,
+            entries: record.entries.filter { !formerIDs.contains($0.stamp.origin) },
+            marks: record.marks.filter { !formerIDs.contains($0.origin) })
+        return EncodedRow(record).bytes.count - EncodedRow(rest).bytes.count
     }
 
     // MARK: Days
