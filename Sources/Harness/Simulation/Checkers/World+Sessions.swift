@@ -28,7 +28,7 @@ struct SessionLedger {
     mutating func pick(_ count: Int) -> Int { Int.random(in: 0..<count, using: &generator) }
 }
 
-/// The promises of docs/consistency.md.
+/// The promises of docs/concurrent-writes.md.
 extension World {
     /// The node serves a request with the token of this chain now.
     func checkToken(of chain: Sessions.Chain, on node: SimulatedNode) {

@@ -18,10 +18,14 @@ extension World {
     func checkRead(_ key: ByteString, on index: Int) {
         let node = nodes[index]
         guard isServing(index), node.isViewed, let found = node.replica.read(key) else { return }
-        if let fault = node.view.show(key, found.row, graveyard) { violate(fault, key, on: node) }
+        let earlier: EncodedRow? = node.view.shown[key]
+        if let fault = node.view.show(key, found.row, graveyard) { violate(fault, key, after: earlier, on: node) }
     }
 
-    private func violate(_ fault: NodeView.Fault, _ key: ByteString, on node: SimulatedNode) {
+    private func violate(_ fault: NodeView.Fault, _ key: ByteString, after earlier: EncodedRow?, on node: SimulatedNode)
+    {
+        say("\(node.name) has shown \(String(describing: earlier?.body))")
+        say("\(node.name) has \(String(describing: node.replica.rows[key]?.body))")
         switch fault {
         case .isGone: violate(.view, "\(node.name) shows no \(key) any more")
         case .isBack: violate(.resurrection, "\(node.name) shows \(key) again, which it has shown as deleted")
@@ -35,7 +39,10 @@ extension World {
     func checkViews() {
         for node in nodes where isServing(node.index) && node.isViewed {
             let sample = NodeView.Sample(at: now, rows: node.replica.rows, summary: node.replica.summary)
-            for (key, fault) in node.view.showAll(sample, graveyard) { violate(fault, key, on: node) }
+            let earlier: [ByteString: EncodedRow] = node.view.shown
+            for (key, fault) in node.view.showAll(sample, graveyard) {
+                violate(fault, key, after: earlier[key], on: node)
+            }
         }
         for node in nodes where isServing(node.index) && node.isViewed {
             for other in nodes where other.index != node.index && isServing(other.index) && other.isViewed {
