@@ -43,6 +43,19 @@ struct RenameTests {
         #expect(node.core.replication.peers.count == 1)
     }
 
+    @Test("A change of keys asks no former name that gossip has brought back", arguments: [true, false])
+    func formerName(hasMoved: Bool) throws {
+        var node = try TestedCore()
+        try node.join()
+        let address = hasMoved ? otherAddress : peerAddress
+        let former = try LocalMember(name: "former", nodeID: NodeID(2), address: address, tags: .node)
+        let state = MembershipEngine(local: former, seed: 3).localState(isJoin: false)
+        let alive = MemberlistCodec.encode(.alive(try #require(state.nodes.first).member))
+        node.feed(.arrived([Arrival(message: alive, sender: peerAddress, delivery: .unicast)], on: .membership))
+        try #require(node.core.membership.unconfirmedCount == 1)
+        #expect(StoppedMembers().all(with: node.core.membership, Roster()).map(\.name) == ["node-1", "node-2"])
+    }
+
     /// The node that was joined comes back with another name.
     private func rename(_ node: inout TestedCore, to place: PeerAddress) throws {
         let id = ExchangeID.accepted(1, on: .membership)

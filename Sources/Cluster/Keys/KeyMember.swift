@@ -62,7 +62,14 @@ struct StoppedMembers: Sendable {
 
     /// All members that may need a key: this node first, then the others by name.
     func all(with engine: MembershipEngine, _ roster: Roster) -> [KeyMember] {
-        let living = engine.members.filter { $0.status.isLiving && !$0.isReplaced }
+        let heard: [Member] = engine.members.filter { $0.status.isLiving && !$0.isReplaced }
+        // Old gossip may bring back a former name of a member that has answered.
+        let living: [Member] = heard.filter { member in
+            member.isConfirmed
+                || !heard.contains {
+                    $0.isConfirmed && ($0.address == member.address || $0.nodeID != nil && $0.nodeID == member.nodeID)
+                }
+        }
         let failed = engine.failedMembers.map { KnownMember(name: $0.name, nodeID: $0.nodeID, address: $0.address) }
         // A node with a new name, or a successor at the same address, stands for the old member.
         let (nodes, addresses) = (Set(living.compactMap(\.nodeID)), Set(living.map(\.address)))
