@@ -88,9 +88,20 @@ extension EncodedRow {
 
     /// Whether this row has all that `other` has, or later writes, or was created after its expiry.
     func includes(_ other: EncodedRow) -> Bool {
-        if bytes == other.bytes || merged(with: other).body == body { return true }
+        guard bytes != other.bytes, case let merged = merged(with: other), merged.body != body else { return true }
+        if let record, let merged = merged.record, record.lacksOnlyIdleRemovals(of: merged) { return true }
         guard let record, !record.isDeleted, let expiry = other.record?.expiresAtMilliseconds else { return false }
         return record.presence.stamp > other.header.presenceStamp && expiry <= record.presence.stamp.time.milliseconds
+    }
+}
+
+extension UserRecord {
+    /// Whether `merged` has nothing more than removals of elements that this compacted record does not show anyway. A later
+    /// removal of the element may have replaced such a one, and then gone in a compaction.
+    fileprivate func lacksOnlyIdleRemovals(of merged: UserRecord) -> Bool {
+        hasNotes && merged.showsSame(as: self) && (merged.presence, merged.since) == (presence, since)
+            && merged.fields == fields && merged.marks == marks
+            && Set(merged.entries).symmetricDifference(entries).allSatisfy { !$0.isNote && $0.value == .null }
     }
 }
 
