@@ -5,8 +5,15 @@ import Transport
 
 @Suite("A walk that has left a row out proves nothing")
 struct SkippedRowTests {
+    private struct NoRows: FencedRows {
+        func tombstones(of kind: RowKey.Kind, upTo time: HybridTime, _ take: (EncodedRow) -> Bool) {}
+        func remove(_ key: RowKey, where condition: (EncodedRow) -> Bool) -> RowHeader? { nil }
+    }
+
     /// A walk in which one bucket differs. Returns the outcomes of the initiator and the donor.
-    private func walk(initiatorSkips: Bool, donorSkips: Bool) throws -> [WalkOutcome] {
+    private func walk(initiatorSkips: Bool, donorSkips: Bool, donor: GCState = GCState()) throws -> [WalkOutcome] {
+        var fences: [Fence] = [Fence(), Fence(donor)]
+        var rows = NoRows()
         var sides: [any Walk] = [WalkInitiator(node: NodeID(1)), WalkResponder(node: NodeID(2), isSynced: true)]
         var inboxes: [[[UInt8]]] = [[], []]
         var turns: [WalkTurn] = [sides[0].begin(), sides[1].begin()]
@@ -21,8 +28,11 @@ struct SkippedRowTests {
             case .ask(.topSums):
                 let top = TopSums(
                     summary: TreeSummary(root: UInt128(side + 1), count: 1), sums: sums,
-                    cluster: ClusterIdentity(madeAt: 1, key0: 1, key1: 2))
+                    cluster: ClusterIdentity(madeAt: 1, key0: 1, key1: 2), fence: fences[side])
                 turns[side] = try sides[side].answered(.topSums(top))
+            case .ask(.collect(let request)):
+                let answer = fences[side].carryOut(request, on: &rows, at: WallReading(milliseconds: 9_000))
+                turns[side] = try sides[side].answered(.collect(answer))
             case .ask(.bucketSums): turns[side] = try sides[side].answered(.bucketSums([sums]))
             case .ask(.digests):
                 var digests = BucketDigests(bucket: 0, entries: [])
@@ -45,6 +55,15 @@ struct SkippedRowTests {
         #expect(outcomes.map(\.isComplete) == [!donorSkips, !initiatorSkips])
         #expect(outcomes[0].isHandedOver == !initiatorSkips)
         #expect(outcomes[0].isProof == !(initiatorSkips || donorSkips))
+    }
+
+    @Test("a new node does not take the floor of a donor that has skipped a row", arguments: [false, true])
+    func floor(donorSkips: Bool) throws {
+        let tombstone = EncodedRow(Writer(2, at: 5).delete(try Writer(2, at: 1).create(.add(1))))
+        var donor = GCState()
+        donor.floor = try #require(Floor().collecting([tombstone], buried: VersionVector(), by: NodeID(2)))
+        let outcome = try #require(try walk(initiatorSkips: false, donorSkips: donorSkips, donor: donor).first)
+        #expect(outcome.isBehind == donorSkips)
     }
 
     @Test("it closes no gap, and gives neither proof, head nor catch-up", arguments: [false, true])

@@ -220,7 +220,8 @@ package struct WalkInitiator: Walk {
 
     private mutating func enter() -> WalkTurn {
         guard outcome.isWhole, outcome.keptCount == 0, outcome.postponedCount == 0,
-            let request = visit.nextEnding(mayEnter: outcome.hasPeerAll && !outcome.hasSkipped)
+            let request = visit.nextEnding(
+                mayEnter: outcome.hasPeerAll && !outcome.hasSkipped && !outcome.hasPeerSkipped)
         else {
             state = .over
             return WalkTurn(then: .finished(outcome))

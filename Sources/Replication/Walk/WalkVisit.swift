@@ -22,7 +22,8 @@ struct WalkVisit: Sendable {
 
     var highestVersion: UInt8 { errand?.version ?? 1 }
 
-    /// The next request that ends a whole walk. `mayEnter`: the donor has judged all rows that it was sent.
+    /// The next request that ends a whole walk. `mayEnter`: the donor has judged all rows of this node, and has sent all
+    /// of its own. This node would refuse a living row that comes after the floor.
     mutating func nextEnding(mayEnter: Bool) -> GCRequest? {
         if let buried = buried.take() { return .bury(buried) }
         return mayEnter ? ticket.take().map { .enter(donorFloor, $0) } : nil
