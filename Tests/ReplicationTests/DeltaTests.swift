@@ -178,6 +178,11 @@ struct DeltaTests {
         let joined: EncodedRow = EncodedRow(record).merged(with: late)
         #expect(joined.joinsSums(of: late, and: EncodedRow(record)) && !joined.joinsSums(of: late, and: joined))
         #expect(joined.record.map { followed.merged(with: $0.forListeners).name } == "late")
+        let long = FieldValue(.string(String(repeating: "x", count: 60_000)))
+        let texts = FieldChanges((0..<5).map { (ArraySlice("text\($0)".utf8), long) })
+        let large = try Writer(3, at: 250).write(texts, to: record)
+        let part = EncodedRow(try #require(large.parts(maxBytes: EncodedRow.maxPartBytes).first))
+        #expect(!joined.merged(with: EncodedRow(large)).joinsSums(of: joined, and: part))
         let renewed: UserRecord = try Writer(3, at: 300).create(.stock(1), over: record)
         #expect(followed.merged(with: renewed).showsSame(as: renewed))
     }

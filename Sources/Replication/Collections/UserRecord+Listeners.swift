@@ -4,7 +4,8 @@ extension EncodedRow {
     /// Whether this merge joins a counter's compaction with a concurrent write. The store then broadcasts it, since the new
     /// life of `UserRecord.forListeners` has ended that write for listeners.
     package func joinsSums(of old: EncodedRow?, and theirs: EncodedRow) -> Bool {
-        guard hasNotes, let old else { return false }
+        // The parts of a larger record differ in their sums, and reach no listener.
+        guard hasNotes, bytes.count <= Self.maxPartBytes, let old else { return false }
         return old.record?.allSums != theirs.record?.allSums && self != old && self != theirs
     }
 }
