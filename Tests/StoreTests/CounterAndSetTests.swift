@@ -168,6 +168,8 @@ struct CounterAndSetTests {
         #expect(try await shop.store.findCrowdedRecords())
         try await shop.store.sweep(upTo: try #require(shop.store.nextSweep))
         #expect(try await shop.row("tea").record?.entryCount == 1)
+        // Release 0.5.0 would open a file of format 8, and take the record for a damaged one.
+        #expect(try shop.rows("PRAGMA user_version") == ["9"])
     }
 
     @Test("has finds whole elements")

@@ -236,8 +236,11 @@ extension Transaction {
         }
     }
 
-    /// Notes a change for the tree and the sweep.
+    /// Notes a change for the file's format, the tree and the sweep.
     private mutating func noteStored(_ new: StoredRow?, over old: StoredRow?) {
+        if state.recordVersion < ReplicationMessage.deltasVersion, let record = new?.encoded.record {
+            state.recordVersion = max(state.recordVersion, record.wireVersion)
+        }
         func entry(_ row: StoredRow) -> TreeIndex.Entry {
             TreeIndex.Entry(digest: state.cluster.hasher.digest(row.encoded), reference: row.reference)
         }
@@ -253,9 +256,6 @@ extension Transaction {
     private mutating func noteChange(from old: StoredRow?, to new: StoredRow?, origin: NodeID?) {
         noteStored(new, over: old)
         if let record = new?.encoded.record {
-            if state.recordVersion < ReplicationMessage.deltasVersion {
-                state.recordVersion = max(state.recordVersion, record.wireVersion)
-            }
             if old == nil, !record.isDeleted, Conflict.isKey(record.key) { changes.conflictCount += 1 }
             if record.isDeleted { changes.drops.note(record) }
         }
