@@ -97,6 +97,26 @@ struct RetentionTests {
         #expect(rows.readCount == Selection.maxYoungCount + 1 && fence.state.hasOverdueTombstones)
     }
 
+    @Test("a nearly full disk selects young tombstones, before the node with the lowest id", arguments: [false, true])
+    func fullDisk(isNearlyFull: Bool) {
+        var rows = Copies(tombstone)
+        var fence = Fence()
+        fence.noteDisk(isNearlyFull: isNearlyFull)
+        _ = fence.carryOut(.survey(age: .seconds(3_600)), on: &rows, at: WallReading(milliseconds: 20_000))
+        #expect(fence.state.hasOverdueTombstones == isNearlyFull)
+        var collector = GarbageCollector(node: NodeID(2), interval: .seconds(10))
+        let step = collector.advance([NodeID(1)], fence.state, age: .seconds(3_600), at: .zero + .seconds(9))
+        #expect({ if case .ask = step { true } else { false } }() == isNearlyFull)
+    }
+
+    @Test("a new node counts the retention from its first sync")
+    func newNode() {
+        let day: Int64 = 86_400_000
+        var fence = Fence()
+        fence.noteMerge(of: tombstone, over: nil, fence.trust(in: Floor()), at: WallReading(milliseconds: 10 * day))
+        #expect(fence.state.delays.dueAge(retention: .milliseconds(7 * day), at: 11 * day) > .milliseconds(11 * day))
+    }
+
     @Test("a long delay outlasts many short ones and a restart, and ends with its retention")
     func delays() throws {
         let day: Int64 = 86_400_000

@@ -45,6 +45,8 @@ package struct Fence: Sendable {
 
     /// Two writes that cross on a sound link are younger than this when they meet.
     private static let crossingMilliseconds: Int64 = 1_000
+    /// The retention on a nearly full disk. The delete of a small row frees nothing until its tombstone goes.
+    private static let shortRetention: Duration = .seconds(10)
 
     /// The durable part.
     package private(set) var state: GCState
@@ -81,9 +83,9 @@ package struct Fence: Sendable {
     /// No collected tombstone of this record is later. A create ends the lives up to then, since old copies may still come.
     package func collectedUpTo(_ key: RowKey) -> HybridTime { collected[key] }
 
-    /// The floor that a rejoining replica has yet to adopt, if it never had its tombstones; otherwise an empty one. A member
-    /// that has only restarted within a round has had them.
-    package var missedFloor: Floor { awaited.time > max(state.floor.time, state.proposed) ? awaited : Floor() }
+    /// Whether this replica has yet to adopt a floor whose tombstones it never had. A member that has only restarted within a
+    /// round has had them.
+    package var hasMissedDeletes: Bool { awaited.time > max(state.floor.time, state.proposed) }
 
     /// `floor`: the sender's floor before it read the rows. A broadcast may be of any age, and counts as without one.
     package func trust(in floor: Floor) -> Trust {
@@ -160,6 +162,9 @@ package struct Fence: Sendable {
             if header.isDeleted, stored.record?.isAlive(at: wall.milliseconds) ?? !old.isDeleted {
                 state.delays.note(from: header.presenceStamp.time.milliseconds, until: wall.milliseconds)
             }
+        } else if header.isDeleted {
+            // A new node cannot know when the others got this delete.
+            state.delays.note(from: header.presenceStamp.time.milliseconds, until: wall.milliseconds)
         }
         if !trust.hasAwaited, !header.isDeleted, awaited.covers(header) { ticket.arrivals += 1 }
     }
@@ -189,6 +194,9 @@ package struct Fence: Sendable {
     }
 
     // MARK: Requests
+
+    /// Call this before each request.
+    package mutating func noteDisk(isNearlyFull: Bool) { state.isDiskNearlyFull = isNearlyFull }
 
     /// Carries out one request. After an error the caller rolls back both rows and fence.
     package mutating func carryOut<Rows: FencedRows>(
@@ -244,6 +252,7 @@ package struct Fence: Sendable {
     private mutating func select<Rows: FencedRows>(age: Duration, maxCount: Int, _ rows: Rows, at wall: WallReading)
         throws(Rows.Failure) -> Selection
     {
+        let age: Duration = state.isDiskNearlyFull ? min(age, Self.shortRetention) : age
         let now: Int64 = min(wall.milliseconds, Stamp.maxMilliseconds - 1)
         var selection = Selection(ticket: ticket, wall: wall, timelyBuried: timelyBuried)
         var bytes: Int = 0

@@ -23,17 +23,6 @@ package enum GCRequest: Hashable, Sendable {
     case dispute([EncodedRow])
     /// A whole walk has ended that began at this ticket. Take over the donor's floor.
     case enter(Floor, Fence.Ticket)
-
-    /// The request for a store whose disk is full. The delete of a small row frees none until its tombstone goes.
-    package var withoutRetention: GCRequest {
-        switch self {
-        case .select(let age): .select(age: min(age, Self.ageWithoutRetention))
-        case .survey(let age): .survey(age: min(age, Self.ageWithoutRetention))
-        default: self
-        }
-    }
-
-    private static let ageWithoutRetention: Duration = .seconds(10)
 }
 
 /// The answer to a `GCRequest`.

@@ -25,6 +25,8 @@ package struct GCState: Hashable, Sendable {
     var delays = DeleteDelays()
     /// Whether the last look has found a tombstone beyond its retention. It is neither stored nor sent.
     package internal(set) var hasOverdueTombstones: Bool = false
+    /// Whether the disk was nearly full at the last request. It is neither stored nor sent.
+    var isDiskNearlyFull: Bool = false
     /// A hash of roster and floor. Walks exchange the states only if their digests differ.
     private(set) var digest: UInt64 = 0
     /// A hash of the floor and the roster's amendments, for heartbeats; 0: there are none.

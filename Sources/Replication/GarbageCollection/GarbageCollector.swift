@@ -39,7 +39,9 @@ struct GarbageCollector: Sendable {
         case .selecting, .collecting: return .wait
         case .waiting(let since):
             let rank = replicas.count { $0 < node } + 3 * stuckCount
-            guard now - since >= interval * (1 + 1.7 * Double(rank)) else { return .wait }
+            // Only its own rounds take young tombstones, so a node with a nearly full disk goes before all others.
+            let isUrgent: Bool = state.isDiskNearlyFull && stuckCount == 0
+            guard now - since >= interval * (isUrgent ? 0.5 : 1 + 1.7 * Double(rank)) else { return .wait }
             phase = .selecting
             return .ask(.select(age: age))
         case .walking(var round):

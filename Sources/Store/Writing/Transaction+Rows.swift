@@ -106,10 +106,9 @@ extension Transaction {
     mutating func collect(_ request: GCRequest) throws(StoreError) -> GCAnswer {
         var next: Fence = state.fence
         let endedCount: Int = changes.ended.count
-        let request: GCRequest = room?.admitsBuild(share: 0) == false ? request.withoutRetention : request
+        next.noteDisk(isNearlyFull: room?.admitsBuild(share: 0) == false)
         let answer: GCAnswer = try next.carryOut(request, on: &self, at: wallReading)
-        if case .enter = request, !state.fence.missedFloor.isEmpty, next.state.floor.time > state.fence.state.floor.time
-        {
+        if case .enter = request, state.fence.hasMissedDeletes, next.state.floor.time > state.fence.state.floor.time {
             changes.drops.missedUpTo = next.state.floor.time
         }
         // A removal first takes over the edit of its row, which may have ended a record's life.
