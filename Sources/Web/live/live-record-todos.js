@@ -38,7 +38,7 @@ export class TodoRequests extends RecordRequests {
         const words = search.toLowerCase().split(/\s+/).filter(Boolean);
         const found = value.filter(({ todo }) => words.every((word) => todo.toLowerCase().includes(word)));
         const next = nextCursor(headers);
-        const needsCount = count && next && !completed && words.length === 0;
+        const needsCount = count && (next || cursor) && !completed && words.length === 0;
         const total = needsCount ? (await this.#send("GET", "/health/info")).value.todo_count : undefined;
         return { value: found.map(todoRecord), next, total };
     }
