@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 from harness.browser import PATIENCE_SECONDS
-from harness.checks import MARKUP, check, expect
+from harness.checks import check, expect
 from harness.live_page import DESK, TELEPHONE, LivePage, expect_agreement
 from harness.nodes import ROOT, Endpoint
 from harness.ports import free_port
@@ -17,10 +17,9 @@ TOKEN = "a-token-for-the-walk"
 
 def test_the_page_is_one_file_and_reaches_no_other_host(walk):
     node = walk.nodes[0]
-    page = LivePage(walk.stage, node, blocked=["*/health/*", "*/todos*", "*/events"])
-    check("the first answer alone shows the todos", page.todos() == ["Call the plumber", MARKUP, "Water the plants"],
-          page.todos())
-    check("and the members", set(page.members()) == {one.name for one in walk.nodes}, page.members())
+    page = LivePage(walk.stage, node, blocked=["*/health/*", "*/api", "*/events"])
+    check("the first answer alone shows the members", set(page.members()) == {one.name for one in walk.nodes},
+          page.members())
     check("and the plots", len(page.shown("figure")) == 3, page.shown("figure"))
     files = [event["request"]["url"] for event in page.events_named("Network.requestWillBeSent")
              if event["type"] != "Fetch" and not event["request"]["url"].startswith("data:")]
@@ -62,16 +61,14 @@ def test_the_page_shows_each_member(walk):
     page.run("window.fetch = realFetch")
     expect_agreement(page, nodes)
     page.size(*TELEPHONE)
-    check("a telephone shows the members in one line, and the first todo without scrolling", page.run("""
-        document.getElementById("page-brief").offsetHeight < 40
-        && document.querySelector(".todo").getBoundingClientRect().bottom < innerHeight / 2""")
-          and len(page.shown("#page-brief .pill")) == 3)
+    check("a telephone shows the first member without scrolling",
+          page.run("document.querySelector('#page-members tr').getBoundingClientRect().bottom < innerHeight"))
     page.size(*DESK)
     walk.check_quiet()
 
 
 def test_the_plots_show_requests_and_changes(walk):
-    walk.first.add("Buy milk")
+    walk.first.node.add("Buy milk")
     for page, title in [(walk.first, "Requests"), (walk.first, "Changes here"), (walk.second, "From others")]:
         expect(f"the plot “{title}” of {page.node.name} has a peak and a curve", lambda: page.run(f"""(() => {{
             const plot = [...document.querySelectorAll("figure")].find(one => one.textContent.startsWith("{title}"));
@@ -118,6 +115,8 @@ def test_a_member_that_differs_stands_out(walk):
 def test_the_pages_show_a_kill_and_catch_up_after_the_restart(walk):
     for page in [walk.first, walk.second]:
         expect_agreement(page, walk.nodes)
+    walk.second.click("#page-todos")
+    expect("the second page shows the todos", lambda: len(walk.second.todos()), 3)
     kill(walk)
     recovery(walk)
 
@@ -129,11 +128,12 @@ def kill(walk):
     killed = datetime.datetime.now()
     orphan.expect("the page of a killed node says so", "#page-banner", f"{victim.name} does not answer.")
     check("its title says so too", orphan.run("document.title").startswith("No answer"), orphan.run("document.title"))
-    check("it keeps the last state", orphan.todos() == known and orphan.says("#page-verdict", "Last known state"))
+    check("it keeps the todos", orphan.todos() == known, orphan.todos())
     check("it links to the other nodes", orphan.says("#page-banner a", survivor.name), orphan.shown("#page-banner"))
     orphan.add("Typed at a dead node")
-    orphan.expect("a write is not confirmed", "#page-trouble", "is not confirmed")
-    check("its text stays in the field", orphan.value("#page-new") == "Typed at a dead node", orphan.value("#page-new"))
+    orphan.expect("a write is not confirmed", "#page-record-fault", "did not answer")
+    check("its text stays in the form", orphan.value("#page-field-todo") == "Typed at a dead node")
+    check("the page keeps the last state of the cluster", orphan.text("#page-verdict") == "Last known state")
     orphan.audit("away")
 
     survivor.add("Missed by the dead node")
@@ -142,8 +142,8 @@ def kill(walk):
     watcher.expect("the verdict says so", "#page-verdict", "1 member failed")
     expect("it tells when it last heard the member", lambda: watcher.members()[victim.name]["remark"],
            lambda remark: is_recent(remark, "last heard", since=killed - datetime.timedelta(seconds=10)))
-    watcher.expect("the deleted todo waits", "#page-waits", "1 tombstone waits for collection.")
-    watcher.expect("the member holds up the collection", "#page-waits", f"{victim.name} holds up the collection")
+    watcher.expect("the deleted todo waits", "#page-waits", "1 tombstone waits for garbage collection.")
+    watcher.expect("the member holds that up", "#page-waits", f"{victim.name} holds up garbage collection")
     watcher.audit("failed")
 
 
@@ -154,10 +154,10 @@ def recovery(walk):
     expect("the page has caught up without a reload", orphan.todos,
            lambda todos: "Missed by the dead node" in todos and "Water the plants" not in todos)
     expect("its banner is gone", lambda: orphan.text("#page-banner"), "")
-    check("the failed write offers a retry", orphan.shown("#page-trouble button") == ["Retry", "Dismiss"])
-    orphan.click("#page-trouble button")
-    watcher.expect("the retry adds the todo", ".todo", "Typed at a dead node")
-    expect("and clears the message and the field", lambda: orphan.text("#page-trouble") + orphan.value("#page-new"), "")
+    orphan.click("#page-record-form .primary")
+    expect("a second save adds the todo", lambda: watcher.node.todo("Typed at a dead node"), bool)
+    expect("and closes the form", lambda: orphan.shown("dialog"), [])
+    orphan.click("#page-cluster")
     for page in [watcher, orphan]:
         expect_agreement(page, walk.nodes)
     expect("nothing waits any more", lambda: watcher.shown("#page-waits li"), ["Nothing pending."])
@@ -202,6 +202,7 @@ def test_only_the_token_opens_a_locked_page(stage):
         page.fill("#page-token", TOKEN)
         page.press("Enter")
         page.expect_live()
+        page.click("#page-todos")
         page.add("Another secret")
         expect("the token opens reads, writes and events", page.todos, ["Another secret", "A secret"])
         kept = page.run("""JSON.stringify([location.href, document.cookie, localStorage,
@@ -209,6 +210,7 @@ def test_only_the_token_opens_a_locked_page(stage):
         check("the token is only in the storage of the tab", TOKEN not in kept)
         page.reload()
         expect("a reload keeps it", page.todos, ["Another secret", "A secret"])
+        page.click("#page-cluster")
         page.expect("a node without a cluster says so", "#page-verdict", "This node is alone")
         page.check_quiet("status of 401")
         page.close()

@@ -27,10 +27,11 @@ def test_escape_keeps_a_draft(stage: Stage) -> None:
         assert page.shown("#page-record") and page.value("#page-field-text") == "Draft"
         stage.picture(page, "draft")
         page.click("#page-record-cancel")
-        page.run("location.hash = '#/'")
-        page.edit("Milk", "Oat milk")
+        page.click("#page-todos")
+        page.open_todo("Milk")
+        page.fill("#page-field-todo", "Oat milk")
         page.press("Escape", "Escape")
-        assert page.says("#page-editor-fault", "Save or cancel")
+        assert page.says("#page-record-fault", "Save or cancel")
         page.check_quiet()
 
 

@@ -93,7 +93,7 @@ def download(page: Any, directory: pathlib.Path) -> None:
 def views(page: Any, node: Any) -> None:
     node.configuration.write_text(json.dumps(json.loads(node.configuration.read_text()) | {"views": VIEWS}))
     node.process.send_signal(signal.SIGHUP)
-    expect("a new view gets a tab", lambda: page.shown("#page-tabs a"), ["cities", "by_country", "Cluster and todos"])
+    expect("a new view gets a tab", lambda: page.shown("#page-tabs a"), ["cities", "by_country", "Todos", "Cluster"])
     page.click('#page-tabs [href="#/by_country"]')
     page.click('[title="people: any"]')
     expect("its rows are sorted", lambda: page.shown(ROWS), ["France 520774", "Brazil 13386518"])

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 from harness.checks import MARKUP, check, check_looks, check_names, expect
-from harness.live_page import DESK, IDS, TELEPHONE, LivePage, row
+from harness.live_page import DESK, IDS, TELEPHONE, LivePage
 from harness.nodes import executable
 from harness.walk import declared
 
@@ -20,7 +20,7 @@ FIELDS = {
     "status": {"type": "string", "enum": ["draft", "live"], "default": "draft"},
     "details": "json",
 }
-TABS = '#page-tabs a:not([href="#/"])'
+TABS = "#page-collections a"
 TOKENS = {name: f"the-token-of-{name}-0123456789" for name in ["till", "office", "node", "nobody"]}
 GUARDED = {
     "menu": {"fields": {"name": "string"}, "access": {"read": ["public"], "write": ["office"]}},
@@ -107,7 +107,7 @@ def test_a_collection_has_a_live_table_and_a_form(stage: Any) -> None:
                if "/events/" in event["request"]["url"] and "Last-Event-ID" in event["request"]["headers"]]
     check("the page never asks for the whole collection", not resumed and not requested(page, "snapshot"), resumed)
     node.add("Added behind the table")
-    page.click('#page-tabs [href="#/"]')
+    page.click("#page-todos")
     expect("the todos catch up", page.todos, ["Added behind the table"])
     page.check_quiet("422", "409", "503", "net::ERR_")
     page.close()
@@ -226,9 +226,10 @@ def test_a_locked_page_takes_the_token_of_a_role(stage: Any) -> None:
         expect("its changes arrive", lambda: page.shown(IDS), ["first"])
         page.click('#page-tabs [href="#/"]')
         page.expect("the todos stay locked, with the reason", "#page-refusal", "opens collections only")
+        check("and have no tab", page.shown("#page-todos") == [])
         enter(page, "#page-token", "node")
         expect("both tokens work side by side", lambda: page.shown(TABS), ["menu", "notes", "orders"])
-        page.click('#page-tabs [href="#/"]')
+        page.click("#page-todos")
         page.add("A secret")
         expect("the general one opens the todos", page.todos, ["A secret"])
         page.click('#page-tabs [href="#/orders"]')
@@ -246,15 +247,17 @@ def test_a_balanced_node_shows_all_todos_in_its_order(stage: Any) -> None:
                   "created_at": "2024-01-01T00:00:00Z"} for n in range(count)]
         subprocess.run([executable(), "import", "--url", node.url], input=json.dumps(todos).encode(),
                        capture_output=True, check=True)
-        page = LivePage(stage, node)
+        page = LivePage(stage, node, tab="#/todos")
         page.expect_live()
         expect("the todos are in the node's order", lambda: page.todos()[:3], ["Todo 1299", "Todo 1298", "Todo 1297"])
-        page.click(row("Todo 1298", "input"))
-        expect("a tick is written", lambda: node.ask("GET", "/todos/by-extern-id/1298")["completed"], True)
+        page.open_todo("Todo 1298")
+        page.run("document.getElementById('page-field-completed').value = 'true'")
+        page.click("#page-record-form .primary")
+        expect("a change is written", lambda: node.ask("GET", "/todos/by-extern-id/1298")["completed"], True)
         expect("the node's cursors lead to the oldest todo",
-               lambda: (page.run("document.getElementById('page-scroller').scrollTop = 1e9"), page.todos()[-2:])[1],
+               lambda: (page.run("document.getElementById('page-grid').scrollTop = 1e9"), page.todos()[-2:])[1],
                ["Todo 0001", "Todo 0000"])
-        page.expect("none is missing", "#page-count", f"{count:,} todos")
+        page.expect("none is missing", "#page-records-count", f"{count:,} records")
         page.check_quiet()
         page.close()
 

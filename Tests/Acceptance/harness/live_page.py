@@ -9,11 +9,6 @@ DESK, TELEPHONE = (1280, 800), (360, 740)
 IDS = "#page-grid-rows button"
 
 
-def row(text, part):
-    """The selector of a control in the row of a todo. `part` is "input", ".text" or ".remove"."""
-    return f".todo:has([aria-label={json.dumps('Edit: ' + text, ensure_ascii=False)}]) {part}"
-
-
 class LivePage(Tab):
     def __init__(self, stage, node, blocked=(), tab=""):
         """`blocked` are patterns of URLs that the page cannot reach. `tab` is the fragment of the page's URL."""
@@ -32,7 +27,7 @@ class LivePage(Tab):
         return any(words in text for text in self.shown(selector))
 
     def todos(self):
-        return self.shown(".todo .text")
+        return self.shown("#page-grid-rows [data-title=todo]")
 
     def members(self):
         """The cells of each member, by its name."""
@@ -53,24 +48,16 @@ class LivePage(Tab):
     def value(self, selector):
         return self.run(f"{element(selector)}.value")
 
-    def watch(self, selector):
-        """Returns a function for all texts that the element has had since. Some last only for a moment."""
-        texts = f"window[{json.dumps('texts of ' + selector)}]"
-        self.run(f"""((watched) => {{
-            {texts} = [];
-            new MutationObserver(() => {texts}.push(watched.textContent))
-                .observe(watched, {{ childList: true, characterData: true, subtree: true }});
-        }})({element(selector)})""")
-        return lambda: self.run(texts)
-
     def add(self, text):
-        self.fill("#page-new", text)
+        """Saves a new todo in the table of the todos."""
+        self.click("#page-record-new")
+        self.fill("#page-field-todo", text)
         self.press("Enter")
 
-    def edit(self, text, draft):
-        """Opens the editor and types. The editor stays open."""
-        self.click(row(text, ".text"))
-        self.fill("#page-draft", draft)
+    def open_todo(self, text):
+        """Opens the form of a todo in the table of the todos."""
+        expect(f"the table shows “{text}”", self.todos, lambda texts: text in texts)
+        self.click(f"#page-grid-rows > :nth-child({self.todos().index(text) + 1}) button")
 
     def expect(self, claim, selector, words):
         expect(claim, lambda: self.shown(selector), lambda texts: any(words in text for text in texts))
