@@ -6,7 +6,7 @@
 # How much is logged: debug, info, warn or error.
 log_level: info
 
-# A file with the keys collections and views, which all nodes can share. These may also stand in this file. SIGHUP
+# A file with the sections collections and views, which all nodes can share. These may also stand in this file. SIGHUP
 # applies changes.
 collections_file:
 
@@ -35,7 +35,7 @@ node:
     # force-leave. Only for a node of a cluster. An address other than loopback needs rpc_auth. Default: off.
     rpc_addr:
     # The secret that the serf program has to show with -rpc-auth: 16 to 512 characters, as in node.http.token. It
-    # travels in clear.
+    # travels unencrypted.
     rpc_auth: null
 
   # The same as -bind-addr. The older name of node.transport.bind_addr; not both at once.
@@ -50,8 +50,8 @@ node:
     port: 8080
     # Further host names by which clients may call this node, up to 100. Addresses, names without a dot, this machine's
     # name, and the names in host, admin, bind_addr and advertise_addr are always allowed. A request to another name
-    # gets 421, so that no page in a browser reaches the data by pointing its own name at this node. With tokens or tls
-    # all names are allowed, except for admin.
+    # gets 421, so that no page in a browser reaches the data by pointing its own name at this node. With API tokens or
+    # tls all names are allowed, except for admin.
     hosts:
     cors:
       # Origins whose pages may use the API from a browser, up to 100, such as https://todos.example. Pages of other
@@ -63,14 +63,14 @@ node:
     # true: a balancer spreads the requests of one client over the nodes. Paths, tags and cursors of todos then hold on
     # every node, and a request by numeric id is refused. Set it on all nodes.
     balanced: false
-    # host:port of a second listener for probes and scrapes. It serves only /health/* and /metrics, without TLS and
+    # host:port of a second listener for probes and scrapes. It serves only /health/* and /metrics, without TLS and API
     # tokens: bind it where only probes and scrapes reach it. The first listener serves them too.
     admin:
     # Seconds that the node goes on serving after SIGTERM while /health/ready answers 503, so that balancers can turn
     # away first. A second signal ends the wait.
     drain: 0
     # HTTPS, over HTTP/1.1 and HTTP/2, with these PEM files. SIGHUP makes the node read the files again. Without cert
-    # and key: HTTP in clear.
+    # and key: unencrypted HTTP.
     tls:
       # The node's certificate. Certificates that lead from it to a root may follow in the file.
       cert: null
@@ -78,15 +78,15 @@ node:
       key: null
       # With this file, clients need a certificate that one of the file's certificates has signed.
       client_ca: null
-    # A token that every request has to show: "Authorization: Bearer TOKEN". Only /health/live, /health/ready,
-    # /client.js and the page / need none. A token has 16 to 512 characters of A-Z a-z 0-9 - . _ ~ + /, with = only at
-    # the end.
+    # The API token that requests have to show: "Authorization: Bearer TOKEN". Only /health/live, /health/ready,
+    # /client.js and the page / need none, unless a collection or view allows public access: that opens it, and its
+    # entry in /api. An API token has 16 to 512 characters of A-Z a-z 0-9 - . _ ~ + /, with = only at the end.
     token: null
-    # A file with up to 100 such tokens, one a line, in place of token. Blank lines and comments with # are ignored.
+    # A file with up to 100 API tokens, one per line, in place of token. Blank lines and comments with # are ignored.
     # SIGHUP makes the node read the file again.
     tokens_file: null
-    # The token for the operations below /admin, such as backups. They accept no other token. Without an admin token
-    # they answer only over loopback. Set one if a proxy runs on the machine of the node. It also opens every
+    # The admin token, for the operations below /admin, such as backups. They accept no other token. Without an admin
+    # token they answer only over loopback. Set one if a proxy runs on the machine of the node. It also opens every
     # collection.
     admin_token: null
     # A file like tokens_file, in place of admin_token.
@@ -100,14 +100,14 @@ node:
       jwks_url: null
       # A file with the root CAs of jwks_url in PEM. null: those of the system and of SSL_CERT_FILE.
       jwks_ca: null
-      # A file with the secret of HS256, of at least 32 bytes, in place of jwks_file. Line ends at its end do not count.
+      # A file with the JWT secret for HS256, of at least 32 bytes, in place of jwks_file. Line ends at its end do not
+      # count.
       secret_file: null
-      # The claim iss that a token must have. null: any.
+      # The claim iss that a JWT must have. null: any.
       issuer: null
-      # A text, or a list of up to 100. The claim aud of a token must name one. null: a token with aud is refused.
+      # A text, or a list of up to 100. The claim aud of a JWT must name one. null: a JWT with aud is refused.
       audience: null
-      # The claim with the roles of a token: a list, or names between blanks. Dots lead into objects:
-      # realm_access.roles.
+      # The claim with the roles of a JWT: a list, or names between blanks. Dots lead into objects: realm_access.roles.
       roles_claim: null
     # The most that one client may take. Sizes may have a unit: 64KiB.
     limits:
@@ -141,7 +141,7 @@ node:
     # full: acknowledged writes survive a power cut. normal: faster; a power cut may take the last writes of this node.
     # The other nodes still have them, unless the cut took theirs too.
     synchronous: full
-    # Seconds between collections of tombstones, the marks that deletes leave. Give all nodes the same value.
+    # Seconds between garbage collections of tombstones, the marks that deletes leave. Give all nodes the same value.
     collection_interval: 10
     # How long a node remembers a delete. Within that time, restored and evicted nodes merge like members. If only
     # collection_interval is set, it is that interval. Give all nodes the same value: the shortest one counts.
@@ -168,7 +168,7 @@ cluster:
   # node resolves host names again at every attempt, tries again for ever, and skips its own address.
   seeds:
 
-  # lan, or wan for slow or metered lines: under a tenth of the idle traffic, and a failure shows after a minute. Unless
+  # lan, or wan for slow or metered links: under a tenth of the idle traffic, and a failure shows after a minute. Unless
   # they are set, wan makes collection_interval 60, sync_timeout 120, and join_timeout 2 for a node with data.
   profile: lan
 
@@ -181,8 +181,8 @@ cluster:
   # Seconds that a node waits at its start for seeds that do not answer.
   join_timeout: 10
 
-  # Seconds that the first sync may stand still. Then the node opens, and says that it is not synced. A new node with a
-  # part of the data stays closed.
+  # Seconds that the first sync may stand still. Then the node becomes ready, and says that it is not synced. A new node
+  # with a part of the data does not become ready.
   sync_timeout: 30
 
   # Seconds after which a member that is down is evicted, so that tombstones no longer wait for it: 7d is a week. The
@@ -194,24 +194,24 @@ cluster:
   # ready either.
   max_staleness: null
 
-  # The secret that all nodes share: base64 of 32 bytes. "auto-cluster-sync -keygen" makes one. It encrypts and
-  # authenticates everything that nodes send each other. An empty value is no key. Without a key a node runs only on
-  # loopback addresses, or with allow_clear.
+  # The cluster key, a secret that all nodes share: base64 of 32 bytes. "auto-cluster-sync -keygen" makes one. It
+  # encrypts and authenticates everything that nodes send each other. An empty value is no key. Without a key a node
+  # runs only on loopback addresses, or with allow_clear.
   encrypt_key: null
 
-  # true: a cluster without a key may listen where other machines reach it. Any host that reaches bind_addr can then
-  # read and change all data, and stop nodes. Only for a network of the nodes alone.
+  # true: a cluster without a cluster key may listen where other machines reach it. Any host that reaches bind_addr can
+  # then read and change all data, and stop nodes. Only for a network of the nodes alone.
   allow_clear: false
 
-  # A file with the key, instead of encrypt_key, such as a secret of Kubernetes or Compose. The node reads it at the
-  # start.
+  # A file with the cluster key, instead of encrypt_key, such as a secret of Kubernetes or Compose. The node reads it at
+  # the start.
   encrypt_key_file: null
 
-  # Up to 8 keys, instead of encrypt_key: the first key encrypts, and any key decrypts. The word clear stands for no
-  # key, while a cluster goes from clear to encrypted or back. "auto-cluster-sync keys" changes the keys of a running
-  # cluster.
+  # Up to 8 cluster keys, instead of encrypt_key: the first key encrypts, and any key decrypts. The word clear stands
+  # for no key, while a cluster goes from clear to encrypted or back. "auto-cluster-sync keys" changes the keys of a
+  # running cluster.
   encrypt_keys: null
 
-  # The file in which the node keeps its keys once "auto-cluster-sync keys" has changed them. The file then overrides
-  # encrypt_key and encrypt_keys. Default: the path of the database with .keyring appended.
+  # The file in which the node keeps its cluster keys once "auto-cluster-sync keys" has changed them. The file then
+  # overrides encrypt_key and encrypt_keys. Default: the path of the database with .keyring appended.
   keyring_file:
