@@ -21,9 +21,9 @@ struct KeyRolloutTests {
         #expect(holders.roll(.use(names[1]), down: 2) == "without 2")
         #expect(holders.roll(.remove(names[0]), down: 2) == "2 is down, and may still need the key")
         #expect(holders.roll(.use(names[1])) == "2 lacks the key")
-        #expect(holders.roll(.remove(names[0])) == "2 still seals with the key")
+        #expect(holders.roll(.remove(names[0])) == "2 still encrypts with the key")
         #expect(holders.roll(.remove(names[2])) == "no member that answers has the key \(names[2])")
-        #expect(holders.roll(.remove(names[1]), isForced: true) == "0 still seals with the key")
+        #expect(holders.roll(.remove(names[1]), isForced: true) == "0 still encrypts with the key")
         #expect(holders.roll(.remove(names[0]), isForced: true) == "without 2")
         #expect(holders.map(\.ring.names) == [[names[1]], [names[1]], [names[0]]])
     }

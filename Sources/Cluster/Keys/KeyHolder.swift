@@ -58,7 +58,7 @@ extension KeyAnswer.Objection: CustomStringConvertible {
         case .fixedKey: "has a transport that cannot change its key"
         case .noRoom: "has \(Keyring.maxCount) keys, or another key of this name"
         case .lacksKey: "lacks the key"
-        case .sealsWithKey: "still seals with the key"
+        case .sealsWithKey: "still encrypts with the key"
         case .overtaken: "was restarted, or takes part in another change"
         case .cannotSave: "cannot write its keyring file"
         }

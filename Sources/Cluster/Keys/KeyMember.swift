@@ -38,7 +38,7 @@ package struct KeyMember: Equatable, Sendable {
         case .answered(let answer): answer.objection?.description
         case .silent where isAgent: "is a Serf agent, and follows only 'serf keys'"
         case .silent: isLiving ? "does not answer" : "is down"
-        case .otherKey: "seals with a key that the asking node lacks"
+        case .otherKey: "encrypts with a key that the asking node lacks"
         case .notUnderstood: "has an older version, or another node has its address"
         }
     }

@@ -79,7 +79,7 @@ extension Operation {
         id: "admin-remove-key", method: .post, path: "/admin/keys/remove", tag: AdminEndpoints.tag.name,
         summary: "Remove a cluster key",
         note: "Every member forgets the key. The node refuses while a member encrypts with it, or does not answer.",
-        body: .keyChoice, answer: keyAnswer, errors: [.noKeys, .keysRefused("node-2 still seals with the key")],
+        body: .keyChoice, answer: keyAnswer, errors: [.noKeys, .keysRefused("node-2 still encrypts with the key")],
         isAdmin: true)
 }
 

@@ -55,7 +55,7 @@ struct SerfToolTests {
         try await nodes[1].create("todo", "x")
         try await nodes.converged(count: 1)
         cluster.checkLogs()
-        #expect(try await serf.run("keys -remove=\(new)", status: 1).contains("this node still seals with the key"))
+        #expect(try await serf.run("keys -remove=\(new)", status: 1).contains("this node still encrypts with the key"))
         #expect(try await serf.run("keys -install=\(old)", status: 1).contains("this node has removed this key"))
         #expect(!nodes.output.contains(new))
     }
