@@ -45,7 +45,8 @@ struct SimulateShopsCommand: AsyncParsableCommand {
 
     private func table(of nights: [ShopReport.Night]) -> String {
         var table = MarkdownTable([
-            "day", "data, B", "replaced disks", "left by them, B", "living", "expired", "tombstones", "elements",
+            "day", "data, B", "replaced disks", "left by them, B", "living", "expired", "conflicts", "tombstones",
+            "elements",
             "shares", "sent, kB", "writes", "refused", "days not synced", "rescued",
         ])
         var last: (day: Int, sentBytes: Int) = (-1, 0)
@@ -53,6 +54,7 @@ struct SimulateShopsCommand: AsyncParsableCommand {
             let kilobytes: Int = (night.sentBytes - last.sentBytes) / (day - last.day) / 1_000
             let figures: [Int] = [
                 day, night.dataBytes, night.formerCount, night.formerBytes, night.livingCount, night.expiredCount,
+                night.conflictCount,
                 night.tombstoneCount, night.elementCount, night.shareCount, kilobytes, night.writeCount,
                 night.refusalCount, night.unsyncedDayCount, night.rescuedCount,
             ]

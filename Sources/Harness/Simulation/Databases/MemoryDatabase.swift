@@ -43,6 +43,10 @@ final class MemoryDatabase: NodeDatabase {
         get { replica.knowledge }
         set { replica.knowledge = newValue }
     }
+    var historyMilliseconds: Int64 {
+        get { replica.historyMilliseconds }
+        set { replica.historyMilliseconds = newValue }
+    }
     var nextExpiry: Int64? { [replica.expiries.values.min(), replica.compactions.earliest].compactMap { $0 }.min() }
 
     var isBulkLoading: Bool { replica.resumeKey != nil }

@@ -57,6 +57,8 @@ protocol NodeDatabase: Replica, AnyObject {
     var recordVersion: UInt8 { get }
     /// What the process has told its store.
     var knowledge: StoreKnowledge { get set }
+    /// How long the next process keeps versions and conflicts.
+    var historyMilliseconds: Int64 { get set }
     /// See `Moment.nextExpiry`.
     var nextExpiry: Int64? { get }
     /// See `Store.isBulkLoading`.

@@ -26,6 +26,7 @@ final class SQLiteDatabase: NodeDatabase {
     private let without: Set<Mechanism>
     /// What the next process declares, and what the last one has made the table for.
     var declaration = (next: Things.Declaration.none, made: Things.Declaration.none)
+    var historyMilliseconds: Int64 = Things.historyMilliseconds
     /// The time that a step of `NodeCore.Effect.takeEdits` takes on a quick disk.
     var editStepTime: Duration = .milliseconds(1)
     private var store: SteppedStore?
@@ -140,7 +141,7 @@ final class SQLiteDatabase: NodeDatabase {
         configuration.newCluster = { [firstCluster] _ in firstCluster }
         configuration.place = ClusterPlace(name: clusterName, leads: "")
         configuration.checkpointPages = checkpointPages
-        configuration.collections = declaration.next.layouts
+        configuration.collections = declaration.next.layouts(historyMilliseconds: historyMilliseconds)
         configuration.commonVersion = { [told] in told.value.commonVersion }
         configuration.isProved = { [told] in told.value.isProved }
         configuration.compaction = { [told] in told.value.compaction }
@@ -210,7 +211,7 @@ final class SQLiteDatabase: NodeDatabase {
 
     /// Whether the running process has a table of `Things` with other rows than its records.
     func tableDiffers() -> Bool {
-        guard let store, let layout = declaration.made.layouts.first else { return false }
+        guard let store, let layout = declaration.made.layouts().first else { return false }
         var query = RecordQuery(layout)
         (query.columns, query.limit) = ([.id] + layout.fields, .max - 1)
         let expected = sortedRows.compactMap(\.record).filter { !$0.isDeleted && $0.key.collection == layout.name }.map

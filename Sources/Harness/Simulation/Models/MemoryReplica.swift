@@ -15,6 +15,7 @@ package struct MemoryReplica: Replica, Sendable {
     var knowledge: StoreKnowledge = StoreKnowledge()
     /// Whether the process declares history.
     var keepsHistory: Bool = false
+    var historyMilliseconds: Int64 = Things.historyMilliseconds
     private var shareWriter: ShareWriter
     private var replaced = ReplacedRegisters()
     private(set) var compactions = CompactionQueue()
@@ -153,8 +154,7 @@ package struct MemoryReplica: Replica, Sendable {
         else { return }
         for conflict in old.conflicts(with: theirs, in: merged, fence.state.floor, missed: fence.pendingFloor)
         where self[conflict.ownKey] == nil {
-            writtenByMerges += write([conflict.create(forMilliseconds: Things.historyMilliseconds)], at: wall).map(
-                \.new)
+            writtenByMerges += write([conflict.create(forMilliseconds: historyMilliseconds)], at: wall).map(\.new)
         }
     }
 

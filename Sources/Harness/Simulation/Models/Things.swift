@@ -20,7 +20,7 @@ enum Things {
         var textColumn: String? { self == .none ? nil : self == .renamed ? "title" : "text" }
         var hasCompleted: Bool { self == .whole || self == .renamed }
 
-        var layouts: [CollectionLayout] {
+        func layouts(historyMilliseconds: Int64 = Things.historyMilliseconds) -> [CollectionLayout] {
             guard let textColumn else { return [] }
             let columns = [
                 CollectionLayout.Column(textColumn, .string, storedAs: "text"),
@@ -31,7 +31,7 @@ enum Things {
             ]
             let indexes = self == .renamed ? [["completed", textColumn]] : []
             var layout = CollectionLayout(name, fields: columns.compactMap { $0 }, indexes: indexes)
-            layout?.history = HistoryLimits(milliseconds: Things.historyMilliseconds, bytes: 64 << 10)
+            layout?.history = HistoryLimits(milliseconds: historyMilliseconds, bytes: 64 << 10)
             return [layout].compactMap { $0 }
         }
     }

@@ -12,6 +12,8 @@ package struct ShopReport: Sendable {
         package var livingCount: Int = 0
         /// Records that wait for a sweep.
         package var expiredCount: Int = 0
+        /// Listed conflicts, which are records too.
+        package var conflictCount: Int = 0
         /// Deleted and swept records.
         package var tombstoneCount: Int = 0
         /// Entries of the set.

@@ -25,6 +25,8 @@ package final class ShopStudy {
     static let office: Int = 0
     static let shops: Range<Int> = 1..<11
     static let dayMilliseconds: Int64 = 30_000
+    /// Deletes, history and conflicts stay for so long.
+    private static let weekMilliseconds: Int64 = 7 * dayMilliseconds
     /// The calendar of accidents repeats after so many days.
     static let monthDays: Int = 30
     /// After a start, the errands begin this late, or once the shop serves.
@@ -53,7 +55,7 @@ package final class ShopStudy {
         options.faults.loss = 0.005
         options.faults.delay = .milliseconds(2)...(.milliseconds(15))
         options.faults.clockSpread = .milliseconds(50)
-        options.replication.tombstoneRetention = .milliseconds(7 * Self.dayMilliseconds)
+        options.replication.tombstoneRetention = .milliseconds(Self.weekMilliseconds)
         // A node without a link waits this long before it serves, and the default would outlast a shift.
         options.membership.joining.joinTimeout = .seconds(1)
         world = World(options, seed: seed, watch: watch)
@@ -136,6 +138,7 @@ package final class ShopStudy {
         var living: [UserRecord] = []
         for row in office.replica.rows.values where !row.header.isDeleted {
             night.dataBytes += row.bytes.count
+            if Conflict.isKey(row.key) { night.conflictCount += 1 }
             guard let record = row.record, !Conflict.isKey(record.key) else { continue }
             night.formerBytes += formerBytes(in: record)
             if record.isAlive(at: world.trueMilliseconds) { living.append(record) } else { night.expiredCount += 1 }
@@ -159,11 +162,12 @@ package final class ShopStudy {
         return night
     }
 
-    /// What the replaced disks have left in the record.
+    /// What the replaced disks have left in the record for good. Their elements go like any others.
     private func formerBytes(in record: UserRecord) -> Int {
+        let isSet: Bool = record.key == ShopClients.customers
         let rest = UserRecord(
             key: record.key, presence: record.presence, since: record.since, fields: record.fields,
-            entries: record.entries.filter { !formerIDs.contains($0.stamp.origin) },
+            entries: record.entries.filter { isSet && !$0.isNote || !formerIDs.contains($0.stamp.origin) },
             marks: record.marks.filter { !formerIDs.contains($0.origin) })
         return EncodedRow(record).bytes.count - EncodedRow(rest).bytes.count
     }
@@ -241,6 +245,7 @@ package final class ShopStudy {
 
     private func start(_ site: Int) {
         world.nodes[site].files?.declaration.next = .whole
+        world.nodes[site].replica.historyMilliseconds = Self.weekMilliseconds
         world.start(site)
     }
 
