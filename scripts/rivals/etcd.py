@@ -31,8 +31,9 @@ def _put(key: str, fields: Fields) -> bytes:
 
 def _range(key: str, limit: int = 0, is_count_only: bool = False) -> bytes:
     """A serializable read, which the member answers from its own copy. A key that ends with a slash is a prefix."""
-    end = key[:-1] + chr(ord("/") + 1) if key.endswith("/") else ""
-    return protobuf.encode({1: key.encode(), 2: end.encode(), 3: limit, 7: True, 9: is_count_only})
+    # With an empty end, etcd would read all later keys too.
+    end = {2: (key[:-1] + chr(ord("/") + 1)).encode()} if key.endswith("/") else {}
+    return protobuf.encode({1: key.encode(), **end, 3: limit, 7: True, 9: is_count_only})
 
 
 class Etcd(MajorityCluster):

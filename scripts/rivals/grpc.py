@@ -2,7 +2,7 @@
 import io
 
 from .connection import Connection, receive, send
-from .processes import HOST
+from .processes import HOST, Failure
 
 PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 DATA, HEADERS, RST_STREAM, SETTINGS, PING, GOAWAY, WINDOW_UPDATE = 0, 1, 3, 4, 6, 7, 8
@@ -52,6 +52,8 @@ class GRPCClient:
             while not is_last:
                 data, is_last = self._read_frame(stream)
                 answer += data
+                if len(answer) >= FIRST_WINDOW_BYTES:
+                    raise Failure(f"the answer to {path} does not fit the window of {FIRST_WINDOW_BYTES} bytes")
         if not answer:
             # The client decodes no headers, so the status of the error is unknown.
             raise ConnectionError(f"the server refused {path}")
