@@ -101,6 +101,23 @@ def test_a_todo_arrives_by_its_event(walk: Any) -> None:
     other.check_quiet()
 
 
+def test_a_save_after_a_lost_answer_makes_one_todo_and_the_next_one_another(stage: Any) -> None:
+    with new_node(stage, "alone").running() as node:
+        page = table(stage, node)
+        page.run("""window.realFetch = fetch, window.fetch = (url, options) => realFetch(url, options).then(answer => {
+            if (options?.method !== "POST") return answer;
+            window.fetch = realFetch;
+            throw new TypeError("lost");
+        })""")
+        page.add("Milk")
+        expect("the form tells of the fault", lambda: any(page.shown("#page-record-fault")), True)
+        page.press("Enter")
+        expect("the form closes", lambda: page.shown("dialog"), [])
+        check("the todo exists once", len(node.ask("GET", "/todos")) == 1)
+        page.add("Milk")
+        expect("the same text makes a second todo", page.todos, ["Milk", "Milk"])
+
+
 def test_a_save_writes_only_what_the_reader_has_changed(stage: Any) -> None:
     with new_node(stage, "alone").running() as node:
         node.add("Call the plumber")

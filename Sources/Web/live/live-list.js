@@ -9,7 +9,7 @@ const maximumPixels = 15_000_000;
 
 /**
  * The `source` is that of a `ListLoader`. It also has `onDraw(items, top)` and `makeRow()`, for a row with an `element`
- * and `show(item, index, count)`.
+ * and `show(item, index)`.
  */
 export class ScrollingList {
     #rows = new Map();
@@ -100,7 +100,7 @@ export class ScrollingList {
             if (!this.#rows.has(key)) this.#rows.set(key, this.source.makeRow());
             const row = Object.assign(this.#rows.get(key), { index });
             row.element.style.top = `${index * this.rowPixels}px`;
-            row.show(items[index], index, this.loader.isComplete ? items.length : -1);
+            row.show(items[index], index);
             if (row.element === next) next = next.nextSibling;
             else this.body.insertBefore(row.element, next);
         }

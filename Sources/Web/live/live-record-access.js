@@ -119,6 +119,7 @@ export class RecordAccess {
     /** Words for a 401 or a 403. `action` is "read", "create", "update", "delete" or "read and write". */
     denial(collection, action, { status, lacksRight, message }) {
         if (!lacksRight) return message;
+        if (collection.isTodos) return "The todos need the node's API token.";
         const [deed, roles] = [`${deeds[action] ?? action} ${collection.name}`, rolesFor(collection, action)];
         const others = roles.length > 0 ? ` That is for: ${roles.join(", ")}.` : "";
         const isOfRole = this.#ofRole.has(collection.name);
@@ -130,6 +131,8 @@ export class RecordAccess {
     /** Words for any fault, and after a denial a button that asks for a token. */
     explain(collection, action, fault) {
         if (!fault.isDenial) return fault.message;
+        // No role's token opens the todos.
+        if (collection.isTodos) return this.denial(collection, action, fault);
         return [this.denial(collection, action, fault), " ", button("Enter a token", () => this.ask())];
     }
 

@@ -28,8 +28,9 @@ export class RecordTabs {
         this.table = new RecordTable(node, this.access);
         this.sidebar = new Sidebar(this.access);
         const mayDeclare = Boolean(declarationDigest(node.health.info)) || node.hasToken || this.access.hasToken;
-        document.body.classList.toggle("is-landing", location.hash ? location.hash !== "#/" : mayDeclare);
-        document.body.classList.toggle("has-sidebar", mayDeclare || node.health.contact !== "locked");
+        const hasSidebar = mayDeclare || node.health.contact !== "locked";
+        document.body.classList.toggle("is-landing", location.hash ? location.hash !== "#/" && hasSidebar : mayDeclare);
+        document.body.classList.toggle("has-sidebar", hasSidebar);
         let before;
         const onHealth = () => {
             const { contact, info } = node.health;

@@ -52,6 +52,7 @@ export class TodoRequests extends RecordRequests {
         const draft = JSON.stringify(values);
         const isRepeated = !id && draft === this.#unconfirmed?.draft;
         const externID = id ?? (isRepeated ? this.#unconfirmed.externID : randomID());
+        if (isRepeated) this.#unconfirmed = undefined;
         try {
             return await this.#send("POST", "/todos", { extern_id: externID, ...values });
         } catch (fault) {
