@@ -146,6 +146,7 @@ def test_a_wrong_file_changes_nothing() -> None:
             "collections.bad.access": {"collections": collections | {"bad": {"access": {"read": ["till"]}}}},
             "node.http.roles.till.tokens_file": with_http(roles={"till": {"tokens_file": f"{secret}-missing"}}),
             "needs a restart": with_http(jwt={"secret_file": str(secret)}),
+            "an admin token was added": with_http(admin_tokens_file=str(secret)),
         }
         texts = {cause: json.dumps(node.settings | fault) for cause, fault in faults.items()}
         for cause, text in (texts | {"the file is empty": "\n", "line ": json.dumps(node.settings)[:-9]}).items():

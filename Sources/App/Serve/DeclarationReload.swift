@@ -54,6 +54,9 @@ final class DeclarationReload: Sendable {
         guard settings.http.jwt == old.jwt, (settings.http.tokens == nil) == (old.tokens == nil) else {
             throw StartError("node.http.jwt has changed, or whether there is a node.http.token; that needs a restart")
         }
+        guard (settings.http.adminTokens == nil) == (old.adminTokens == nil) else {
+            throw StartError("an admin token was added to node.http or taken out; that needs a restart")
+        }
         guard Declarations(settings) != node.declarations || settings.http.roles != roles.value else {
             if let warning = settings.collectionsFileWarning {
                 node.logger.log(.warning, "Check the configuration", [.reason: warning])
