@@ -9,8 +9,18 @@ import subprocess
 
 import jwt
 import pytest
-from harness.clients import Client
-from harness.nodes import PATIENCE_SECONDS, TETHERED, Endpoint, Node, build_released, eventually, executable, run
+from harness.clients import Client, cluster
+from harness.nodes import (
+    PATIENCE_SECONDS,
+    TETHERED,
+    Endpoint,
+    Node,
+    await_settled,
+    build_released,
+    eventually,
+    executable,
+    run,
+)
 from harness.ports import free_port
 
 TOKEN: str = "a-token-of-the-operator"
@@ -204,3 +214,19 @@ def test_status_works_between_this_program_and_the_last_release(tmp_path: pathli
         misspell(node)
         expect_trouble(node, "reload", "acess")
         assert "acess" in status(node, released)
+
+
+def test_nobody_is_told_to_start_a_node_whose_name_a_new_disk_has_taken() -> None:
+    """While a member is down, neither restarted node is synced. So the lost database stays a replica."""
+    with cluster(3, {}) as [first, down, renewed]:
+        await_settled([first, down, renewed])
+        for node in [first, down, renewed]:
+            node.kill()
+            node.settings["cluster"]["join_timeout"] = 1
+        for file in renewed.database.parent.glob(f"{renewed.database.name}*"):
+            file.unlink()
+        for node in [first, renewed]:
+            node.start_ready()
+        advice = f": start {down.name}, or run"
+        eventually("only the member that is down is to be started", lambda: advice in stalls(first))
+        assert f"the old database of {renewed.name} counts" in stalls(first)

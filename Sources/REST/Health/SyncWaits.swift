@@ -52,6 +52,7 @@ extension Awaited {
             case .cutOff: "the member \(name), which is down or out of reach: evict it only if it is gone for good"
             case .oneWay: "the member \(name), which is out of reach"
             case .otherTransport: "the member \(name), which seems to have another transport"
+            case .replaced: "the old database of \(name)"
             }
         case .comparison(let name): "a comparison with \(name)"
         case .nodesKnown(let name): "a seed or member that \(name) waits for"

@@ -21,6 +21,7 @@ extension ReplicationEngine {
 
     /// Why the replica with this name is no peer, as far as this node can tell.
     package func absence(of name: String) -> Absence {
+        if gc.keeper.isRunning(name, table) { return .replaced }
         if let known = knownAbsences[name] { return known }
         if dialOutOnly.contains(name) || gc.keeper.local.map({ dialOutOnly.contains($0.name) }) == true {
             return .oneWay
@@ -39,6 +40,8 @@ package enum Absence: Hashable, Sendable, CaseIterable {
     case oneWay
     /// Another transport answers at its address, or at a seed that may be this replica.
     case otherTransport
+    /// A node with another database runs under its name.
+    case replaced
 
     /// The advice for the operator. `names`: those of the absent replicas.
     package func remedy(for names: String) -> String {
@@ -47,6 +50,7 @@ package enum Absence: Hashable, Sendable, CaseIterable {
         case .cutOff: "check this node's network. If it works, " + Absence.down.remedy(for: names)
         case .oneWay: "let \(names) and this node reach each other"
         case .otherTransport: "run \(names) and this node with the same node.transport.kind"
+        case .replaced: "the old database of \(names) counts as a replica until a node is synced"
         }
     }
 }

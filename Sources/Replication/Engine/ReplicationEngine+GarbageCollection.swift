@@ -171,7 +171,7 @@ extension ReplicationEngine {
         defer { gc.reportedHoldups = Set(lasting.map(\.replica.nodeID)) }
         return lasting.filter { !gc.reportedHoldups.contains($0.replica.nodeID) }.map { holdup in
             var holdup: Holdup = holdup
-            holdup.mayBeGone = absence(of: holdup.replica.name) == .down
+            holdup.mayBeGone = table.has(holdup.replica.nodeID) || absence(of: holdup.replica.name) == .down
             return .emit(.heldUp(holdup))
         }
     }

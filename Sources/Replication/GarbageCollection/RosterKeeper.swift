@@ -40,7 +40,7 @@ struct RosterKeeper: Sendable {
     /// The other replicas that are no peers and may come back.
     func missing(in roster: Roster, _ table: PeerTable) -> [Roster.Replica] {
         complete(roster).replicas.filter {
-            $0.nodeID != local?.nodeID && !table.has($0.nodeID) && !$0.isNameless && !isReplaced($0, table)
+            $0.nodeID != local?.nodeID && !table.has($0.nodeID) && !$0.isNameless && !isRunning($0.name, table)
         }
     }
 
@@ -76,7 +76,7 @@ struct RosterKeeper: Sendable {
             let wall = HybridTime(milliseconds: wallMilliseconds)
             let since = min(state.absences[replica.nodeID] ?? wall, wall)
             let absence = Duration.milliseconds(wall.milliseconds - since.milliseconds)
-            if isSynced, isReplaced(replica, table) {
+            if isSynced, isRunning(replica.name, table) {
                 roster.retire(replica.nodeID)
             } else if mayExpire, isExpired(replica.nodeID, after: absence, at: now) {
                 roster.evict(replica.nodeID)
@@ -95,8 +95,8 @@ struct RosterKeeper: Sendable {
         return absence >= retention && now - since >= min(retention, Self.leastAbsence)
     }
 
-    /// Whether a node with another database runs under the name of an absent one.
-    private func isReplaced(_ replica: Roster.Replica, _ table: PeerTable) -> Bool {
-        replica.name == local?.name || members.contains { $0.name == replica.name && table.has($0.nodeID) }
+    /// Whether this node or a peer has the name. An absent replica of that name is replaced by another database.
+    func isRunning(_ name: String, _ table: PeerTable) -> Bool {
+        name == local?.name || members.contains { $0.name == name && table.has($0.nodeID) }
     }
 }
