@@ -411,6 +411,8 @@ def test_the_admin_token_opens_all_collections_and_no_todos():
         for request in ["GET /todos", "GET /events"]:
             assert admin.send(request).status in [401, 403]
         Client(node, LOGIN.token("admin", "admin")).expect(403, "GET /api/closed")
+        for token in [None, "the-token-of-the-server"]:
+            assert "admin token" in Client(node, token).expect(401, "POST /admin/backup").text
 
 
 def test_roles_with_tokens_of_their_own_read_or_write_until_the_token_is_replaced(tmp_path):

@@ -84,6 +84,14 @@ def test_an_undo_keeps_earlier_writes_that_arrived_late():
         assert a.ask("GET", "/api/products") == right
 
 
+def test_a_time_before_the_cluster_began_is_refused_with_the_advice_to_take_a_later_one():
+    with products(2) as nodes:
+        for node in nodes:
+            result = undo(node, "10m")
+            assert result.returncode == 1 and "reaches back only to" in result.stderr
+            assert "or else a later time" in result.stderr
+
+
 def test_a_node_that_never_saw_the_state_refuses_and_names_one_that_did():
     with products(2) as [a, c]:
         c.stop()

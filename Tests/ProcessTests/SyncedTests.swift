@@ -143,7 +143,7 @@ struct SyncedTests {
         for index in 1...2 { try cluster.start(index) }
         for index in 1...2 {
             try await cluster.eventually("the member says that it keeps its todos") {
-                try cluster.process(index).hasLogged("takes living todos of this node for deleted")
+                try cluster.process(index).hasLogged("that a peer takes for deleted")
             }
             #expect(try await cluster[index].todo("forgotten") != nil)
         }

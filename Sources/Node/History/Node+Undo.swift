@@ -70,7 +70,10 @@ extension Node {
             guard case .beyondHistory = error, time >= store.wallMilliseconds - limits.milliseconds else {
                 throw NodeError(error)
             }
-            throw NodeError(.beyondHistory, "\(error)\(advice(preferring: nil))")
+            // If the history of all nodes began then, each of them answers this.
+            let others: String = advice(preferring: nil)
+            let condition: String = others.isEmpty ? "" : " if the history began earlier there, or else a later time"
+            throw NodeError(.beyondHistory, "\(error)\(others)\(condition)")
         }
         guard let unknown = page.first(where: { $0.hiddenWriter != nil }) else { return page }
         throw NodeError(

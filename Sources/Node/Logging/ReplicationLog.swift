@@ -45,7 +45,7 @@ struct ReplicationLog {
             if isReady, outcome.keptCount > 0, let repeats = repeated.note("floor \(peer.nodeID)", at: now) {
                 logger.log(
                     .error,
-                    "A peer takes living todos of this node for deleted, or living records, and this node keeps them: one of the two databases may be from a snapshot. If it is the peer's, stop the peer and start it empty. If they were deleted, run 'auto-cluster-sync evict --force' with this node's name on the peer",
+                    "This node keeps records or todos that a peer takes for deleted: one of the two databases may be from a snapshot. If it is the peer's, stop the peer and start it empty. If they were deleted, run 'auto-cluster-sync evict --force' with this node's name on the peer",
                     [.peerAddress: peer.address, .peerID: peer.nodeID, .count: outcome.keptCount, .repeats: repeats])
             }
             // Small repairs are common under load. Each peer gets one line for them in ten minutes.

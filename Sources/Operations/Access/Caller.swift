@@ -79,6 +79,9 @@ package struct Caller: Sendable {
     /// The answer for a right that this caller lacks.
     package var refusal: Problem {
         var problem: Problem = fault?.problem(realm: realm) ?? Self.forbidden(realm: realm)
+        if isJudgedAsAdmin, problem.status == .unauthorized {
+            problem.detail = fault == .missing ? "an admin token is required" : "the token is no admin token"
+        }
         if case .invalid(let reason)? = identityFault { problem.detail += ": \(reason)" }
         return identityFault == .noKeys ? .noKeys : problem
     }

@@ -67,7 +67,7 @@ extension Caller {
         guard !verbs.allSatisfy({ rights[$0] == .all && ($0 == .read || isFree) }) else { return }
         var problem: Problem = refusal
         problem.detail +=
-            "; without node.http.admin_token, this operation needs rights to all records of the collection \(collection.name)"
+            "; without node.http.admin_token, this operation needs unrestricted rights to the collection \(collection.name)"
         throw problem
     }
 }

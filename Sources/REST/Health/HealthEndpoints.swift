@@ -99,7 +99,7 @@ extension Schema {
                     "stalls",
                     array(
                         of: string().example(
-                            "the sweep of expired records and of old entries in sets and counters: start node-3")
+                            "the removal of expired records and of old entries in sets and counters: start node-3")
                     )
                     .noted(
                         "What needs an operator: a failed reload, little disk space, repeated crashes, an unreachable majority or a late removal of expired records."

@@ -22,7 +22,7 @@ package struct Stall: Hashable, Sendable {
     package var description: String {
         switch work {
         case .majority: "writes with w=majority, since no majority is in reach: \(cause)"
-        case .sweep: "the sweep of expired records and of old entries in sets and counters: \(cause)"
+        case .sweep: "the removal of expired records and of old entries in sets and counters: \(cause)"
         }
     }
 

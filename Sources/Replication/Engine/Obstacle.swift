@@ -37,8 +37,8 @@ package enum Obstacle: String, Hashable, Sendable, CaseIterable {
         case .version: "the peer speaks no version that is spoken here"
         case .store: "this node's store fails"
         case .disputedFloor:
-            "one of the two keeps rows that the other takes for deleted: see disputed_floor in the manual"
-        case .passedOver: "another program has spoilt rows in this node's database"
+            "one of the two keeps rows that the other takes for deleted: see docs/troubleshooting.md#disputed-deletes"
+        case .passedOver: "another program has written invalid rows to this node's database"
         }
     }
 }

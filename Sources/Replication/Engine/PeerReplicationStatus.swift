@@ -23,6 +23,6 @@ package struct PeerReplicationStatus: Hashable, Sendable {
             keepsTodos
             ? "this node keeps rows that the peer takes for deleted"
             : "the peer keeps rows that this node takes for deleted"
-        return "\(side): see disputed_floor in the manual"
+        return "\(side): see docs/troubleshooting.md#disputed-deletes"
     }
 }

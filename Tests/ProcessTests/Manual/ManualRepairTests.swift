@@ -22,7 +22,7 @@ struct ManualRepairTests {
         try await cluster.start([1])
         try await cluster.eventually("node-2 keeps its todo, and says so") {
             try await cluster.keys(of: 1) == ["forgotten", "new", "old"]
-                && cluster.process(1).hasLogged("A peer takes living todos of this node for deleted")
+                && cluster.process(1).hasLogged("records or todos that a peer takes for deleted")
         }
         return cluster
     }

@@ -10,9 +10,9 @@ struct BenchShopCommand: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
         commandName: "shop", abstract: "Measures a shop with many orders, also during changes and a backup.",
         discussion: """
-            Starts nodes on free ports of 127.0.0.1, and ends them. Takes about four minutes by default. The disk needs \
-            disk space for each node's database and two more copies. Each table also goes to the standard error as soon as it \
-            is known.
+            Starts nodes on free ports of 127.0.0.1, and ends them. Takes about four minutes by default. Needs disk \
+            space for each node's database and two more copies. Each table also goes to the standard error as soon as it is \
+            known.
             """, helpNames: CommandLineNames.help)
 
     @Option(help: "The number of orders.") var orders: Int = 200_000

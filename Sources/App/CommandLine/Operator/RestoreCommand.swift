@@ -9,8 +9,8 @@ struct RestoreCommand: ParsableCommand {
         """
         The database gets a new node id. Its node joins the cluster of the backup, and gets all later changes: data \
         that was deleted since stays deleted. A node that reaches no other one shows the backup's data until it \
-        does. To go back in time, use --new-cluster for ONE node, and start the \
-        others with empty databases. To get deleted data back into a running cluster, see 'export --from'.
+        does. To go back in time, use --new-cluster for ONE node, and start the others with empty databases. To get \
+        deleted data back into a running cluster, see 'export --from'.
 
         The node also needs its collections and views, which 'declare BACKUP' prints.
         """, failure: "no database was made")

@@ -132,7 +132,7 @@ struct StatusText {
 
     private var waiting: [String] {
         var lines = info.string("disk_fault").map { ["all writes, for the disk: \($0)"] } ?? []
-        lines += info.strings("waits_for").map { "being synced, for \($0)" } + info.strings("stalls")
+        lines += info.strings("waits_for").map { "the sync of this node, for \($0)" } + info.strings("stalls")
         for member in members {
             guard let lag = member.number("lag"), lag >= Self.notableSeconds else { continue }
             let cause = member.string("obstacle").map { ": \($0)" } ?? ""
