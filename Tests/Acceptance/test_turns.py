@@ -101,7 +101,7 @@ def test_sessions_and_customers_pass_and_the_size_stays_level(sites):
         return query(sites.office.database, "SELECT count(*) FROM sessions") == [len(staying)]
 
     staying, sizes = [], []
-    for week in range(4):
+    for week in range(5):
         for shop in sites.shops:
             customers = [f"{shop.name}-{week}-{number}" for number in range(600)]
             staying.append(customers[0])
@@ -113,7 +113,8 @@ def test_sessions_and_customers_pass_and_the_size_stays_level(sites):
                     till.expect(201, f"PUT /api/sessions/{customer}", {"cart": "tea " * 75})
         sizes.append(sum(map(sites.size, COLLECTIONS)))
         eventually("the expired sessions are swept", sweeps_in_a_day)
-    assert sizes[-1] <= 1.2 * sizes[0]
+    # Each week but the first begins with the last shop's removals: below 1,024 entries they stay for the retention.
+    assert sizes[-1] <= 1.2 * sizes[1]
     assert sites.office.ask("GET", "/api/floors/all")["customers"] == sorted(staying)
     assert sorted(Client(sites.office).get("/api/sessions").ids) == sorted(staying)
     assert sites.office.ask("GET", "/api/products/tea")["sold"] == sites.sold
