@@ -142,7 +142,9 @@ def test_commands_reach_each_address_and_a_node_that_wants_certificates(host):
     start_service()
     command("export")
     make_certificate("other")
-    assert "TLS failed" in command(f"export --cacert {ETC}/other.pem", status=1)
+    # The handshake may fail before or after the command has checked the listener.
+    for _ in range(20):
+        assert "TLS failed" in command(f"export --cacert {ETC}/other.pem", status=1)
 
 
 def test_check_config_sees_what_the_service_sees():

@@ -67,15 +67,21 @@ struct HTTPClient: Sendable {
         } catch { throw NoAnswer(cause: error) }
         var value: Value?
         try await connection.executeThenClose { inbound, _ in
-            if let bearer = try token(connection.channel) {
-                head.headers.add(name: "Authorization", value: "Bearer " + bearer)
+            let channel: any Channel = connection.channel
+            var response: Response = Response(parts: inbound.makeAsyncIterator(), channel: channel, timeout: timeout)
+            do {
+                if let bearer = try token(channel) {
+                    head.headers.add(name: "Authorization", value: "Bearer " + bearer)
+                }
+            } catch _ where !channel.isActive {
+                // A closed connection has no addresses to check. What has closed it is the cause, such as a fault of TLS.
+                do { _ = try await response.nextPart() } catch { throw NoAnswer(cause: error) }
+                throw NoAnswer(cause: Failure.closed)
             }
             // Nothing waits for the writes, since a refusal may come before the server has read the body.
-            let channel: any Channel = connection.channel
             channel.write(HTTPClientRequestPart.head(head), promise: nil)
             if let body { channel.write(HTTPClientRequestPart.body(.byteBuffer(body)), promise: nil) }
             channel.writeAndFlush(HTTPClientRequestPart.end(nil), promise: nil)
-            var response: Response = Response(parts: inbound.makeAsyncIterator(), channel: channel, timeout: timeout)
             do {
                 guard case .head(let head) = try await response.nextPart() else { throw Failure.closed }
                 response.head = head
