@@ -146,7 +146,6 @@ def test_a_wrong_file_changes_nothing() -> None:
             "collections.bad.access": {"collections": collections | {"bad": {"access": {"read": ["till"]}}}},
             "node.http.roles.till.tokens_file": with_http(roles={"till": {"tokens_file": f"{secret}-missing"}}),
             "needs a restart": with_http(jwt={"secret_file": str(secret)}),
-            "an admin token was added": with_http(admin_tokens_file=str(secret)),
         }
         texts = {cause: json.dumps(node.settings | fault) for cause, fault in faults.items()}
         for cause, text in (texts | {"the file is empty": "\n", "line ": json.dumps(node.settings)[:-9]}).items():
@@ -190,3 +189,18 @@ def test_lists_go_on_while_a_table_changes() -> None:
             eventually("the reload ends", lambda times=times: has_reloaded(times))
             require(APPLIED in results(node)[-1], results(node)[-1])
         same(client.get("/api/products?stock=0&note:null=true&total=count").json, [{"count": count}], "the new fields")
+
+
+def test_a_new_admin_token_is_said_to_need_a_restart_and_holds_no_declaration_up() -> None:
+    with cluster(1, DECLARATIONS) as [node]:
+        tokens = node.log.with_name("admin-tokens")
+        tokens.write_text("the-token-of-the-operator")
+        node.settings["node"]["http"]["admin_tokens_file"] = str(tokens)
+        for name, is_restarted in [("orders", False), ("bills", True)]:
+            if is_restarted:
+                node.stop()
+                node.start_ready()
+            node.settings["collections"][name] = {}
+            reload(node)
+            Client(node).get(f"/api/{name}")
+            same(node.log.read_text().count("that needs a restart"), 1, "the warnings")

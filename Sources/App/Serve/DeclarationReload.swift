@@ -54,8 +54,8 @@ final class DeclarationReload: Sendable {
         guard settings.http.jwt == old.jwt, (settings.http.tokens == nil) == (old.tokens == nil) else {
             throw StartError("node.http.jwt has changed, or whether there is a node.http.token; that needs a restart")
         }
-        guard (settings.http.adminTokens == nil) == (old.adminTokens == nil) else {
-            throw StartError("an admin token was added to node.http or taken out; that needs a restart")
+        if settings.http.adminTokens != old.adminTokens {
+            node.logger.warning("node.http.admin_token or admin_tokens_file has changed; that needs a restart")
         }
         guard Declarations(settings) != node.declarations || settings.http.roles != roles.value else {
             if let warning = settings.collectionsFileWarning {
