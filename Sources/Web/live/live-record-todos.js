@@ -57,7 +57,7 @@ export class TodoRequests extends RecordRequests {
             return await this.#send("POST", "/todos", { extern_id: externID, ...values });
         } catch (fault) {
             if (isRepeated && fault.status === 409) return {};
-            if (!id && !(fault.status < 500)) this.#unconfirmed = { draft, externID };
+            if (isRepeated || (!id && !(fault.status < 500))) this.#unconfirmed = { draft, externID };
             for (const error of fault.errors ?? []) error.location = error.location?.replace("extern_id", "id");
             throw fault;
         }
