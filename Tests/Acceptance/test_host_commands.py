@@ -107,8 +107,10 @@ def test_the_token_goes_only_to_the_service(monkeypatch):
             seen.append(self.headers["Authorization"])
             self.send_error(401)
 
-    def listen(port: int) -> None:
-        threading.Thread(target=http.server.HTTPServer(("127.0.0.1", port), Other).serve_forever, daemon=True).start()
+    def listen(port: int) -> http.server.HTTPServer:
+        server = http.server.HTTPServer(("127.0.0.1", port), Other)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        return server
 
     listen(8081)
     command("status --port 8081", status=1)
@@ -117,9 +119,11 @@ def test_the_token_goes_only_to_the_service(monkeypatch):
         command("status", status=1)
     node.kill()
     node.wait()
-    listen(8080)
+    other = listen(8080)
     command("status", status=1)
     assert seen == [None] * 3
+    # Its socket goes on listening. An answer in plain HTTP could end the handshake before the check.
+    other.shutdown()
     put("config.yaml", f"{text}    {TLS}\n")
     assert "not this host's service" in command(f"status --token-file {ETC}/tokens", status=1)
 
