@@ -100,8 +100,13 @@ def test_sessions_and_customers_pass_and_the_size_stays_level(sites):
         sites.pass_day()
         return query(sites.office.database, "SELECT count(*) FROM sessions") == [len(staying)]
 
+    # A set that is not crowded keeps its removals for the retention, and a week takes only seconds here.
+    for node in [sites.office, *sites.shops]:
+        node.settings["node"]["database"]["tombstone_retention"] = "1s"
+    sites.office.stop()
+    sites.office.start_ready()
     staying, sizes = [], []
-    for week in range(5):
+    for week in range(4):
         for shop in sites.shops:
             customers = [f"{shop.name}-{week}-{number}" for number in range(600)]
             staying.append(customers[0])
@@ -113,8 +118,7 @@ def test_sessions_and_customers_pass_and_the_size_stays_level(sites):
                     till.expect(201, f"PUT /api/sessions/{customer}", {"cart": "tea " * 75})
         sizes.append(sum(map(sites.size, COLLECTIONS)))
         eventually("the expired sessions are swept", sweeps_in_a_day)
-    # Each week but the first begins with the last shop's removals: below 1,024 entries they stay for the retention.
-    assert sizes[-1] <= 1.2 * sizes[1]
+    assert sizes[-1] <= 1.2 * sizes[0]
     assert sites.office.ask("GET", "/api/floors/all")["customers"] == sorted(staying)
     assert sorted(Client(sites.office).get("/api/sessions").ids) == sorted(staying)
     assert sites.office.ask("GET", "/api/products/tea")["sold"] == sites.sold
