@@ -12,6 +12,7 @@ let jwtKit: Target.Dependency = .product(name: "JWTKit", package: "jwt-kit")
 let lifecycle: Target.Dependency = .product(name: "ServiceLifecycle", package: "swift-service-lifecycle")
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
 let nioCore: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
+let nioExtras: Target.Dependency = .product(name: "NIOExtras", package: "swift-nio-extras")
 let nioHPACK: Target.Dependency = .product(name: "NIOHPACK", package: "swift-nio-http2")
 let nioHTTP1: Target.Dependency = .product(name: "NIOHTTP1", package: "swift-nio")
 let nioHTTP2: Target.Dependency = .product(name: "NIOHTTP2", package: "swift-nio-http2")
@@ -57,7 +58,7 @@ let unoptimized: [SwiftSetting] = [
 /// libraries that the shared one brings along. No library looks up symbols of the program, so the linker drops unused ones.
 let selfContained: [LinkerSetting] =
     [
-        .unsafeFlags(["-use-ld=lld", "-Xlinker", "--wrap=open"]),
+        .unsafeFlags(["-use-ld=lld"]),
         .unsafeFlags(["-static-stdlib", "-Xlinker", "--no-export-dynamic"], .when(configuration: .release)),
     ]
     + ["CoreFoundation", "_FoundationCShims", "_FoundationCollections", "_FoundationICU", "swiftSynchronization"].map {
@@ -128,7 +129,7 @@ let package = Package(
         .target(name: "CACSPages", path: "Sources/Web", exclude: ["client", "docs", "frame", "live"]),
         // Replaces functions of the C library in the whole process, so only `TransportZMQ` depends on it.
         .target(name: "CACSZMQGuard", path: "Sources/CShims/CZMQGuard", publicHeadersPath: "."),
-        // Needs the linker flag `--wrap=open`, so only the executable depends on it.
+        // Replaces `open` in the whole process. No code calls it by name.
         .target(name: "CACSDispatchGuard", path: "Sources/CShims/CDispatchGuard", publicHeadersPath: "."),
         // Where no Swift module imports them, nothing else tells the linker.
         .target(
@@ -173,7 +174,8 @@ let package = Package(
             "AutoClusterSyncNode", in: "Node",
             [
                 "ACSAPIValues", "ACSCluster", "ACSMembership", "ACSNodeConfiguration", "ACSReplication", "ACSRuntime",
-                "ACSStore", "CACSSodium", "Keys", "Transport", "TransportKit", lifecycle, logging, nioCore,
+                "ACSStore", "CACSDispatchGuard", "CACSSodium", "Keys", "Transport", "TransportKit", lifecycle, logging,
+                nioCore,
             ]),
         // HTTP.
         module(
@@ -186,8 +188,8 @@ let package = Package(
             "ACSServer", in: "Server",
             [
                 "ACSAPIValues", "ACSOperations", "ACSRuntime", httpTypes, hummingbirdCore, lifecycle,
-                logging, nioCore, nioHPACK, nioHTTP1, nioHTTP2, nioPosix, nioSSL, nioTLS, nioTypes, nioTypesHTTP1,
-                nioTypesHTTP2,
+                logging, nioCore, nioExtras, nioHPACK, nioHTTP1, nioHTTP2, nioPosix, nioSSL, nioTLS, nioTypes,
+                nioTypesHTTP1, nioTypesHTTP2,
             ], settings: inlined),
         module(
             "ACSREST", in: "REST",
@@ -247,7 +249,7 @@ let package = Package(
             ], exclude: ["Serf/DESIGN.md"], settings: unoptimized),
         .executableTarget(
             name: "ACSExecutable",
-            dependencies: ["AutoClusterSync", "CACSDispatchGuard", "TransportKit", "TransportUDP", "TransportZMQ"],
+            dependencies: ["AutoClusterSync", "TransportKit", "TransportUDP", "TransportZMQ"],
             path: "Sources/Executable", swiftSettings: strict, linkerSettings: selfContained),
         // Tests.
         .target(

@@ -130,6 +130,9 @@ package struct NodeCore: Sendable {
 
     // MARK: - Inputs
 
+    /// Tells the size of the largest message that the transport takes.
+    package mutating func limitMessages(toBytes count: Int) { replication.limitMessages(toBytes: count) }
+
     /// Handles one input and returns the effects for the driver.
     package mutating func handle(_ input: Input, at moment: Moment) -> [Effect] {
         var out: [Effect] = []
@@ -152,7 +155,8 @@ package struct NodeCore: Sendable {
             founding.begin(hasData: hasData, knowsOthers: !others.isEmpty)
             // A part of the data is no reason to open alone.
             let effects = membership.join(
-                seeds: seeds, knownMembers: known, hasData: hasData && !isBulkLoading, at: moment.time)
+                seeds: seeds, knownMembers: known, hasData: hasData && !isBulkLoading, limit: replication.startLimit,
+                at: moment.time)
             keys.begin(at: moment.time)
             tellMembers()
             carryOut(effects, moment, &out)

@@ -282,13 +282,14 @@ extension MembershipEngine {
 
     /// Begins to look for other members: at the seeds (`host:port`) and at the members of an earlier run. Own addresses
     /// are skipped. Call once; the event `startDecided` ends the start. `hasData`: this node has rows, and need not
-    /// wait for other nodes that may have some.
+    /// wait for other nodes that may have some. `limit` shortens `joinTimeout` for this start.
     package mutating func join(
-        seeds: [String], knownMembers: [KnownMember] = [], hasData: Bool = true, at now: EngineInstant
+        seeds: [String], knownMembers: [KnownMember] = [], hasData: Bool = true, limit: Duration? = nil,
+        at now: EngineInstant
     ) -> [Effect] {
         enter(now)
         let others = knownMembers.filter { $0.name != local.name }.prefix(configuration.maxMembers)
-        joiner.begin(seeds: seeds, knownMembers: Array(others), hasData: hasData, at: clock.time)
+        joiner.begin(seeds: seeds, knownMembers: Array(others), hasData: hasData, limit: limit, at: clock.time)
         runJoiner()
         return takeEffects()
     }

@@ -73,9 +73,11 @@ package struct SeedJoiner: Sendable {
     private func isOwn(_ address: PeerAddress) -> Bool { local.isOwn(address) }
 
     /// Begins to try seeds (`host:port`) and members of an earlier run. Call `advance` and `decision` next. `hasData`:
-    /// this node has rows, and need not wait for other nodes that may have some.
-    mutating func begin(seeds: [String], knownMembers: [KnownMember], hasData: Bool, at now: EngineInstant) {
-        start.begin(hasData: hasData, at: now)
+    /// this node has rows, and need not wait for other nodes that may have some. `limit` shortens `joinTimeout`.
+    mutating func begin(
+        seeds: [String], knownMembers: [KnownMember], hasData: Bool, limit: Duration? = nil, at now: EngineInstant
+    ) {
+        start.begin(hasData: hasData, limit: limit, at: now)
         for seed in seeds where targets.count < configuration.maxSeeds {
             let address = PeerAddress(seed)
             if let address, isOwn(address) { continue }

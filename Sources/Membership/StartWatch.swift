@@ -12,6 +12,8 @@ struct StartWatch: Sendable {
     private var hereSince = EngineInstant.zero
     /// When the start is decided at the latest. `nil` before the start and after the decision.
     private var deadline: EngineInstant?
+    /// The same instant for a node that others answer.
+    private var answeredDeadline = EngineInstant.zero
     /// How long a node without data waits for nodes that may have some.
     private var waitsUntil: EngineInstant?
     /// During that wait, the seeds were host names that led to this node alone. Such a name may get further addresses
@@ -47,12 +49,14 @@ struct StartWatch: Sendable {
     /// When the result of one of the functions below may change at the latest.
     var nextDeadline: EngineInstant? { EngineInstant.earlier(deadline, waitsUntil) }
 
-    mutating func begin(hasData: Bool, at now: EngineInstant) {
+    mutating func begin(hasData: Bool, limit: Duration?, at now: EngineInstant) {
         self.hasData = hasData
         startedAt = now
         hereSince = now
         let hearsayPeriod = min(configuration.hearsayPeriod, configuration.joinTimeout)
-        let timeout: Duration = configuration.isBootstrap ? hearsayPeriod : configuration.joinTimeout
+        let configured: Duration = configuration.isBootstrap ? hearsayPeriod : configuration.joinTimeout
+        let timeout: Duration = min(configured, limit ?? configured)
+        answeredDeadline = now + timeout
         deadline = now + (hasData ? min(timeout, configuration.restartTimeout ?? timeout) : timeout)
         waitsUntil = hasData || configuration.isBootstrap ? nil : deadline
     }
@@ -68,8 +72,8 @@ struct StartWatch: Sendable {
     ) -> StartDecision? {
         guard var deadline else { return nil }
         // The short wait of a restart is for a node that nobody answers.
-        if mayHaveMembers, !configuration.isBootstrap, deadline < startedAt + configuration.joinTimeout {
-            deadline = startedAt + configuration.joinTimeout
+        if mayHaveMembers, deadline < answeredDeadline {
+            deadline = answeredDeadline
             self.deadline = deadline
         }
         let isShutOut = !hasData && !hasMembers && !configuration.isBootstrap && targets.contains(where: \.hasMismatch)

@@ -8,6 +8,7 @@ internal import Keys
 internal import Logging
 internal import ServiceLifecycle
 internal import Transport
+internal import TransportKit
 
 /// The parts of a node that make it a member: transport, membership and replication.
 final class MemberService: Sendable {
@@ -17,9 +18,11 @@ final class MemberService: Sendable {
         var unreachableAddress: PeerAddress?
         /// How long this node has heard nothing from other nodes, although there should be some.
         var silence = Duration.zero
+        /// See `ReplicationEngine.isCatchingUp`.
+        var isCatchingUp: Bool = false
     }
 
-    let transport: any Transport
+    let network: MemberNetwork
     let gate = ServingGate()
     /// Updated once a second.
     let contact = LockedBox(Contact())
@@ -37,7 +40,7 @@ final class MemberService: Sendable {
     private let logger: Logger
 
     init(
-        _ settings: NodeSettings, _ cluster: NodeSettings.Cluster, transport: any Transport, keys: NodeKeys,
+        _ settings: NodeSettings, _ cluster: NodeSettings.Cluster, network: MemberNetwork, keys: NodeKeys,
         store: Store, clock: HeldClock, hooks: NodeHooks, logger: Logger
     ) {
         self.settings = settings
@@ -47,13 +50,7 @@ final class MemberService: Sendable {
         self.clock = clock
         self.hooks = hooks
         self.logger = logger
-        self.transport = transport
-        if cluster.keyring.acceptsClear, !transport.boundAddress.isLoopback {
-            logger.log(
-                .warning,
-                "No cluster.encrypt_key, or clear among the keys: any host that reaches this address can read and change all data",
-                [.bindAddress: transport.boundAddress])
-        }
+        self.network = network
     }
 
     /// `nil` until the node has begun to look for others.
@@ -61,9 +58,11 @@ final class MemberService: Sendable {
 
     var readiness: NodeReadiness {
         let (reason, contact) = (gate.readiness, contact.value)
+        if reason != .ready, network.isAwaitingAddress, driver == nil { return .awaitingAddress }
         if reason != .ready { return reason }
         if contact.unreachableAddress != nil { return .unreachable }
         if let maxStaleness = cluster.maxStaleness, contact.silence > maxStaleness { return .stale }
+        if cluster.maxStaleness != nil, contact.isCatchingUp { return .catchingUp }
         return .ready
     }
 
@@ -77,7 +76,7 @@ final class MemberService: Sendable {
     /// Runs until told to stop. Then the node says farewell before any part ends.
     func run() async throws {
         try await withThrowingTaskGroup(of: Void.self) { group in
-            group.addTask { try await self.runTransport() }
+            group.addTask { try await self.network.run() }
             group.addTask { try await self.runEngines() }
             // The first task to end cancels the other one: the node has said farewell, or the transport has failed.
             defer { group.cancelAll() }
@@ -85,33 +84,39 @@ final class MemberService: Sendable {
         }
     }
 
-    private func runTransport() async throws {
-        do {
-            try await transport.run()
-        } catch {
-            throw StartError.transport(error)
-        }
-    }
-
     private func runEngines() async throws {
-        var watch = AnnouncedAddressWatch(
-            bound: transport.boundAddress, configured: cluster.advertiseAddress, logger: logger)
-        // `false`: the node was told to stop before the name of its own address was resolved.
-        guard await watch.begin(towards: cluster.seeds) else { return }
+        var connection: MemberNetwork.Connection? = await network.connectNow()
+        if connection == nil, !network.servesAlone {
+            connection = await cancelWhenGracefulShutdown { await self.network.connectLater() }
+            guard connection != nil else { return }
+        }
         let isolationWatch: IsolationWatch = await IsolationWatch(of: store, logger: logger)
         earlierNote.value = isolationWatch.earlier
-        let driver = try makeDriver(at: watch)
+        let driver = try makeDriver(at: connection?.watch ?? network.provisionalWatch)
+        if let connection { await driver.connect(over: connection.transport) }
         driverBox.value = driver
         let seeds = cluster.seeds.map(\.description)
-        await withTaskGroup(of: Void.self) { [watch] group in
+        await withTaskGroup(of: Void.self) { [connection] group in
             group.addTask { await driver.run(seeds: seeds) }
-            group.addTask { await self.keepPlace(watch, of: driver) }
+            group.addTask {
+                let watch: AnnouncedAddressWatch? =
+                    if let connection { connection.watch } else { await self.connectLater(driver) }
+                if let watch { await self.keepPlace(watch, of: driver) }
+            }
             group.addTask { await self.keepContact(of: driver) }
             group.addTask { await self.keep(isolationWatch) }
             try? await gracefulShutdown()
             await driver.leave()
             group.cancelAll()
         }
+    }
+
+    /// `nil`: the task was cancelled.
+    private func connectLater(_ driver: NodeDriver) async -> AnnouncedAddressWatch? {
+        guard let connection = await network.connectLater() else { return nil }
+        if let place = try? localMember(at: connection.watch) { await driver.move(to: place) }
+        await driver.connect(over: connection.transport)
+        return connection.watch
     }
 
     /// Checks once a second whether the node has another address or other tags, and announces them. A check may wait for the name
@@ -135,13 +140,13 @@ final class MemberService: Sendable {
 
     private func keepContact(of driver: NodeDriver) async {
         while await SecondTick.next() {
-            let (unreachable, silence) = await driver.look { core, moment in
-                (
-                    core.membership.isUnreachable ? core.membership.local.address : nil,
-                    core.silence(at: moment.time)
-                )
+            var found: Contact = await driver.look { core, moment in
+                Contact(
+                    unreachableAddress: core.membership.isUnreachable ? core.membership.local.address : nil,
+                    silence: core.silence(at: moment.time), isCatchingUp: core.replication.isCatchingUp)
             }
-            contact.value = Contact(unreachableAddress: goneAddress.value ?? unreachable, silence: silence)
+            if let gone = goneAddress.value { found.unreachableAddress = gone }
+            contact.value = found
         }
     }
 
@@ -171,7 +176,6 @@ final class MemberService: Sendable {
         replication.gcInterval = settings.database.gcInterval
         replication.tombstoneRetention = settings.database.tombstoneRetention
         replication.memberRetention = cluster.memberRetention
-        replication.maxMessageBytes = transport.maxMessageBytes
         let core = NodeCore(
             local, start: store.streamStart, membership: membership, replication: replication, keys: keys.configuration,
             seed: (.random(in: .min ... .max), .random(in: .min ... .max)), at: clock.engine.now)
@@ -179,12 +183,12 @@ final class MemberService: Sendable {
             .info, "Starting as a member",
             [
                 .clusterName: cluster.name, .nodeName: settings.name, .nodeID: store.nodeID,
-                .transport: transport.kind,
-                .bindAddress: transport.boundAddress, .advertiseAddress: local.address, .todoCount: store.todoCount,
-                .recordCount: store.recordCount,
+                .transport: cluster.transport.kind,
+                .bindAddress: network.transport.map { "\($0.boundAddress)" } ?? "\(cluster.bindAddress)",
+                .advertiseAddress: local.address, .todoCount: store.todoCount, .recordCount: store.recordCount,
             ])
         return try NodeDriver(
-            core: core, transport: transport, keys: keys, store: store, clock: clock, gate: gate,
+            core: core, keys: keys, store: store, clock: clock, gate: gate,
             onEvent: hooks.onMembershipEvent,
             logger: logger)
     }
@@ -192,7 +196,7 @@ final class MemberService: Sendable {
     private func localMember(at watch: AnnouncedAddressWatch) throws -> LocalMember {
         var tags = MemberTags.node.withIdleTime(of: profiled)
         tags.values.merge(hooks.tags(watch.address)) { $1 }
-        tags.values[MemberTags.Key.transport] = transport.kind
+        tags.values[MemberTags.Key.transport] = cluster.transport.kind
         do throws(LocalMemberError) {
             return try LocalMember(
                 name: settings.name, nodeID: store.nodeID, address: watch.address, otherAddresses: watch.all,

@@ -28,6 +28,8 @@ public final class Node: Sendable {
     package let configuration: Settings
     /// The one that was handed in.
     package let logger: Logger
+    /// The addresses that the node and its listeners wait for.
+    package let addressWaits: AddressWaits
     let declared: LockedBox<Declarations>
     let life: NodeLife = NodeLife()
     let subscriptions: ChangeSubscriptions = ChangeSubscriptions()
@@ -59,6 +61,7 @@ public final class Node: Sendable {
     package init(settings: Settings, logger: Logger) {
         (configuration, self.settings, self.logger) = (settings, settings.node, logger)
         declared = LockedBox(Declarations(settings))
+        addressWaits = AddressWaits(databasePath: settings.node.database.path, logger: logger)
         backupSchedule = BackupSchedule(settings)
         standsAlone = settings.node.cluster == nil
     }
@@ -66,8 +69,8 @@ public final class Node: Sendable {
     private var parts: Parts? { hasParts.isSet ? publishedParts : nil }
     /// `nil` until the database is open.
     var store: Store? { parts?.store }
-    /// `nil` until the database is open, and for a node that stands alone.
-    package var transport: (any Transport)? { parts?.member?.transport }
+    /// `nil` until the database is open and the transport is bound, and for a node that stands alone.
+    package var transport: (any Transport)? { parts?.member?.network.transport }
     /// `nil` until the node has begun to look for others.
     package var driver: NodeDriver? { parts?.member?.driver }
     /// The address that this node announces, if no other node reaches it there.
@@ -120,15 +123,23 @@ public final class Node: Sendable {
         let keys = try await Blocking.run { [settings, logger] in
             try settings.cluster.map { try NodeKeys(settings, $0, logger: logger) }
         }
-        var transport: (any Transport)?
-        if let keys { transport = try await settings.cluster?.bindTransport(with: keys.shared) }
+        var network: MemberNetwork?
+        if let cluster = settings.cluster, let keys {
+            network = try await MemberNetwork(cluster, keyring: keys.shared, waits: addressWaits, logger: logger)
+        }
         isOpening.set(true)
         var opened: Store?
         do { opened = try await openStore(hooks) } catch {
-            await release(transport)
+            await network?.release()
             throw error
         }
-        guard let store = opened else { return await release(transport) }
+        guard let store = opened else {
+            await network?.release()
+            return
+        }
+        if store.summary.count == 0, store.gc.state.roster.replicas.allSatisfy({ $0.nodeID == store.nodeID }) {
+            addressWaits.noteNewDatabase()
+        }
         logger.note(store.outsideChanges)
         let schedule = UpkeepSchedule(
             gcInterval: standsAlone ? settings.database.gcInterval : nil,
@@ -138,9 +149,9 @@ public final class Node: Sendable {
         async let _ = upkeep.run()
         async let _ = backupSchedule?.run(for: self)
         async let _ = DeclarationCheck(store: store, logger: logger).run(declarations.collections, after: nil)
-        if let cluster = settings.cluster, let transport, let keys {
+        if let cluster = settings.cluster, let network, let keys {
             let member = MemberService(
-                settings, cluster, transport: transport, keys: keys, store: store, clock: clock, hooks: hooks,
+                settings, cluster, network: network, keys: keys, store: store, clock: clock, hooks: hooks,
                 logger: logger)
             publish(Parts(store, member))
             async let _ = awaitFirstRecord(in: store)
@@ -174,15 +185,6 @@ public final class Node: Sendable {
         guard !hasParts.isSet else { return }
         publishedParts = parts
         hasParts.set()
-    }
-
-    /// Only the end of its run frees the address of a transport.
-    private func release(_ transport: (any Transport)?) async {
-        guard let transport else { return }
-        await withDiscardingTaskGroup { group in
-            group.cancelAll()
-            group.addTask { try? await transport.run() }
-        }
     }
 
     /// Adds the tags of every node, and the readers of changes.

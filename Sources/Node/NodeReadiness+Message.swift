@@ -7,6 +7,7 @@ extension NodeReadiness {
         case .ready: "Node is ready"
         case .starting: "the node is starting"
         case .opening: "the node is reading its database"
+        case .awaitingAddress: "the node is waiting for an address of its own; its log and /health/info name it"
         case .closed(.awaitingSeeds): "the node is waiting for its seeds, which may have data; /health/info names them"
         case .closed(.syncing): "the node is still syncing"
         case .closed(.halfLoaded):
@@ -21,6 +22,7 @@ extension NodeReadiness {
         case .unreachable:
             "other nodes cannot reach this one at the address that it tells them; its log and /health/info name it"
         case .stale: "the node has heard nothing of the others for longer than cluster.max_staleness"
+        case .catchingUp: "the node is still fetching what it has missed, and cluster.max_staleness is set"
         case .diskHangs: "the disk does not answer: a commit has hung for seconds"
         case .stopping: "the node is stopping"
         }

@@ -7,12 +7,16 @@ package enum NodeReadiness: Sendable, Equatable, CaseIterable {
     case starting
     /// The node opens and reads its database, or takes over an older one.
     case opening
+    /// The member has no data, and lacks an address of its own.
+    case awaitingAddress
     /// The member serves no clients.
     case closed(Closure)
     /// Other nodes cannot reach this one, so it may lack their changes. It still serves data.
     case unreachable
     /// The node has heard no other node for longer than `cluster.max_staleness`. It still serves data.
     case stale
+    /// The node has `cluster.max_staleness`, and still fetches what it has missed. It serves data meanwhile.
+    case catchingUp
     /// A call to the disk has not returned for seconds. Writes fail; reads are still tried.
     case diskHangs
     /// The node was told to stop. It may still serve data.
@@ -20,6 +24,7 @@ package enum NodeReadiness: Sendable, Equatable, CaseIterable {
 
     /// In the order of the declaration.
     package static var allCases: [Self] {
-        [.ready, .starting, .opening] + Closure.allCases.map(closed) + [.unreachable, .stale, .diskHangs, .stopping]
+        [.ready, .starting, .opening, .awaitingAddress] + Closure.allCases.map(closed)
+            + [.unreachable, .stale, .catchingUp, .diskHangs, .stopping]
     }
 }

@@ -8,9 +8,6 @@ package struct StartError: Error, CustomStringConvertible {
     /// Takes the sentence as it is.
     package init(_ description: String) { self.description = description }
 
-    /// The setting `key` names a host that has no address.
-    package static func unknownHost(_ host: String, key: String) -> Self { Self("\(key): the host \(host) is unknown") }
-
     static func transport(_ error: TransportError) -> Self {
         switch error {
         case .addressInUse(let address): transport(.cannotBind(address, reason: "the address is already in use"))

@@ -2,6 +2,7 @@ package import ACSAPIValues
 internal import ACSNodeConfiguration
 package import ACSOperations
 internal import ACSRuntime
+internal import ACSStore
 package import AutoClusterSyncNode
 package import ServiceLifecycle
 internal import TransportKit
@@ -37,7 +38,7 @@ package struct NodeAPI: Sendable {
         let showsFaults: Bool = wantsToken || settings.http.hasNoStrangers
         let areProbesLocal: Bool = settings.http.adminAddress?.isLoopback == true
         let health: HealthEndpoints = HealthEndpoints(
-            readiness: { parts.readiness },
+            readiness: { parts.readiness }, diskFault: { parts.node.figures?.diskFault },
             status: { await status.report(isForOperator: wantsToken, showsFaults: showsFaults) }, transport: kind)
         var probedHealth: HealthEndpoints = health
         probedHealth.status = { await status.report(isForOperator: true, showsFaults: areProbesLocal) }

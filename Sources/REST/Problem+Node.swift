@@ -24,6 +24,11 @@ extension Problem {
     static func notReady(_ readiness: NodeReadiness) -> Self {
         Self(status: .serviceUnavailable, detail: readiness.message, headers: [.retryAfter: "1"])
     }
+    static func cannotStore(_ fault: DiskFault) -> Self {
+        Self(
+            status: .serviceUnavailable, detail: "the node takes no writes: \(fault.description)",
+            headers: [.retryAfter: "1"])
+    }
     static let unavailable = Problem(
         status: .serviceUnavailable, detail: "the node cannot answer at the moment", headers: [.retryAfter: "1"])
     static let storageFull = Problem(status: .insufficientStorage, detail: "the node's disk is full")

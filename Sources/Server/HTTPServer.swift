@@ -5,7 +5,6 @@ internal import Glibc
 internal import HummingbirdCore
 package import Logging
 internal import NIOCore
-internal import NIOPosix
 package import NIOSSL
 internal import ServiceLifecycle
 
@@ -61,29 +60,20 @@ package struct HTTPServer: Service {
     package func serve(_ api: API) { responder.value = responder.value.serving(api) }
 
     /// Throws `HTTPServerError` when the address cannot be bound.
-    package func run() async throws {
-        // At the level `info`, the library repeats the report of `onListening`. It also reports each graceful end as an
-        // error.
+    package func run() async throws { try await run(host: host) }
+
+    /// The same at another host than that of the initialiser.
+    package func run(host: String) async throws {
+        // The library reports each graceful end as an error.
         var libraryLogger = logger
         if logger.logLevel > .debug { libraryLogger.logLevel = .critical }
-        let (onListening, observer) = (onListening, observer)
-        let server = channel.server(
-            configuration: ServerConfiguration(
-                address: .hostname(host, port: Int(port)), backlog: 1024,
-                availableConnectionsDelegate: ObservedConnections(limits, observer, libraryLogger)),
-            onServerRunning: { channel in
-                try? await channel.eventLoop.submit {
-                    try channel.pipeline.syncOperations.addHandler(
-                        AcceptPause { observer?.acceptPaused(reason: String(cString: strerror($0.errnoCode))) },
-                        position: .first)
-                }.get()
-                // The port is `nil` if the server was told to stop meanwhile.
-                guard let port = channel.localAddress?.port else { return }
-                await onListening(UInt16(truncatingIfNeeded: port))
-            }, eventLoopGroup: MultiThreadedEventLoopGroup.singleton, logger: libraryLogger)
         do {
             // Only listening can fail. Later failures are those of single connections.
-            try await server.run()
+            try await channel.listen(
+                at: try await SocketAddress(listeningAt: host, port: port),
+                connections: ObservedConnections(limits, observer, libraryLogger),
+                onPause: { [observer] in observer?.acceptPaused(reason: String(cString: strerror($0.errnoCode))) },
+                logger: libraryLogger, onListening: onListening)
         } catch is CancellationError {
             throw CancellationError()
         } catch {

@@ -37,7 +37,8 @@ func withServer(
         continuation.yield(port)
         continuation.finish()
     }
-    let group = ServiceGroup(services: [HTTPService(server: server, limit: drainLimit)], logger: .silent)
+    let group = ServiceGroup(
+        services: [HTTPService(server: server, findHost: { "127.0.0.1" }, limit: drainLimit)], logger: .silent)
     try await withThrowingTaskGroup(of: Void.self) { tasks in
         tasks.addTask {
             defer {

@@ -55,7 +55,7 @@ struct ImportTests {
             "Runtime", "ServiceLifecycle", "Synchronization", "Tracing", "Yams",
         ],
         "Server": [
-            "APIValues", "Foundation", "Glibc", "HTTPTypes", "HummingbirdCore", "Logging", "NIOCore",
+            "APIValues", "Foundation", "Glibc", "HTTPTypes", "HummingbirdCore", "Logging", "NIOCore", "NIOExtras",
             "NIOHPACK", "NIOHTTP1", "NIOHTTP2", "NIOHTTPTypes", "NIOHTTPTypesHTTP1", "NIOHTTPTypesHTTP2", "NIOPosix",
             "NIOSSL", "NIOTLS", "Operations", "Runtime", "ServiceLifecycle", "Synchronization",
         ],

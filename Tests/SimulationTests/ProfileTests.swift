@@ -137,6 +137,20 @@ struct ProfileTests {
         #expect(world.haveAll("missed"))
     }
 
+    @Test(
+        "A member with data serves within 5 s, however long its packets take", arguments: TransportKind.allCases,
+        [600, 1_200])
+    func longLink(transport: TransportKind, roundTrip: Int) {
+        let world = world([.wan, .wan, .wan], transport, roundTrip: roundTrip)
+        world.kill(0)
+        #expect(world.write(.create(text: "x"), key: "missed", on: 1))
+        world.run(seconds: 5)
+        world.start(0)
+        #expect(world.reach(within: .seconds(5)) { $0.isServing(0) })
+        #expect(world.write(.create(text: "x"), key: "sale", on: 0))
+        #expect(world.reach(within: .seconds(60)) { $0.areSynced && $0.haveAll("missed") && $0.haveAll("sale") })
+    }
+
     @Test("Under steady writes on all nodes, only those of the last seconds count as unshared")
     func steady() throws {
         let world = world([.wan, .wan, .wan], .udp)

@@ -45,6 +45,28 @@ extension Script {
             world.mend([2])
             return world.reach(within: .seconds(30)) { $0.isServing(2) } && world.areEqual
         },
+        Script(.startLimit, nodes: 2, "a member that is far behind a slow link takes writes, and ends equal") { world in
+            for node in world.nodes { node.profile = .wan }
+            world.found(0..<2)
+            world.kill(0)
+            for number in 0..<1_000 {
+                world.write(.create(text: String(repeating: "x", count: 1_000)), key: "missed-\(number)", on: 1)
+                world.run(seconds: 0.001)
+            }
+            world.run(seconds: 70)
+            let (start, before) = (world.now, world.stats.exchangeBytes)
+            world.start(0)
+            _ = world.reach(within: .seconds(2), every: .microseconds(20)) { $0.stats.exchangeBytes > before + 10_000 }
+            // To the reconciliation, a short cut looks like a page that takes long.
+            world.cut([0])
+            world.run(until: start + .seconds(5))
+            guard world.isServing(0), world.write(.create(text: "x"), key: "sale", on: 0), !world.isSynced(0),
+                world.nodes[0].process?.core.replication.isCatchingUp == true
+            else { return false }
+            world.mend([0])
+            return world.reach(within: .seconds(60)) { $0.areSynced && $0.areEqual && $0.haveAll("sale") }
+                && world.nodes[0].process?.core.replication.isCatchingUp == false
+        },
         Script(.earlierStarts, nodes: 3, "tokens outlive a rolling restart under writes, and one failure") { world in
             world.found(0..<3)
             let token = world.token(afterWriteOn: 1, adding: world.token(afterWriteOn: 0))

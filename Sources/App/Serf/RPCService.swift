@@ -10,8 +10,8 @@ internal import ServiceLifecycle
 struct RPCService: Service {
     let settings: Settings.RPC
     let node: SerfAgent
+    let listener: Listener
     let logger: Logger
-    let listening = ListeningPort()
 
     func run() async throws {
         try await withThrowingTaskGroup(of: Void.self) { group in
@@ -23,19 +23,19 @@ struct RPCService: Service {
     }
 
     private func listen() async throws {
+        guard let host = try await listener.host() else { return }
         let address = settings.address
         let server = RPCServer(node: node, key: settings.auth?.bytes)
         do throws(RPCServer.ListenError) {
-            try await server.run(host: MachineAddresses.usable(address.host), port: address.port) { port in
+            try await server.run(host: host, port: address.port) { port in
                 logger.log(
                     .info, "Listening for Serf's RPC", [.rpcAddress: HostAndPort(host: address.host, port: port)])
-                listening.announce(port)
+                listener.port.announce(port)
             }
         } catch {
-            guard let code = error.code else {
-                throw StartError.unknownHost(address.host, key: "node.transport.rpc_addr")
-            }
-            let reason = code == EADDRINUSE ? "the address is already in use" : String(cString: strerror(code))
+            let reason: String =
+                error.code.map { $0 == EADDRINUSE ? "the address is already in use" : String(cString: strerror($0)) }
+                ?? "no such host"
             throw StartError("cannot listen for Serf's RPC on \(address): \(reason)")
         }
     }

@@ -3,7 +3,6 @@ internal import ACSNodeConfiguration
 internal import ACSOperations
 internal import ACSRuntime
 internal import ACSServer
-internal import AutoClusterSyncNode
 internal import Logging
 internal import TransportKit
 
@@ -13,7 +12,7 @@ extension HTTPServer {
     ///
     /// - Parameter browsers: the host names that keep out pages with a name of their own for this address.
     static func admin(
-        at address: HostAndPort, _ endpoints: [Endpoint], browsers: BrowserRules, observer: any ServerObserver,
+        port: UInt16, _ endpoints: [Endpoint], browsers: BrowserRules, observer: any ServerObserver,
         logger: Logger,
         onListening: @escaping @Sendable (UInt16) async -> Void
     ) -> HTTPServer {
@@ -22,7 +21,7 @@ extension HTTPServer {
         limits.maximumConnections = min(64, (OpenFiles.connectionShare ?? 64) / 4)
         return HTTPServer(
             API(title: "auto-cluster-sync", version: BuildInfo.version, endpoints: endpoints),
-            host: MachineAddresses.usable(address.host), port: address.port, limits: limits, browsers: browsers,
+            port: port, limits: limits, browsers: browsers,
             isTight: { Descriptors.isTight },
             observer: observer,
             logger: logger,

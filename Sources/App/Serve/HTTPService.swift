@@ -6,12 +6,15 @@ internal import ServiceLifecycle
 /// farewell to the cluster.
 struct HTTPService: Service {
     let server: HTTPServer
+    /// See `Listener.host`.
+    let findHost: @Sendable () async throws -> String?
     /// How long the last requests may take after the node was told to stop.
     var limit: Duration = .seconds(2)
 
     func run() async throws {
+        guard let host = try await findHost() else { return }
         try await withThrowingTaskGroup(of: Void.self) { group in
-            group.addTask { try await server.run() }
+            group.addTask { try await server.run(host: host) }
             group.addTask {
                 guard (try? await gracefulShutdown()) != nil else { return }
                 try? await Task.sleep(for: limit)

@@ -9,7 +9,7 @@ internal import Transport
 struct NodeService: Service {
     let settings: Settings
     let parts: NodeParts
-    /// The listeners, REST first. The node binds no transport and creates no file before they have their ports.
+    /// The listeners, REST first. The node binds no transport and creates no file before each has its port, or waits for its address.
     let listeners: [ListeningPort]
     /// Those of the API.
     let hooks: NodeHooks

@@ -79,9 +79,12 @@ private func run(
         parts, tokens: credentials.tokens, limits: limits, certificateEnd: { credentials.certificateEnd },
         basePath: settings.http.basePath,
         pages: { [PageEndpoint(health: $0, wantsToken: tokens != nil).endpoint, ClientScript.endpoint] })
-    let listening = ListeningPort()
+    let waits: AddressWaits = parts.node.addressWaits
+    let listener = Listener(
+        for: "HTTP", key: "node.http.host", at: HostAndPort(host: settings.http.host, port: settings.http.port),
+        waits: waits)
     let http = HTTPServer(
-        rest.api, host: MachineAddresses.usable(settings.http.host), port: settings.http.port, limits: limits,
+        rest.api, port: settings.http.port, limits: limits,
         tls: credentials.tls,
         browsers: settings.browserRules, tokens: tokens, unsent: rest.unsent, isTight: { Descriptors.isTight },
         observer: rest.observer, logger: logger,
@@ -89,34 +92,35 @@ private func run(
             let address = HostAndPort(host: settings.http.host, port: port)
             logger.log(.info, "Listening for HTTP", [.url: settings.http.url(address.forLocalClient)])
             credentials.warnOfExposure()
-            listening.announce(port)
+            listener.port.announce(port)
         })
     // Without a name, the library would describe each service by reflection, which takes a fifth of the start.
     var services: [ServiceGroupConfiguration.ServiceConfiguration] = [
         .init(service: reload { http.serve(rest.describe()) }, serviceName: "reload")
     ]
-    var listeners = [listening]
+    var listeners = [listener.port]
     if let address = settings.http.adminAddress {
-        let listening = ListeningPort()
-        listeners.append(listening)
+        let listener = Listener(for: "HTTP", key: "node.http.admin", at: address, waits: waits)
+        listeners.append(listener.port)
         let admin = HTTPServer.admin(
-            at: address, rest.probes, browsers: settings.adminBrowserRules,
+            port: address.port, rest.probes, browsers: settings.adminBrowserRules,
             observer: rest.observer, logger: logger
         ) { port in
             let address = HostAndPort(host: address.host, port: port)
             logger.log(.info, "Listening for probes", [.url: "http://\(address.forLocalClient)"])
-            listening.announce(port)
+            listener.port.announce(port)
         }
         // This service comes before the others, so it ends after them.
         services.append(
             .init(
-                service: HTTPService(server: admin, limit: .milliseconds(200)),
+                service: HTTPService(server: admin, findHost: listener.host, limit: .milliseconds(200)),
                 failureTerminationBehavior: .gracefullyShutdownGroup, serviceName: "probes"))
     }
     if let cluster = settings.cluster, let rpc = settings.rpc, let tap {
         let agent = SerfAgent(parts: parts, tap: tap, isEncrypted: !cluster.keyring.acceptsClear, logger: logger)
-        let service = RPCService(settings: rpc, node: agent, logger: logger)
-        listeners.append(service.listening)
+        let listener = Listener(for: "Serf's RPC", key: "node.transport.rpc_addr", at: rpc.address, waits: waits)
+        let service = RPCService(settings: rpc, node: agent, listener: listener, logger: logger)
+        listeners.append(listener.port)
         // This service ends after the node, so a monitor sees the farewell.
         services.append(
             .init(service: service, failureTerminationBehavior: .gracefullyShutdownGroup, serviceName: "rpc"))
@@ -125,7 +129,8 @@ private func run(
     services += [
         .init(service: node, successTerminationBehavior: .gracefullyShutdownGroup, serviceName: "node"),
         .init(
-            service: HTTPService(server: http), failureTerminationBehavior: .gracefullyShutdownGroup,
+            service: HTTPService(server: http, findHost: listener.host),
+            failureTerminationBehavior: .gracefullyShutdownGroup,
             serviceName: "http"),
     ]
     // These services end before the server, which would wait for the readers.

@@ -1,6 +1,5 @@
 internal import ACSNodeConfiguration
 internal import Logging
-internal import ServiceLifecycle
 internal import Transport
 
 /// Keeps the announced address up to date while a node runs. If the configuration has an address, its name is resolved
@@ -23,51 +22,39 @@ struct AnnouncedAddressWatch: Sendable {
     private var resolvedAt = ContinuousClock.now
     private var isVersionTold = false
 
-    init(bound: PeerAddress, configured: HostAndPort?, logger: Logger) {
+    /// Lets `AnnouncedAddressFinder` choose the address.
+    init(bound: PeerAddress, towards seeds: [HostAndPort], logger: Logger) {
         self.bound = bound
-        self.configured = configured
         self.logger = logger
-    }
-
-    /// Finds the first address. Waits if the name in the configuration has no address yet. Returns `false` if the node
-    /// is told to stop first.
-    mutating func begin(towards seeds: [HostAndPort]) async -> Bool {
-        all = MachineAddresses.all(bound: bound) ?? all
-        guard configured == nil else { return await waitForName() }
-        let port = bound.port
+        configured = nil
+        all = MachineAddresses.all(bound: bound) ?? []
         finder = AnnouncedAddressFinder(
             bound: bound,
             machine: .init(
-                all: { [bound] in MachineAddresses.all(bound: bound) },
-                source: { MachineAddresses.source(towards: $0, port: port) }),
+                all: { MachineAddresses.all(bound: bound) },
+                source: { MachineAddresses.source(towards: $0, port: bound.port) }),
             towards: seeds.compactMap { PeerAddress($0.description) })
-        return true
     }
 
-    private mutating func waitForName() async -> Bool {
-        var isTold = false
-        while true {
-            await resolve()
-            if named != nil { return true }
-            if !isTold, let configured {
-                logger.log(
-                    .warning, "The name of this node's own address is unknown; waiting for it",
-                    [.advertiseAddress: configured])
-                isTold = true
-            }
-            do {
-                try await cancelWhenGracefulShutdown { try await Task.sleep(for: .seconds(1)) }
-            } catch { return false }
-            if Task.isShuttingDownGracefully { return false }
-        }
+    /// Takes the address of the configuration. Throws if its name has no address within `patience`.
+    init(bound: PeerAddress, configured: HostAndPort, patience: Duration?, logger: Logger) async throws(MissingAddress)
+    {
+        self.bound = bound
+        self.configured = configured
+        self.logger = logger
+        all = MachineAddresses.all(bound: bound) ?? []
+        await resolve(within: patience)
+        guard named == nil else { return }
+        // A container may start before its name is registered.
+        throw MissingAddress(key: "node.transport.advertise_addr", host: configured.host, .unknownName, startFault: nil)
     }
 
     /// Resolves the name in the configuration. The current address stays as long as the name has it.
-    private mutating func resolve() async {
+    private mutating func resolve(within patience: Duration? = nil) async {
         guard let configured else { return }
         resolvedAt = .now
-        let port = configured.port == 0 ? bound.port : configured.port
-        let found = await Resolver.shared.addresses(of: HostAndPort(host: configured.host, port: port).description)
+        let name = HostAndPort(host: configured.host, port: configured.port == 0 ? bound.port : configured.port)
+        let found = await Resolver.shared.addresses(of: name.description, within: patience)
         if let named, found.contains(named) { return }
         named = found.first { all.contains($0) } ?? found.first ?? named
     }

@@ -30,6 +30,9 @@ package enum MachineAddresses {
         return host
     }
 
+    /// Whether a socket cannot be bound to the host of `address` now, because no interface has it.
+    package static func isMissing(_ address: PeerAddress) -> Bool { SourceAddress.isMissing(address.hostBytes) }
+
     /// Whether this machine has the host of `address`. Also `true` if the system cannot list its addresses.
     static func isHere(_ address: PeerAddress) -> Bool {
         address.isLoopback || all(bound: PeerAddress(host: .v4(0), port: address.port))?.contains(address) ?? true

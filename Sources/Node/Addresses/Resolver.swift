@@ -5,15 +5,23 @@ package import Transport
 /// Asks the system's name service, which may block for a long time. Each host has a thread of its own meanwhile, so
 /// only requests for the same host wait for it.
 package actor Resolver {
-    /// The resolver of this process.
-    package static let shared = Resolver()
+    /// For the addresses of nodes. It gives those of IPv4 first.
+    package static let shared = Resolver { lookUp($0, flags: 0).sorted() }
+    /// For listeners of clients. It keeps the system's order, and prefers the families that the machine has addresses of.
+    package static let forListeners = Resolver { host in
+        let preferred: [PeerAddress] = lookUp(host, flags: AI_ADDRCONFIG)
+        return preferred.isEmpty ? lookUp(host, flags: 0) : preferred
+    }
 
     /// The most requests that wait for one host. Further ones get no answer.
     private static let maxWaiting = 256
 
+    private let find: @Sendable (_ host: String) -> [PeerAddress]
     private var waiting: [String: [BatchQueue<[PeerAddress]>]] = [:]
 
-    /// All addresses of `host:port`, IPv4 first; empty if the name is unknown or the service does not answer. Returns
+    private init(find: @escaping @Sendable (String) -> [PeerAddress]) { self.find = find }
+
+    /// All addresses of `host:port`; empty if the name is unknown or the service does not answer. Returns
     /// early when the calling task is cancelled.
     package func addresses(of text: String) async -> [PeerAddress] {
         if let address = PeerAddress(text) { return [address] }
@@ -26,11 +34,25 @@ package actor Resolver {
         return (await answer.next()?.first ?? []).map { $0.with(port: port) }
     }
 
+    /// The same, but empty if the answer takes longer than `patience`.
+    package func addresses(of text: String, within patience: Duration?) async -> [PeerAddress] {
+        guard let patience, PeerAddress(text) == nil else { return await addresses(of: text) }
+        return await withTaskGroup(of: [PeerAddress].self) { group in
+            group.addTask { await self.addresses(of: text) }
+            group.addTask {
+                try? await Task.sleep(for: patience)
+                return []
+            }
+            defer { group.cancelAll() }
+            return await group.next() ?? []
+        }
+    }
+
     /// The C call cannot be cancelled. When the calling task is cancelled, the call goes on in its thread.
     private func ask(_ host: String) {
         do throws(SystemThread.Refused) {
             let thread = try SystemThread.start("resolver") {
-                let found = Self.lookUp(host)
+                let found = self.find(host)
                 Task { await self.answer(host, found) }
             }
             thread.detach()
@@ -43,8 +65,9 @@ package actor Resolver {
         for answer in waiting.removeValue(forKey: host) ?? [] { answer.append([found]) }
     }
 
-    private static func lookUp(_ host: String) -> [PeerAddress] {
+    private static func lookUp(_ host: String, flags: Int32) -> [PeerAddress] {
         var hints = addrinfo()
+        hints.ai_flags = flags
         hints.ai_socktype = Int32(SOCK_DGRAM.rawValue)
         var first: UnsafeMutablePointer<addrinfo>?
         guard getaddrinfo(host, nil, &hints, &first) == 0 else { return [] }
@@ -55,7 +78,7 @@ package actor Resolver {
             if let address = address(entry.pointee), !addresses.contains(address) { addresses.append(address) }
             next = entry.pointee.ai_next
         }
-        return addresses.sorted()
+        return addresses
     }
 
     private static func address(_ entry: addrinfo) -> PeerAddress? {

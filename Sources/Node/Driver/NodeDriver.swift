@@ -30,7 +30,9 @@ package actor NodeDriver {
     }
 
     private var core: NodeCore
-    private let transport: any Transport
+    /// `nil` until `connect`. The core meanwhile sees a network in which nobody answers.
+    private var transport: (any Transport)?
+    private let connections = BatchQueue<any Transport>(maxCount: 1)
     private let keys: NodeKeys
     private let store: Store
     private let clock: EngineClock
@@ -66,11 +68,10 @@ package actor NodeDriver {
     private var armedDeadline = EngineInstant.zero
 
     init(
-        core: NodeCore, transport: any Transport, keys: NodeKeys, store: Store, clock: HeldClock, gate: ServingGate,
+        core: NodeCore, keys: NodeKeys, store: Store, clock: HeldClock, gate: ServingGate,
         onEvent: @escaping @Sendable (MembershipEvent) -> Void, logger: Logger
     ) throws {
         self.core = core
-        self.transport = transport
         self.keys = keys
         self.store = store
         self.clock = clock.engine
@@ -85,13 +86,9 @@ package actor NodeDriver {
     func run(seeds: [String]) async {
         await feed(.begin(seeds: seeds, knownMembers: await knownMembers(), isBulkLoading: store.isBulkLoading))
         await withDiscardingTaskGroup { group in
-            for channel in Channel.allCases {
-                group.addTask { await self.receiveArrivals(on: channel) }
-                group.addTask { await self.acceptExchanges(on: channel) }
-            }
+            group.addTask { await self.listen() }
             group.addTask { await self.announceCommits() }
             group.addTask { await self.confirmLateWrites() }
-            group.addTask { await self.reportEvents() }
             group.addTask { await self.keepTime() }
             group.addTask { await self.keepMembers() }
             group.addTask { await self.runJobs() }
@@ -101,6 +98,13 @@ package actor NodeDriver {
         for ends in retirements { ends.finish() }
         rollouts?.finish()
         for waiter in (waiters.take() ?? [:]).values { waiter(Wait.End(.timedOut)) }
+    }
+
+    /// Call this once, before `run` or while it runs.
+    func connect(over transport: any Transport) {
+        self.transport = transport
+        core.limitMessages(toBytes: transport.maxMessageBytes)
+        connections.append([transport])
     }
 
     /// The time of the engines.
@@ -228,8 +232,18 @@ package actor NodeDriver {
         }
     }
 
-    private func receiveArrivals(on channel: Channel) async {
-        let arrivals = transport.arrivals(on: channel)
+    private func listen() async {
+        guard let transport = await connections.next()?.first else { return }
+        await withDiscardingTaskGroup { group in
+            for channel in Channel.allCases {
+                group.addTask { await self.receive(transport.arrivals(on: channel), on: channel) }
+                group.addTask { await self.accept(transport.exchanges(on: channel), on: channel) }
+            }
+            group.addTask { await self.report(transport.events) }
+        }
+    }
+
+    private func receive(_ arrivals: BatchQueue<Arrival>, on channel: Channel) async {
         // `feed` returns when the merges of the last batch are over, so the core wants more.
         while let batch = await arrivals.next(limit: Self.wantedArrivals(of: &core, on: channel)) {
             await feed(.arrived(batch, on: channel))
@@ -271,8 +285,8 @@ package actor NodeDriver {
         }
     }
 
-    private func reportEvents() async {
-        while let events = await transport.events.next() {
+    private func report(_ queue: BatchQueue<TransportEvent>) async {
+        while let events = await queue.next() {
             for event in events { log.note(event, at: clock.now) }
             for case .unheard(let peer, let publisher) in events { await feed(.unheard(peer, publisher: publisher)) }
             if events.contains(where: { if case .connected = $0 { true } else { false } }) { await feed(.connected) }
@@ -293,7 +307,7 @@ package actor NodeDriver {
     /// answer that has arrived must count before the time-out of its question. The messages come in parts, so other
     /// inputs have their turns.
     private func takeWaiting() async {
-        let arrivals = transport.arrivals(on: .membership)
+        guard let arrivals = transport?.arrivals(on: .membership) else { return }
         var count = arrivals.waiting.count
         while count > 0, !Task.isCancelled {
             let batch = arrivals.takeNow(limit: min(count, core.wantedArrivals(on: .membership)))
@@ -313,11 +327,11 @@ package actor NodeDriver {
         var movesGate = !gate.isOpen
         for effect in core.handle(input, at: moment) {
             switch effect {
-            case .send(let message, let channel, let peer): transport.send(message, on: channel, to: peer)
+            case .send(let message, let channel, let peer): transport?.send(message, on: channel, to: peer)
             case .broadcast(let message, let channel, let options):
-                transport.broadcast(message, on: channel, options: options)
-            case .setPeers(let peers): transport.setPeers(peers)
-            case .introduce(let peer, let isForeign): transport.introduce(peer, isForeign: isForeign)
+                transport?.broadcast(message, on: channel, options: options)
+            case .setPeers(let peers): transport?.setPeers(peers)
+            case .introduce(let peer, let isForeign): transport?.introduce(peer, isForeign: isForeign)
             case .saveKeys(let file): jobs.append([.saveKeys(file)])
             case .setKeys(let ring): keys.shared.replace(with: ring)
             case .keysRolled(let end): rollouts.take()?.append([end])
@@ -418,7 +432,7 @@ package actor NodeDriver {
             await feed(.collected(request, answer))
         case .dial(let id, let peer):
             do throws(ExchangeError) {
-                let exchange = try await transport.exchange(on: id.channel, with: peer)
+                guard let exchange = try await transport?.exchange(on: id.channel, with: peer) else { throw .noAnswer }
                 links[id]?.attach(exchange)
                 await feed(.exchange(id, .opened))
                 await converse(id, over: exchange)
@@ -431,8 +445,8 @@ package actor NodeDriver {
 
     // MARK: - Exchanges
 
-    private func acceptExchanges(on channel: Channel) async {
-        while let batch = await transport.exchanges(on: channel).next() {
+    private func accept(_ exchanges: BatchQueue<any Exchange>, on channel: Channel) async {
+        while let batch = await exchanges.next() {
             for exchange in batch {
                 acceptedCount += 1
                 let id = ExchangeID.accepted(acceptedCount, on: channel)

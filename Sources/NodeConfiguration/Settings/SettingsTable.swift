@@ -142,7 +142,8 @@ package struct SettingsTable: Sendable {
             Setting(
                 "cluster.profile", .profile, default: "lan",
                 "lan, or wan for slow or metered links: under a tenth of the idle traffic, and a failure shows after a minute. Unless they "
-                    + "are set, wan makes collection_interval 60, sync_timeout 120, and join_timeout 2 for a node with data."
+                    + "are set, wan makes collection_interval 60, sync_timeout 120, and join_timeout 2 for a node with data. A member "
+                    + "with data then takes writes within 5 s of its start, and catches up meanwhile."
             ) { $0.cluster.profile = $1 },
             Setting(
                 "cluster.bootstrap", .flag, default: "false",
@@ -152,7 +153,7 @@ package struct SettingsTable: Sendable {
             ) { $0.cluster.isBootstrap = $1 },
             Setting(
                 "cluster.join_timeout", .seconds, default: "10",
-                "Seconds that a node waits at its start for seeds that do not answer."
+                "Seconds that a node waits at its start for seeds that do not answer. With the profile wan, a member with data waits 3 at most."
             ) { $0.joinTimeout = $1 },
             Setting(
                 "cluster.sync_timeout", .seconds, default: "30",
@@ -167,7 +168,8 @@ package struct SettingsTable: Sendable {
             Setting(
                 "cluster.max_staleness", .seconds, default: "null",
                 "Seconds without a word from any other member after which the node says that it is not ready, so that balancers avoid it. null: "
-                    + "never. The node cannot tell a cut network from dead members: of a cluster of two, the survivor is not ready either."
+                    + "never. The node cannot tell a cut network from dead members: of a cluster of two, the survivor is not ready either. "
+                    + "With the profile wan, a node is also not ready while it catches up after its start."
             ) { $0.cluster.maxStaleness = $1 },
             Setting(
                 "cluster.encrypt_key", .clusterKey, default: "null",

@@ -2,6 +2,7 @@ package import ACSAPIValues
 internal import ACSMembership
 package import ACSOperations
 internal import ACSRuntime
+internal import ACSStore
 internal import AutoClusterSyncNode
 internal import HTTPTypes
 internal import HummingbirdCore
@@ -102,7 +103,7 @@ extension Schema {
                             "the removal of expired records and of old entries in sets and counters: start node-3")
                     )
                     .noted(
-                        "What needs an operator: a failed reload, little disk space, repeated crashes, an unreachable majority or a late removal of expired records."
+                        "What needs an operator: a failed reload, little disk space, a missing address, repeated crashes, an unreachable majority or a late removal of expired records."
                     )),
                 .optional("cut_off", cutOff.noted("Present while the node reaches no other replica.")),
                 .optional(
@@ -183,10 +184,13 @@ extension Operation {
     package static let healthReady = Operation(
         id: "health-ready", method: .get, path: "/health/ready", tag: healthTag, summary: "Whether the node is ready",
         note: "While the node is not ready, the answer names the reason. A node that was told to stop is not ready.",
-        answer: Answer(status: .ok, note: "The node is ready.", schema: .ready),
-        errors: NodeReadiness.allCases.filter { $0 != .ready }.map { .notReady($0) }, isAlwaysServed: true,
-        reportsHealth: true,
-        isOpen: true)
+        parameters: [
+            Parameter(
+                "writes", in: .query, .boolean,
+                "With true, a node whose disk is full or fails is not ready either. For balancers.")
+        ], answer: Answer(status: .ok, note: "The node is ready.", schema: .ready),
+        errors: NodeReadiness.allCases.filter { $0 != .ready }.map { .notReady($0) } + [.cannotStore(.full)],
+        isAlwaysServed: true, reportsHealth: true, isOpen: true)
 
     /// - Parameter transport: the kind of this node's transport; `nil` for a node that stands alone.
     package static func healthInfo(transport: String?) -> Self {
@@ -201,6 +205,7 @@ extension Operation {
 /// Reports the health of the node, from the first moment.
 package struct HealthEndpoints: Sendable {
     let readiness: @Sendable () -> NodeReadiness
+    var diskFault: @Sendable () -> DiskFault? = { nil }
     var status: @Sendable () async -> NodeStatus
     /// The kind of this node's transport; `nil` for a node that stands alone.
     var transport: String?
@@ -212,9 +217,10 @@ package struct HealthEndpoints: Sendable {
     var all: [Endpoint] {
         [
             Endpoint(.healthLive) { _ in .json(.ok, ByteBuffer(string: #"{"live":true}"#)) },
-            Endpoint(.healthReady) { _ in
+            Endpoint(.healthReady) { arguments in
                 let readiness = readiness()
                 guard readiness == .ready else { throw Problem.notReady(readiness) }
+                if arguments.boolean("writes") == true, let fault = diskFault() { throw Problem.cannotStore(fault) }
                 return .json(.ok, ByteBuffer(string: #"{"ready":true,"message":"Node is ready"}"#))
             },
             Endpoint(.healthInfo(transport: transport)) { _ in .json(.ok, await status().json) },

@@ -50,14 +50,14 @@ extension NodeFigures {
         figures.troubles = Trouble.all(of: parts, showsFaults: false)
         figures.isReady = parts.isServing
         figures.isSynced = database?.syncWaitsAlone == []
-        if let transport = node.transport {
+        if !node.standsAlone, database != nil {
             let declaration: String? = node.declarations.digest
             if let found = await node.look({
                 (ReplicationFigures($0, at: $1), MembershipFigures($0, declaration: declaration))
             }) {
                 (figures.replication, figures.membership) = found
             }
-            (figures.transport, figures.isolation) = (transport.stats, await node.isolation)
+            (figures.transport, figures.isolation) = (node.transport?.stats ?? figures.transport, await node.isolation)
             figures.isSynced = figures.replication.isSynced
         }
         do {

@@ -18,7 +18,8 @@ struct OwnStream: Sendable {
     /// The bytes sent for pulls in the current second, to all peers together.
     private var pullBudget = RateWindow(every: .seconds(1))
     private let maxPullBytesPerSecond: Int
-    private let maxMessageBytes: Int
+    /// See `ReplicationConfiguration.maxMessageBytes`.
+    var maxMessageBytes: Int
 
     init(_ id: StreamID, _ configuration: ReplicationConfiguration) {
         self.id = id

@@ -20,6 +20,11 @@ struct Readiness: Sendable {
     /// The database had no row at this start, or only those of a bulk load.
     private var beganEmpty = false
     private(set) var beganAt = EngineInstant.zero
+    /// See `ReplicationConfiguration.startLimit`; `nil`: this start has none.
+    var limit: Duration?
+
+    /// When the first sync ends at the latest. A part of a bulk load is never served.
+    var opensBy: EngineInstant? { bulkLoad == nil ? limit.map { beganAt + $0 } : nil }
 
     /// Neither a first sync nor an opening without one has begun.
     var isUndecided: Bool { sync == nil && !isReady && bulkLoad != .ending }

@@ -59,6 +59,9 @@ package struct ReplicationConfiguration: Hashable, Sendable {
     package var walkLimit: WalkLimit = WalkLimit()
     /// How long the first sync may make no progress. After that the node opens and says that it is not synced.
     package var syncTimeout: Duration = .seconds(30)
+    /// How long the start of a member with data may take. It then opens, and catches up while it serves. `nil`: it fetches
+    /// first.
+    package var startLimit: Duration?
     /// Time for a peer to send or take one message of an exchange. Its busy disk or a slow line may need some of that. If
     /// a donor takes longer, this node turns to another one.
     package var exchangeTimeout: Duration = .seconds(10)
@@ -93,7 +96,7 @@ package struct ReplicationConfiguration: Hashable, Sendable {
 
     /// A rule that the simulator can switch off. Its `Mechanism` of the same name describes it.
     package enum Switch: String, Sendable {
-        case deltas, recentRoots
+        case deltas, recentRoots, startLimit
         case floorDoubt, witnesses, copyWatch, toldHeads, firstPeer, emptyStart, bulkLoad, resume, loneLoad
         case tokenWait, tokenWalks, catchUp, confirmations, sweep, sweepProof, sweepClock, comparedUntil
         case knownCluster, wholeLoad, earlierStarts, commonVersion, fragments, confirmingWalks, relayedConfirmations
@@ -111,5 +114,7 @@ package struct ReplicationConfiguration: Hashable, Sendable {
         (silenceFactor, obstaclePatience) = (10, .seconds(100))
         (pullTimeout, donorWait, gcInterval) = (.milliseconds(600), .seconds(1), .seconds(60))
         (exchangeTimeout, syncTimeout) = (.seconds(100), .seconds(120))
+        // Users are promised 5 s. The rest is for names that do not resolve, and for a busy machine.
+        startLimit = .seconds(3)
     }
 }

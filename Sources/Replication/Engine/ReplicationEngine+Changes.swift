@@ -237,7 +237,7 @@ extension ReplicationEngine {
             var options = BroadcastOptions(skipping: skipping, isRepeated: pieces.count == 1)
             if pieces.count == 1 {
                 options.forListeners = forms.forListeners(
-                    besideDeltas: short != nil, maxBytes: configuration.maxMessageBytes)
+                    besideDeltas: short != nil, maxBytes: own.maxMessageBytes)
             }
             return pieces.map { .broadcast($0, options) }
         }
@@ -256,10 +256,10 @@ extension ReplicationEngine {
     /// A changes message as messages of the transport; `nil`: it needs an exchange. In a large cluster each fragment
     /// would go to other peers, and few would get all.
     func pieces(of message: [UInt8]) -> [[UInt8]]? {
-        if message.count <= configuration.maxMessageBytes { return [message] }
+        if message.count <= own.maxMessageBytes { return [message] }
         guard table.versions.spoken >= Fragment.version, peers.count <= ClusterSize.maxDirectPeers, uses(.fragments)
         else { return nil }
-        return Fragment.split(message, maxBytes: configuration.maxMessageBytes)?.map { $0.encoded() }
+        return Fragment.split(message, maxBytes: own.maxMessageBytes)?.map { $0.encoded() }
     }
 
     func push(_ message: [UInt8], reachesEveryone: Bool, to targets: [PeerAddress]) -> Effect {

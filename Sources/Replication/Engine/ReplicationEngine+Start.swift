@@ -8,6 +8,19 @@ extension ReplicationEngine {
         if isBulkLoading { (readiness.bulkLoad, readiness.isHalfLoaded) = (.loading, true) }
         readiness.noteStart(isEmpty: isEmpty(own) || isBulkLoading, at: now)
         gc.admission.begin(isNewcomer: !isEmpty(own) && !gc.state.roster.knows(self.own.id.origin))
+        // A restored or evicted database may have values that the cluster has deleted.
+        if !readiness.isBlank, gc.admission.past == .member, uses(.startLimit) {
+            readiness.limit = configuration.startLimit
+        }
+    }
+
+    /// How long this start may take; `nil`: as long as it makes progress. Known after `begin`.
+    package var startLimit: Duration? { readiness.limit }
+
+    /// Whether this node may open without the data of its peers, and has not got that of any yet.
+    package var isCatchingUp: Bool {
+        readiness.limit != nil && !proof.hasHeld && !table.isEmpty
+            && !peers.contains { proof.covers(table.state($0.nodeID).standing) }
     }
 
     /// Opens without a first sync, since no other node is there. Only the first call of this or `beginFirstSync` counts.
@@ -43,6 +56,7 @@ extension ReplicationEngine {
     mutating func advanceSync(_ summary: TreeSummary, at now: EngineInstant) -> [Effect] {
         // A leaving node does not open any more.
         guard !isLeaving, readiness.sync != nil else { return [] }
+        if let latest = readiness.opensBy, now >= latest { return becomeReady(summary, at: now) }
         let end = endOfWait(summary, at: now)
         let step = readiness.sync?.advance(table, configuration, own: summary, waitsUntil: end, at: now)
         switch step ?? .wait {

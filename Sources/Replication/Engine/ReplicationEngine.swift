@@ -130,7 +130,9 @@ package struct ReplicationEngine: Sendable {
     @inline(__always)  // A call would copy the whole engine.
     package var nextDeadline: EngineInstant {
         var earliest = own.nextHeartbeat
-        if let sync = readiness.sync, !isLeaving { earliest = min(earliest, sync.deadline(table, configuration)) }
+        if let sync = readiness.sync, !isLeaving {
+            earliest = min(earliest, sync.deadline(table, configuration), readiness.opensBy ?? earliest)
+        }
         if let timer = table.earliestTimer { earliest = min(earliest, timer) }
         if let handOver, handOver.end == nil { earliest = min(earliest, handOver.deadline) }
         if let ask = waits.nextAsk { earliest = min(earliest, ask) }
@@ -214,6 +216,9 @@ package struct ReplicationEngine: Sendable {
         edits.noteAnswer(isDone: isDone, at: now)
         return advanceHandOver(summary, at: now)
     }
+
+    /// Replaces `ReplicationConfiguration.maxMessageBytes`, since a transport may come after the start.
+    package mutating func limitMessages(toBytes count: Int) { own.maxMessageBytes = count }
 
     /// Sets the cluster that the store belongs to. Changes of other clusters are not merged.
     package mutating func enter(_ cluster: ClusterIdentity, at now: EngineInstant) {

@@ -55,7 +55,7 @@ struct InitSteps {
     }
 
     private var load: [String] {
-        let wait: String = "until auto-cluster-sync probe --synced \(options("tokens")); do sleep 1; done"
+        let wait: String = "auto-cluster-sync probe --synced --wait 5m \(options("tokens"))"
         guard let source, !isBackup else { return [wait] }
         let words: String = ([Self.word(source)] + importArguments.map(Self.quoted)).joined(separator: " ")
         return [

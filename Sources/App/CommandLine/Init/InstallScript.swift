@@ -106,7 +106,7 @@ struct InstallScript {
         systemctl restart $name || { journalctl --unit $name --lines 10 --no-pager >&2; fail "the node did not start"; }
         # The next host may stop only after this one is back.
         if $was_synced; then
-            timeout 300 sh -c "until $name probe --synced >/dev/null 2>&1; do sleep 1; done" || $name probe --synced
+            $name probe --synced --wait 5m >/dev/null
         fi
         echo "$host: the node runs."
 

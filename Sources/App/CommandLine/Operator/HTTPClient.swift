@@ -95,7 +95,8 @@ struct HTTPClient: Sendable {
     private func connect(to host: String, _ port: Int) async throws -> Connection {
         // TLS takes no address as the name of a server. It then checks the certificate against the peer's address.
         let name: String? = (try? SocketAddress(ipAddress: host, port: port)) == nil ? host : nil
-        return try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup).connectTimeout(.seconds(10))
+        return try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup)
+            .connectTimeout(min(timeout, .seconds(10)))
             .connect(host: host, port: port) { [tls] channel in
                 channel.eventLoop.makeCompletedFuture {
                     let pipeline: ChannelPipeline.SynchronousOperations = channel.pipeline.syncOperations

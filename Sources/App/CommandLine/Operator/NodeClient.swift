@@ -16,7 +16,7 @@ internal import NIOSSL
 struct NodeClient: ImportDestination {
     private static let maxAnswerBytes = 64 << 20
 
-    private let client: HTTPClient
+    private var client: HTTPClient
     private let url: String
     private let token: String?
     private let host: HostNode?
@@ -37,6 +37,13 @@ struct NodeClient: ImportDestination {
             Self(
                 client: client, url: options.url, token: token, host: options.host, probeURL: probeURL,
                 advice: advice(options)))
+    }
+
+    /// The same client, with no longer a timeout than `limit`.
+    func timingOut(after limit: Duration) -> Self {
+        var copy: Self = self
+        copy.client = HTTPClient(tls: client.tls, timeout: min(client.timeout, TimeAmount(limit)))
+        return copy
     }
 
     private static func advice(_ options: NodeOptions) -> String {

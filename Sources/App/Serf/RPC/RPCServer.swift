@@ -1,3 +1,4 @@
+internal import ACSServer
 internal import NIOCore
 internal import NIOPosix
 
@@ -40,7 +41,7 @@ struct RPCServer: Sendable {
             }
         let listener: any Channel
         do {
-            listener = try await bootstrap.bind(host: host, port: Int(port)).get()
+            listener = try await bootstrap.bind(to: SocketAddress(listeningAt: host, port: port)).get()
         } catch {
             throw ListenError(code: (error as? IOError)?.errnoCode)
         }

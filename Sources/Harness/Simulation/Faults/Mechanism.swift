@@ -164,6 +164,8 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case knownCluster
     /// A node with a part of a donor's rows stays closed.
     case wholeLoad
+    /// With the profile `wan`, a member with data opens within seconds, however slow its first sync is.
+    case startLimit
     /// A comparison with one start of a node proves the tokens of all its earlier starts.
     case earlierStarts
     /// The nodes remember that all replicas can carry records.

@@ -1,0 +1,49 @@
+internal import ACSNodeConfiguration
+internal import AutoClusterSyncNode
+internal import ServiceLifecycle
+internal import Transport
+
+/// The address of one of the program's listeners. The node starts when each listener has its port, or waits for its
+/// address.
+final class Listener: Sendable {
+    let port = ListeningPort()
+    /// Completes "cannot listen for".
+    private let purpose: String
+    private let key: String
+    private let address: HostAndPort
+    private let waits: AddressWaits
+
+    /// `key`: the setting that has `address`.
+    init(for purpose: String, key: String, at address: HostAndPort, waits: AddressWaits) {
+        self.purpose = purpose
+        self.key = key
+        self.address = address
+        self.waits = waits
+    }
+
+    /// The numeric host to bind, once the machine has it. `nil` if the node is told to stop first.
+    func host() async throws -> String? {
+        try await cancelWhenGracefulShutdown { [self] in
+            if let host = try await waits.begin(key, findHost) { return host }
+            guard !Task.isCancelled else { return nil }
+            port.announce(address.port)
+            return try await waits.wait(key, findHost)
+        }
+    }
+
+    private func findHost(patience: Duration?) async throws -> String {
+        // A `PeerAddress` would lose the zone of a link-local address.
+        guard !address.host.contains("%") else { return address.host }
+        let text: String = HostAndPort(host: MachineAddresses.usable(address.host), port: address.port).description
+        let found: [PeerAddress] = await Resolver.forListeners.addresses(of: text, within: patience)
+        if let own = found.first(where: { !MachineAddresses.isMissing($0) }),
+            let (host, _) = PeerAddress.split("\(own)")
+        {
+            return host
+        }
+        let reason: String = found.isEmpty ? "no such host" : "cannot assign requested address"
+        throw MissingAddress(
+            key: key, host: address.host, found.isEmpty ? .unknownName : .notHere,
+            startFault: "cannot listen for \(purpose) on \(address): \(reason)")
+    }
+}
