@@ -33,6 +33,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     add("--chinook", type=absolute, metavar="FOLDER", help="test_queries.py: the folder of ChinookData.json[.gz]")
     add("--database", type=absolute, metavar="FILE", help="test_init.py: the SQLite database that goes to three hosts")
     add("--release", metavar="VERSION", help="test_upgrade.py: the release to upgrade from; default: the last one")
+    add("--pair", default="", metavar="TEXT", help="test_machines.py: only the pairs with this text in their names")
     add("--pictures", type=absolute, metavar="FOLDER", help="browser walks: where pictures of each state are kept")
     add("--url", help="test_docs_page.py: a node that runs already; its todos are changed")
 
@@ -81,7 +82,7 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
         command = [*isolate, sys.executable, "-m", "pytest", f"{pyfuncitem.path}::{pyfuncitem.name}"]
         command += ["-qqs", "--no-summary", f"--junitxml={report}"]
         command += [f"--database={database}"] if database else []
-        command += [f"{name}={pyfuncitem.config.getoption(name)}" for name in ["--seed", "--model-minutes"]]
+        command += [f"{name}={pyfuncitem.config.getoption(name)}" for name in ["--seed", "--model-minutes", "--pair"]]
         enter = functools.partial(enter_group, group) if group else None
         status = subprocess.run(command, env=isolated_environment(), preexec_fn=enter).returncode
         outcomes = ElementTree.parse(report).findall(".//testcase/*[@message]") if report.exists() else []

@@ -138,7 +138,7 @@ def synced_records(desk: Desk, token: str) -> dict[str, list[Any]]:
     """The records by collection, once all hosts have the same."""
     for host in HOSTS:
         probe = f"auto-cluster-sync probe --synced --url {host}:8080 --token-file shop/a/tokens"
-        desk.type(f"until {probe}; do sleep 1; done")
+        desk.type(f"{probe} --wait 90")
     eventually("the hosts agree", lambda: len({get(host, "/health/info", token)["fingerprint"] for host in HOSTS}) == 1)
     names = [collection["name"] for collection in get("a", "/api", token)]
     first, *others = ({name: get(host, f"/api/{name}?limit=1000", token) for name in names} for host in HOSTS)
@@ -226,7 +226,7 @@ def test_a_backup_reaches_one_local_node_with_its_roles() -> None:
         desk.type("sed -i 's/# tls:.*/jwt: {secret_file: tokens, roles_claim: roles}/' old/config.yaml")
         notes = "{fields: {user: string}, owner: user, access: {read: [owner, office], write: [owner]}}"
         (desk.folder / "old/collections.yaml").write_text(f"collections: {{notes: {notes}}}")
-        desk.type("old/start && until auto-cluster-sync probe; do sleep 0.1; done")
+        desk.type("old/start && auto-cluster-sync probe --wait 90")
         admin = "--token-file old/admin-tokens"
         desk.type(f"""echo '{{"id": "n", "user": "ann"}}' | auto-cluster-sync import --collection notes {admin}""")
         desk.type(f"auto-cluster-sync backup monday.db {admin}")

@@ -161,7 +161,7 @@ def test_an_upgrade_refuses_to_split_a_cluster_and_the_change_mends_a_split_one(
     assert "also change its image" in deployment.shell("IMAGE=new deploy/rollout transport", succeeds=False)
     assert "stop" not in deployment.events()
 
-    deployment.shell(f"kubectl delete pod {NAME}-2 && until kubectl exec {NAME}-2 -- {NAME} probe; do sleep 1; done")
+    deployment.shell(f"kubectl delete pod {NAME}-2 && kubectl exec {NAME}-2 -- {NAME} probe --wait 90")
     deployment.write()
     assert len(deployment.acknowledged) == 6
     deployment.change("zmq")
