@@ -135,6 +135,11 @@ def test_a_released_backup_restores_and_tells_what_it_lacks(tmp_path: pathlib.Pa
     has(command(None, "restore", backup, tmp_path / "node.db")[0], "which this backup lacks")
 
 
+def test_a_backup_of_0_6_0_has_its_declarations() -> None:
+    text, _ = command(None, "declare", ROOT / "Tests/Releases/0.6.0/backup.db")
+    has(text, "shops", "guests", "cards", "access")
+
+
 def test_a_released_backup_of_todos_needs_no_declarations() -> None:
     same(command(None, "declare", ROOT / "Tests/Releases/0.2.0/backup.db")[0], "collections: {}\n", "the file")
 

@@ -48,7 +48,7 @@ def restart(node: Node, collections: Record) -> None:
     node.start_ready()
 
 
-@pytest.mark.parametrize("version", ["0.3.0", "0.4.0", "0.5.0"])
+@pytest.mark.parametrize("version", ["0.3.0", "0.4.0", "0.5.0", "0.6.0"])
 @pytest.mark.parametrize("state", ["stopped", "killed"])
 def test_a_file_with_collections_needs_a_configuration(tmp_path: pathlib.Path, version: str, state: str) -> None:
     files: dict[pathlib.Path, bytes] = {

@@ -63,6 +63,7 @@ final class ReleaseTests: SingleNode {
     static let versionsWithRecords = laterVersions.filter { $0 != "0.2.0" }
     static let versionsWithCounters = versionsWithRecords.filter { $0 != "0.3.0" }
     static let versionsWithTeams = versionsWithCounters.filter { $0 != "0.4.0" }
+    static let versionsWithCompaction = versionsWithTeams.filter { $0 != "0.5.0" }
 
     private static func lines(of file: URL) -> [String] {
         ((try? String(contentsOf: file, encoding: .utf8)) ?? "").split(separator: "\n").map(String.init)
@@ -121,6 +122,7 @@ final class ReleaseTests: SingleNode {
         }
         if Self.versionsWithCounters.contains(version) { try await incrementAndUndo() }
         if Self.versionsWithTeams.contains(version) { try await checkSearchTeamsAndKeys(of: version, on: node) }
+        if Self.versionsWithCompaction.contains(version) { try await changeCompacted() }
         node.stop()
         try directory.command("check node.db")
     }
@@ -170,6 +172,26 @@ final class ReleaseTests: SingleNode {
         }
     }
 
+    /// Goes on from the writes of `scripts/releases/compaction.py`.
+    private func changeCompacted() async throws {
+        let steps: [(id: String, change: String?, visits: Int, guests: [String])] = [
+            ("north", nil, 1_667, ["ann", "bob", "eva", "日本"]),
+            ("north", #"{"visits": {"$add": -7}, "guests": {"$remove": ["ann", "bob"]}}"#, 1_660, ["eva", "日本"]),
+            ("north", #"{"guests": {"$add": ["ann", "passer-1"]}}"#, 1_660, ["ann", "eva", "passer-1", "日本"]),
+            ("north", #"{"visits": 5, "guests": ["eva", "zoe"]}"#, 5, ["eva", "zoe"]),
+            ("north", #"{"visits": {"$add": 1}}"#, 6, ["eva", "zoe"]),
+            ("recounted", nil, 53, ["ann", "dan"]),
+            ("recounted", #"{"visits": {"$add": 7}, "guests": {"$remove": ["ann"]}}"#, 60, ["dan"]),
+        ]
+        for step in steps {
+            let answer = try await client.send(
+                step.change == nil ? "GET" : "PATCH", "/api/shops/\(step.id)", step.change)
+            let guests: [AnyJSON] = step.guests.map { .text($0) }
+            #expect(answer.json?["visits"]?.integer == step.visits, "\(step) gives \(answer.text)")
+            #expect(answer.json?["guests"]?.elements == guests, "\(step) gives \(answer.text)")
+        }
+    }
+
     /// Starts a node on `node.db` for each view, and compares its records byte by byte, and its entries by field.
     private func compare(_ views: [Expected.View], of version: String) async throws {
         #expect(views.count == 2)
@@ -199,7 +221,7 @@ final class ReleaseTests: SingleNode {
         let script = try NodeProcess(command: command, in: directory, log: "interface.txt")
         try #require(script.waitForExit(seconds: 300)?.status == 0, "\(script.output)")
         let present = Set(Self.lines(of: script.logFile))
-        #expect(Self.versions.starts(with: ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0"]))
+        #expect(Self.versions.starts(with: ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"]))
         for version in Self.versions {
             let released = Self.lines(of: Self.releases.appending(path: "\(version)/interface.txt"))
             #expect(Set(released.map { $0.prefix { $0 != " " } }) == ["command", "flag", "metric", "route", "setting"])
@@ -227,6 +249,21 @@ final class ReleaseTests: SingleNode {
         try copy("pending.db", of: version, to: "node.db")
         try await compare(try #require(try expected(of: version).records).pending, of: version)
         try directory.command("check node.db")
+    }
+
+    @Test(
+        "each database has format 9, with compacted sets and counters", arguments: versionsWithCompaction,
+        [["stopped.db"], ["killed.db", "killed.db-wal"], ["pending.db"], ["backup.db"]])
+    func compactedFiles(version: String, files: [String]) throws {
+        for (name, target) in zip(files, ["node.db", "node.db-wal"]) { try copy(name, of: version, to: target) }
+        #expect(try database.rows("PRAGMA user_version") == ["9"])
+        func count(naming entry: String) throws -> [String] {
+            try database.rows("SELECT count(*) FROM acs_records WHERE instr(bytes, CAST('\(entry)' AS BLOB))")
+        }
+        // These begin the names of a cut and of a sum: see `EntryNote`.
+        #expect(try count(naming: "~guests-") == ["2"])
+        #expect(try count(naming: "~visits+") == ["2"])
+        #expect(try count(naming: "passer-") == ["0"])
     }
 
     @Test("a node takes the token that it gave before its upgrade", arguments: versionsWithRecords)

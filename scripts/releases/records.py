@@ -66,7 +66,7 @@ PENDING: str = """
 
 
 def declarations(parts: list[ModuleType]) -> list[dict[str, Any]]:
-    """Those of the first node, and those of the second. `parts` has `counters` and `teams` if the release has them."""
+    """Those of the first node, and those of the second. `parts` are the sibling modules that fit the release."""
     further = {name: declaration for part in parts for name, declaration in part.COLLECTIONS.items()}
     return [NARROW | further, WIDE | further]
 
