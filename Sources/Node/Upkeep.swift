@@ -28,6 +28,7 @@ struct Upkeep: Sendable {
     private func runJobs() async {
         var (schedule, scrub, hasSavedTree) = (schedule, Scrub(), false)
         var failures = RepeatedLog(interval: .seconds(60))
+        var spoiltCount: Int = 0
         func note(_ message: Logger.Message, reason: String) {
             guard let repeats = failures.note("\(message) \(reason)", at: SecondTick.now) else { return }
             logger.log(.error, message, [.reason: reason, .repeats: repeats])
@@ -50,6 +51,13 @@ struct Upkeep: Sendable {
                     "The background check of the database has found damage: check the disk",
                     reason: "\(store.path) differs from its hash tree")
             }
+            if store.spoiltCount > spoiltCount {
+                logger.log(
+                    .warning,
+                    "Another program has written invalid todos, which are not replicated: 'check' names the first, so correct or delete it by SQL",
+                    [.count: store.spoiltCount])
+            }
+            spoiltCount = store.spoiltCount
             // A store that has read all rows at its start is proved by the first step.
             if job == .prove, outcome == .unfinished { hasSavedTree = true }
             if job == .prove, outcome == .done, hasSavedTree {

@@ -114,9 +114,8 @@ package final class Store: Sendable {
     /// Grows when all rows were read anew after damage, together with the change of `summary`. Zero after the opening.
     package var damageCount: Int { rows.shared.damageCount }
 
-    /// Rows of `todos` that another program has spoilt while this store was open, such as by a `created_at` that is no
-    /// date; as of the last write. They are hidden and not replicated. Repair them with `sqlite3` before the next
-    /// start, which refuses them.
+    /// Rows of `todos` that another program has spoilt, such as by a `created_at` that is no date; as of the last
+    /// write. They are not replicated until a program corrects them.
     package var spoiltCount: Int { rows.shared.spoiltCount }
 
     /// Local writes and merges that wait for the writer now. Read from memory.

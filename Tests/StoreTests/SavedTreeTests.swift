@@ -188,14 +188,17 @@ struct SavedTreeTests {
         await store.close()
     }
 
-    @Test("A row that another program spoils while the node runs is refused by the next start")
+    @Test("A row that another program spoils while the node runs is held back by the next start")
     func spoiltRow() async throws {
         try await save()
         let store = try open()
         try OtherProgram(path).run("UPDATE todos SET created_at = 'no date' WHERE id = 7")
         try await store.repair(after: nil)
+        let summary = store.summary
         await store.close()
-        #expect(openFailure(path) != nil)
+        let next = try open()
+        #expect(next.spoiltCount == 1 && next.summary == summary)
+        await next.close()
     }
 
     @Test("A file of version 5 gets a saved tree")

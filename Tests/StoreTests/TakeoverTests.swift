@@ -270,10 +270,9 @@ struct TakeoverTests {
         #expect(store.spoiltCount == 1)
         #expect(try await store.todo(externID: "b")?.text == "text")
         await store.close()
-        guard case .invalidRow(path, id: 5, _) = openFailure(path) else {
-            Issue.record("\(String(describing: openFailure(path)))")
-            return
-        }
+        store = try open()
+        #expect(store.spoiltCount == 1)
+        await store.close()
         try other.run("DELETE FROM todos WHERE extern_id = 'hand'")
         store = try open()
         #expect(store.spoiltCount == 0 && store.todoCount == store.summary.count - 1)

@@ -14,7 +14,11 @@ package struct FileCheck: Sendable {
         package fileprivate(set) var tombstoneCount = 0
         /// Writes of other programs that no node has taken over yet.
         package fileprivate(set) var foreignCount = 0
-        /// Rows whose checksum does not fit, and rows with values that no todo can hold.
+        /// Todos that another program has made invalid. A node holds them back, so they are no fault of the file.
+        package fileprivate(set) var invalidCount = 0
+        /// Why the first of them is invalid.
+        package fileprivate(set) var firstInvalid: String?
+        /// Rows whose checksum does not fit.
         package fileprivate(set) var damagedCount = 0
         /// Table and id of the first damaged row.
         fileprivate var firstDamaged: String?
@@ -164,9 +168,12 @@ extension FileCheck.Rows {
                     latest = max(latest, time)
                     tree.insert(entry.digest)
                 case .inserted, .edited:
-                    guard (try? rows.statement.foreignTodo(path: path)) != nil else { fallthrough }
-                    foreignCount += 1
-                case .damaged, .invalid:
+                    do throws(StoreError) {
+                        _ = try rows.statement.foreignTodo(path: path)
+                        foreignCount += 1
+                    } catch { noteInvalid(error) }
+                case .invalid(let error): noteInvalid(error)
+                case .damaged:
                     damagedCount += 1
                     firstDamaged = firstDamaged ?? "id \(rows.id) in \(space.rawValue)"
                 }
@@ -174,5 +181,10 @@ extension FileCheck.Rows {
         }
         foreignCount += Int(try connection.integer("SELECT count(*) FROM (\(RowTables.removalTimes))"))
         if hasher != nil { fingerprint = tree.summary.fingerprint }
+    }
+
+    private mutating func noteInvalid(_ error: StoreError) {
+        invalidCount += 1
+        if firstInvalid == nil, case .invalidRow(_, let id, let reason) = error { firstInvalid = "id \(id): \(reason)" }
     }
 }

@@ -71,7 +71,7 @@ struct OpenedStore {
             tables: try CollectionTables(on: connection))
         state.tables.declared = configuration.collections
         let shared = SharedIndex(
-            opening.loaded.index, cluster: opening.cluster, changes: opening.loaded.changes, fence: state.fence,
+            opening.loaded, cluster: opening.cluster, fence: state.fence,
             rescuedCount: try connection.rescuedCount())
         shared.noteRecords(of: state.recordVersion)
         shared.asideTables = try AsideTables.names(connection)

@@ -39,8 +39,7 @@ struct Opening {
             if try connection.integer("PRAGMA data_version") != opening.dataVersion {
                 try opening.load(
                     Loader(
-                        path: path, nodeID: opening.nodeID, hasher: opening.cluster.hasher, wall: wall,
-                        skipsSpoiltRows: false, checksIndexes: false), connection)
+                        path: path, nodeID: opening.nodeID, hasher: opening.cluster.hasher, wall: wall, checksIndexes: false), connection)
             }
             opening.streamStart = try Self.nextStreamStart(connection, wall.milliseconds)
         }
@@ -67,7 +66,7 @@ struct Opening {
             if try opening.restore(connection) { return opening }
             try opening.load(
                 Loader(
-                    path: path, nodeID: nodeID, hasher: cluster.hasher, wall: wall, skipsSpoiltRows: false,
+                    path: path, nodeID: nodeID, hasher: cluster.hasher, wall: wall,
                     checksIndexes: checksIndexes, isTakeOver: isTakeOver), connection)
             return opening
         }

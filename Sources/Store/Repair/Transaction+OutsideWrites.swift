@@ -80,7 +80,7 @@ extension Transaction {
     /// Makes the tree anew, with the rows that the transaction has changed so far.
     private mutating func reload(at wall: WallReading, checksIndexes: Bool) throws(StoreError) {
         let loader = Loader(
-            path: path, nodeID: nodeID, hasher: state.cluster.hasher, wall: wall, skipsSpoiltRows: true,
+            path: path, nodeID: nodeID, hasher: state.cluster.hasher, wall: wall,
             checksIndexes: checksIndexes)
         // The loader may repair records behind the back of their tables.
         state.tables.abandonBuilds()

@@ -18,13 +18,11 @@ struct Loader: ~Copyable {
     let nodeID: NodeID
     let hasher: RowHasher
     let wall: WallReading
-    /// What happens to a row of another program that no todo can hold. `true`: it is counted and left out; `false`:
-    /// loading throws `invalidRow`.
-    let skipsSpoiltRows: Bool
     /// Whether to compare the indexes with their tables even if no row is damaged. If they are not compared, a change
     /// that meets a wrong entry throws `corrupt`.
     let checksIndexes: Bool
-    /// Whether the rows without stamps come from the seed's database.
+    /// Whether the rows without stamps come from the seed's database. A row that no todo can hold throws `invalidRow`
+    /// then, so the file stays the seed's. Otherwise such a row is counted and left out.
     var isTakeOver = false
 
     /// The tables as they were read, before any change.
@@ -94,7 +92,7 @@ struct Loader: ~Copyable {
         try changed.takeOver(&reading.found, orphans: orphans, hasher, &clock, connection) { change, _ in
             loaded.index.apply(change)
         }
-        if let fault = reading.found.fault, !skipsSpoiltRows { throw fault }
+        if let fault = reading.found.fault, isTakeOver { throw fault }
         try GCRecord.change(connection) { $0.buried.join(changed.buried) }
         (loaded.changes, loaded.spoilt, loaded.buried) = (changed.counts, reading.found.spoilt, changed.buried)
         return loaded

@@ -10,7 +10,7 @@ final class SharedIndex: @unchecked Sendable {
     private var index: TreeIndex
     private var ownCluster: ClusterIdentity
     private var changes: OutsideChanges
-    private var spoilt = 0
+    private var spoilt: Int
     /// The damage in `changes` at the opening, and as of the last reading of all rows.
     private var damage: (first: Int, last: Int)
     private var fence: Fence
@@ -38,12 +38,13 @@ final class SharedIndex: @unchecked Sendable {
     /// The wall time until which an undo may need the history.
     let historyHeldUntil: LockedBox<Int64> = LockedBox(.min)
 
-    /// `changes`: the numbers from the first reading of the rows.
-    init(_ index: TreeIndex, cluster: ClusterIdentity, changes: OutsideChanges, fence: Fence, rescuedCount: Int) {
+    /// `loaded`: the first reading of the rows.
+    init(_ loaded: Loader.Loaded, cluster: ClusterIdentity, fence: Fence, rescuedCount: Int) {
         (self.fence, rescued) = (fence, rescuedCount)
-        self.index = index
+        index = loaded.index
         ownCluster = cluster
-        self.changes = changes
+        changes = loaded.changes
+        spoilt = loaded.spoilt.count
         damage = (changes.damaged, changes.damaged)
     }
 

@@ -49,7 +49,7 @@ struct TreeKeeper {
         try renewHeader(cluster, connection)
     }
 
-    /// The saved tree has no header while rows are spoilt, so that the next start reads all rows and refuses them.
+    /// The saved tree has no header while rows are spoilt, so that the next start reads all rows and finds them.
     func renewHeader(_ cluster: ClusterIdentity, _ connection: borrowing Connection) throws(StoreError) {
         if let lastID { try SavedTree.setHeader(lastID: spoilt.isEmpty ? lastID : nil, of: cluster, connection) }
     }

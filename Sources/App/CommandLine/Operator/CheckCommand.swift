@@ -35,6 +35,7 @@ struct CheckCommand: ParsableCommand {
             lines.append("sync       the first one is not finished: rows and indexes are missing")
         }
         if check.isTakingEdits { lines.append("edits      the node has yet to take over some writes by SQL") }
+        if let invalid = check.rows?.invalidTodos { lines.append("held back  \(invalid)") }
         lines.append("integrity  " + (check.integrityFaults.isEmpty && derived.faults.isEmpty ? "ok" : "damaged"))
         lines.append(
             "schema     version \(check.schema.version)" + (check.schema.missing.isEmpty ? "" : ", incomplete"))
@@ -67,6 +68,7 @@ struct CheckCommand: ParsableCommand {
             "record_count": count(rows?.recordCount),
             "tombstone_count": count(rows?.tombstoneCount), "damaged_count": count(rows?.damagedCount),
             "foreign_count": count(rows?.foreignCount), "fingerprint": text(rows?.fingerprint),
+            "invalid_count": count(rows?.invalidCount),
             "first_sync_unfinished": .boolean(check.isBulkLoading),
             "latest_stamp": text(rows.map { Timestamp.format($0.latest.milliseconds) }),
         ]
@@ -76,4 +78,7 @@ struct CheckCommand: ParsableCommand {
 extension FileCheck.Rows {
     /// `3 todos`, or `3 todos, 5 records`.
     var contents: String { todoCount.counted("todo") + (recordCount > 0 ? ", " + recordCount.counted("record") : "") }
+
+    /// `nil`: there is none.
+    var invalidTodos: String? { firstInvalid.map { "\(invalidCount.counted("invalid todo")); the first has the \($0)" } }
 }

@@ -116,6 +116,7 @@ struct ExportCommand: AsyncParsableCommand {
             if check.rows?.recordCount ?? 0 > 0 {
                 TerminalProgress.warn("The file also has records: see --collection.")
             }
+            if let invalid = check.rows?.invalidTodos { TerminalProgress.warn("The export may lack \(invalid).") }
             try begin(nil)
             try check.todos { try take(ByteBuffer(lines: $0, [])) }
         }
