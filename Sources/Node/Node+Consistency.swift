@@ -53,38 +53,45 @@ extension Node {
 
     /// Fetches all that the reachable replicas have stored by now, for at most 5 s. Returns the names of the replicas that
     /// are down, or whose data has not come by then. A node that has not met its cluster adds `Wait.unknownMembers`.
-    package func catchUp() async throws(NodeError) -> [String] {
+    ///
+    /// First this node takes over the writes by SQL to `collection`, and names itself if it cannot. Pass `nil` before a write
+    /// that takes over the edits of its own records.
+    package func catchUp(on collection: String?) async throws(NodeError) -> [String] {
         let store: Store = try servingStore
-        let hasEdits: Bool = try await awaitEdits(of: store)
-        guard !standsAlone else {
-            return (store.holdupsAlone.map(\.replica.name) + (hasEdits ? [] : [configuration.nodeName])).sorted()
+        var hasEdits: Bool = !store.hasUnadmittedEdits
+        if let collection {
+            hasEdits = try await awaitEdits(of: store) { () throws(StoreError) in
+                try await store.takeWaitingEdits(of: collection)
+            }
         }
+        let own: [String] = hasEdits ? [] : [configuration.nodeName]
+        guard !standsAlone else { return (store.holdupsAlone.map(\.replica.name) + own).sorted() }
         guard let driver else { throw NodeError(notReady: readiness) }
-        let end: Wait.End = await driver.wait(.caughtUp)
+        let end: Wait.End = await driver.wait(.caughtUpWithPeers)
         guard end.cause == .met || !end.notAsked.isEmpty else {
             throw NodeError(end.cause == .crowded ? StoreError.overloaded : StoreError.closed)
         }
-        return end.notAsked
+        return own + end.notAsked
     }
 
-    /// Waits up to 5 s until the records have what other programs have written so far. A full disk is no reason to
-    /// refuse, since a drop has to free it. The result is `false` then.
+    /// Gives `take` up to 5 s for what other programs have written so far, and returns its result. A full disk is no reason
+    /// to refuse, and gives `false`.
     @discardableResult
-    func awaitEdits(of store: Store) async throws(NodeError) -> Bool {
-        let failure: StoreError? = await withTaskGroup(of: StoreError?.self) { group in
-            group.addTask {
-                do throws(StoreError) { try await store.takeWaitingEdits() } catch { return error }
-                return nil
-            }
+    func awaitEdits(of store: Store, by take: @escaping @Sendable () async throws(StoreError) -> Bool)
+        async throws(NodeError) -> Bool
+    {
+        let result: Result<Bool, StoreError>? = await withTaskGroup(of: Result<Bool, StoreError>.self) { group in
+            group.addTask { do throws(StoreError) { return .success(try await take()) } catch { return .failure(error) } }
             group.addTask {
                 try? await Task.sleep(for: .seconds(5))
-                return .cancelled
+                return .failure(.cancelled)
             }
             defer { group.cancelAll() }
-            return await group.next() ?? nil
+            return await group.next()
         }
-        guard let failure, case let count = store.waitingEditCount, count > 0 else { return true }
-        if case .diskFull = failure { return false }
+        if case .success(let isDone) = result { return isDone }
+        guard case let count = store.waitingEditCount, count > 0 else { return true }
+        if case .failure(.diskFull) = result { return false }
         throw NodeError(.unavailable, "the node is still taking over about \(count) writes by SQL; try again later")
     }
 

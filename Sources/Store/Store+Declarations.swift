@@ -7,8 +7,10 @@ extension Store {
     package func declare(_ layouts: [CollectionLayout]) async throws(StoreError) {
         do throws(StoreError) {
             try await inParts { (core) throws(StoreError) in try core.prepareTables(for: layouts) }
-            // The new declarations may free the room that these edits lack.
-            do throws(StoreError) { try await takeWaitingEdits() } catch .diskFull {}
+            // A table whose edits find no room is changed later.
+            for name in try await chore({ $0.state.tables.changing(for: layouts) }) {
+                try await takeWaitingEdits(of: name)
+            }
             try await chore { (core) throws(StoreError) in try core.declare(layouts) }
         } catch {
             try? await chore { $0.abandonBuilds() }

@@ -23,8 +23,10 @@ extension Store {
 
     /// `nil`: there is no such record, or it has expired.
     package func record(_ key: RowKey) async throws(StoreError) -> EncodedRow? {
-        try await takeWaitingEdit(of: key)
-        let row = try await readers.read(.short) { (reader) throws(StoreError) in try reader.record(key) }
+        let isTaken: Bool = try await takeWaitingEdit(of: key)
+        let row = try await readers.read(.short) { [nodeID] (reader) throws(StoreError) in
+            isTaken ? try reader.record(key) : try reader.editedRecord(key, origin: nodeID)
+        }
         return row?.record?.isAlive(at: wallMilliseconds) == true ? row : nil
     }
 

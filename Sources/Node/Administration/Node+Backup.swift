@@ -89,6 +89,11 @@ extension Node {
         }
     }
 
+    /// See `Store.takeWaitingEdits(of:)`.
+    package func takeWaitingEdits(of collection: String) async throws(StoreError) -> Bool {
+        try await openedStore.takeWaitingEdits(of: collection)
+    }
+
     /// See `Store.items`.
     package func items(of source: ItemSource, after last: RowKey?, maxBytes: Int) async throws(StoreError) -> [Item] {
         try await openedStore.items(of: source, after: last, maxBytes: maxBytes)

@@ -35,7 +35,8 @@ extension Node {
     ///
     /// - Throws: ``NodeError/Code/refused`` if no node has taken the data. This one stays a member then.
     public func leave() async throws(NodeError) {
-        try await awaitEdits(of: servingStore)
+        let store: Store = try servingStore
+        try await awaitEdits(of: store) { () throws(StoreError) in try await store.takeWaitingEdits() }
         guard let driver else { throw .noHeir }
         switch await driver.retire() {
         case nil: throw interruption

@@ -32,7 +32,7 @@ extension Node {
                 full.append(index)
             }
             guard !full.isEmpty else { break }
-            let absent: [String] = try await catchUp()
+            let absent: [String] = try await catchUp(on: nil)
             guard absent.isEmpty else {
                 for index in full {
                     guard case .rejected(let rejection) = outcomes[index], rejection.cause == .tooManyEntries else {

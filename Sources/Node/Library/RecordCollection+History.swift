@@ -84,7 +84,7 @@ extension RecordCollection {
     private func undo(_ id: String, _ target: Node.UndoTarget, _ concern: Node.WriteConcern?) async throws(NodeError)
         -> Record?
     {
-        _ = try await node.catchUp()
+        _ = try await node.catchUp(on: shape.rules.declaration.name)
         guard let undo = try await node.planUndo(of: shape.rules.key(id), to: target, by: shape.rules).plan else {
             return nil
         }

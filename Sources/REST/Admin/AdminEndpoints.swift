@@ -60,7 +60,10 @@ struct AdminEndpoints: Sendable {
         let lease: DownloadSlot.Lease = try await exports.takeInTurn { client.isThere() && !parts.isStopping }
         // A reload may have narrowed the access meanwhile.
         if case .collection = source { _ = try arguments.readableCollection(of: node) }
-        let doubt: String? = source == .rescued ? nil : await node.doubt
+        var doubt: String? = source == .rescued ? nil : await node.doubt
+        if case .collection(let name) = source, try await !node.takeWaitingEdits(of: name) {
+            doubt = (doubt.map { $0 + ", and " } ?? "") + "the node could not take over some writes by SQL yet"
+        }
         let layouts: [CollectionLayout] = node.declarations.collections.map(\.layout)
         let first: [Item] = try await node.items(of: source, after: nil, maxBytes: DownloadSlot.pieceBytes)
         let body = ResponseBody { writer in

@@ -21,7 +21,7 @@ struct DropEndpoint: Sendable {
             try caller.demand([.read], to: collection)
             try caller.demand([.delete], to: collection)
         }
-        let notAsked: [String] = arguments.body.string("after") == nil ? try await node.catchUp() : []
+        let notAsked: [String] = arguments.body.string("after") == nil ? try await node.catchUp(on: nil) : []
         let (count, next): (Int, String?) = try await node.drop(
             name, after: arguments.body.string("after"), isDryRun: arguments.body.boolean("dry_run") == true)
         let doubt: String? = await node.doubt

@@ -57,7 +57,7 @@ final class ImportEndpoints: Sendable {
                 for index in writes.indices { writes[index].uniqueKey = nil }
             }
             let hasCounters: Bool = !writes.isEmpty && !rules.declaration.layout.counters.isEmpty
-            let notAsked: [String] = hasCounters ? try await catchUp(for: arguments) : []
+            let notAsked: [String] = hasCounters ? try await catchUp(on: rules.declaration.name, for: arguments) : []
             if !notAsked.isEmpty, arguments.body.boolean("force") != true {
                 // The totals are compared with those of the record that has the key.
                 for index in writes.indices where writes[index].uniqueKey?.selectsRecord == true {
@@ -95,13 +95,13 @@ final class ImportEndpoints: Sendable {
     }
 
     /// Catches up once for the requests of one import. Later comparisons would wait for its own rows to spread.
-    private func catchUp(for arguments: Arguments) async throws -> [String] {
-        guard let run = arguments.text(Operation.Parameter.importRun.name) else { return try await node.catchUp() }
+    private func catchUp(on collection: String, for arguments: Arguments) async throws -> [String] {
+        guard let run = arguments.text(Operation.Parameter.importRun.name).map({ "\(collection)/\($0)" }) else { return try await node.catchUp(on: collection) }
         let notAsked: [String]
         if let last = caughtUp.value, last.run == run, last.at.duration(to: .now) < .seconds(10) {
             notAsked = last.notAsked
         } else {
-            notAsked = try await node.catchUp()
+            notAsked = try await node.catchUp(on: collection)
         }
         caughtUp.update { $0 = (run, .now, notAsked) }
         return notAsked

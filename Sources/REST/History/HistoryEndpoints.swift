@@ -123,7 +123,7 @@ struct HistoryEndpoints: Sendable {
         if asked.isLimited(in: [.update, .delete]) { try resource.count(writes: 1, of: arguments) }
         let target: Node.UndoTarget =
             try arguments.body.string("version").map(Node.UndoTarget.version) ?? .time(time(in: arguments.body))
-        _ = try await node.catchUp()
+        _ = try await node.catchUp(on: key.collection)
         let rights: Rights = try await admit(arguments.caller, to: key, of: resource)
         let (past, undo): (PastRecord, WritePlan?) = try await node.planUndo(of: key, to: target, by: resource.rules)
         if past.then == nil, past.now == nil {
@@ -223,7 +223,7 @@ struct HistoryEndpoints: Sendable {
         let rules: RecordRules = try resource(named: arguments.text("collection"), for: arguments.caller).rules
         try arguments.caller.demand(Rights.Verb.allCases, to: rules.declaration)
         let time: Int64 = try time(in: arguments.body)
-        let notAsked: [String] = arguments.body.string("after") == nil ? try await node.catchUp() : []
+        let notAsked: [String] = arguments.body.string("after") == nil ? try await node.catchUp(on: rules.declaration.name) : []
         let (changes, next) = try await node.undo(
             rules, to: time, after: arguments.body.string("after"), isDryRun: arguments.body.boolean("dry_run") == true)
         return .json(
@@ -240,7 +240,7 @@ struct HistoryEndpoints: Sendable {
         try arguments.caller.demand(Rights.Verb.allCases, to: rules.declaration)
         let (id, after): (String?, String?) = (arguments.body.string("id"), arguments.body.string("after"))
         let isDryRun: Bool = arguments.body.boolean("dry_run") == true
-        let notAsked: JSONValue? = JSONValue.notAsked(id != nil || after == nil ? try await node.catchUp() : [])
+        let notAsked: JSONValue? = JSONValue.notAsked(id != nil || after == nil ? try await node.catchUp(on: rules.declaration.name) : [])
         if let id {
             guard try await node.compact(id, by: rules, isDryRun: isDryRun) else { throw Problem.noSuchRecord }
             return .json(.ok, .object(ifAny: ["ids": .array([.string(id)]), "not_asked": notAsked]))

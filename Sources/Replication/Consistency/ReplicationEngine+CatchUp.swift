@@ -12,9 +12,9 @@ extension ReplicationEngine {
         return earliest
     }
 
-    func endOfCatchUp(since began: EngineInstant) -> Wait.End {
+    func endOfCatchUp(since began: EngineInstant, hasEdits: Bool) -> Wait.End {
         var known: [String] = otherReplicas.filter { !hasWalked(with: $0.nodeID, since: began) }.map(\.name)
-        if !edits.covers(began) { known.append(gc.keeper.local?.name ?? "\(own.id.origin)") }
+        if !hasEdits { known.append(gc.keeper.local?.name ?? "\(own.id.origin)") }
         let names: [String] = Set(known).sorted() + (knowsCluster ? [] : [Wait.unknownMembers])
         var end: Wait.End = Wait.End(names.isEmpty ? .met : .timedOut)
         end.notAsked = names
@@ -24,7 +24,7 @@ extension ReplicationEngine {
     /// Begins the walks that the waits lack. One walk serves all earlier waits. The peer with the oldest walk comes first,
     /// so new waits do not starve an old one.
     mutating func catchUp(with replicas: [NodeID], at now: EngineInstant) -> [Effect] {
-        guard uses(.catchUp), let last = waits.entries.last(where: { $0.wait == .caughtUp }) else { return [] }
+        guard uses(.catchUp), let last = waits.entries.last(where: { $0.wait.isCatchUp }) else { return [] }
         let open: [ReplicationPeer] = replicas.filter { !hasWalked(with: $0, since: last.began) }
             .sorted { walks.lastEnd(with: $0) < walks.lastEnd(with: $1) }.compactMap { table[$0] }
         return begin(request(.catchUp, with: open), at: now).map(Effect.walk)

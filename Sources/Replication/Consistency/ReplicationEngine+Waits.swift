@@ -32,7 +32,7 @@ extension ReplicationEngine {
         var lacking: [StreamID: UInt64] = [:]
         var unconfirmed: UInt64 = 0
         var asksForCopies: Bool = false
-        let isCatchingUp: Bool = waits.entries.contains { $0.wait == .caughtUp }
+        let isCatchingUp: Bool = waits.entries.contains { $0.wait.isCatchUp }
         let caughtUp: EngineInstant? = isCatchingUp ? caughtUpUntil(with: replicas, at: now) : nil
         let isRepetition: Bool = waits.nextAsk.map { $0 <= now } ?? false
         // The nodes whose word is missing, each with the oldest wait for it.
@@ -68,9 +68,10 @@ extension ReplicationEngine {
                     }
                 }
                 asksForCopies = asksForCopies || end == nil || count > 1
-            case .caughtUp:
-                let isMet: Bool = caughtUp.map { $0 >= entry.began } == true && edits.covers(entry.began)
-                end = isMet || isOverdue ? endOfCatchUp(since: entry.began) : nil
+            case .caughtUp, .caughtUpWithPeers:
+                let hasEdits: Bool = entry.wait == .caughtUpWithPeers || edits.covers(entry.began)
+                let isMet: Bool = caughtUp.map { $0 >= entry.began } == true && hasEdits
+                end = isMet || isOverdue ? endOfCatchUp(since: entry.began, hasEdits: hasEdits) : nil
             }
             if let end {
                 effects.append(.waitEnded(entry.id, end))

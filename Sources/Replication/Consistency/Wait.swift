@@ -21,6 +21,8 @@ package enum Wait: Hashable, Sendable {
     case replicas([WriteConcern], upTo: UInt64)
     /// This node has all that the reachable replicas have stored by now.
     case caughtUp
+    /// The same without this node's own edits, for a caller that takes over those of one collection itself.
+    case caughtUpWithPeers
 
     /// The result of a wait.
     package struct End: Hashable, Sendable {
@@ -48,6 +50,8 @@ package enum Wait: Hashable, Sendable {
     package static let unknownMembers: String = "unknown members"
     /// Most waits of one node.
     package static let maxCount: Int = 4_096
+
+    var isCatchUp: Bool { self == .caughtUp || self == .caughtUpWithPeers }
 
     var timeout: Duration { if case .token = self { .seconds(2) } else { .seconds(5) } }
 }

@@ -165,7 +165,7 @@ extension ReplicationEngine {
         let begun = walks.begin(request, streams, at: now)
         for peer in begun {
             let isWanted: Bool =
-                wantedComparisons.contains(peer.nodeID) || waits.entries.contains { $0.wait == .caughtUp }
+                wantedComparisons.contains(peer.nodeID) || waits.entries.contains { $0.wait.isCatchUp }
             let offered: Int64 = isWanted ? comparisons.wallMilliseconds(besides: peer.nodeID) : .min
             walks.update(peer.nodeID) {
                 $0.isComparison = isWanted

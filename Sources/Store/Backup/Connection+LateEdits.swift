@@ -21,7 +21,7 @@ extension Connection {
             try tables.tables[edit.key.collection]?.show(record, key: edit.key)
             return true
         }
-        while try tables.takeEdits(revert) {}
+        while try tables.takeEdits(revert) > 0 {}
     }
 
     /// The same for a backup of 0.4.0, unless somebody has edited the backup itself.

@@ -47,6 +47,8 @@ struct CollectionTables {
     var unindexed: Set<String> = []
     /// Whether the last `reconcile` has built an index on a large table.
     private(set) var hasIndexedLargeTable: Bool = false
+    /// The tables that keep their old fields, or stay without a declaration, until their edits and their change find room.
+    private(set) var postponed: Set<String> = []
     private var made: [Made] = []
     /// The tables that follow the records and are not stale, each with whether it has rowids.
     private var sound: [String: Bool] = [:]
@@ -155,9 +157,26 @@ struct CollectionTables {
 
     func lacksRowids(_ name: String) -> Bool { sound[name] == false }
 
-    /// Whether `reconcile` will leave all tables and triggers alone. Only then can edits wait in them.
-    var willStay: Bool {
-        made.allSatisfy { each in each.notesCounters && declared.contains { $0.name == each.name && fits($0) } }
+    /// The tables that `reconcile` would drop or change, or give other triggers, for these declarations.
+    func changing(for layouts: [CollectionLayout]) -> [String] {
+        made.filter { each in !each.notesCounters || !layouts.contains { $0.name == each.name && fits($0) } }.map(\.name)
+    }
+
+    /// Chooses the `postponed` tables. Returns the other changing ones, in which no edit can wait. Call this between `open`
+    /// and `reconcile`. `isFull`: the last room is kept for deletes. `savesRoom`: a try with all edits has found no room.
+    mutating func postponeChanges(isFull: Bool, savesRoom: Bool, _ connection: borrowing Connection) throws(StoreError)
+        -> [String]
+    {
+        let names: [String] = changing(for: declared)
+        let earlier: Set<String> = exchange(&postponed, with: [])
+        for each in made where names.contains(each.name) && each.notesCounters && tables[each.name] != nil {
+            let waits: Bool =
+                try !log.isEmpty() && EditLog.hasTimes(of: each.name, connection)
+                ? isFull || savesRoom || earlier.contains(each.name)
+                : isFull && sound[each.name] != nil && declared.contains { $0.name == each.name }
+            if waits { postponed.insert(each.name) }
+        }
+        return names.filter { !postponed.contains($0) }
     }
 
     /// Whether a sound table has the layout's columns.
@@ -248,34 +267,36 @@ struct CollectionTables {
     }
 
     /// Sets the written rows aside that no record can stand for, and returns their number. Call this after `open`.
-    /// `inPart`: only among those of the next `takeEdits`.
-    func setInvalidRowsAside(inPart: Bool, _ connection: borrowing Connection) throws(StoreError) -> Int {
+    /// `edits`: a query for the entries of `EditLog` to look at.
+    func setInvalidRowsAside(among edits: String, _ connection: borrowing Connection) throws(StoreError) -> Int {
         let isEdited: Bool = try !log.isEmpty()
-        let edits: String = inPart ? "(\(EditLog.nextPart))" : "acs_edits"
         var count: Int = 0
         for each in made where tables[each.name] != nil && (isEdited || !each.hasTriggers.times) {
             // Release 0.3.0, which noted no times, left such rows in the table.
             let ids: String =
                 each.hasTriggers.times
-                ? "SELECT DISTINCT record_id FROM \(edits) WHERE collection = '\(each.name)'"
+                ? "SELECT DISTINCT record_id FROM (\(edits)) WHERE collection = '\(each.name)'"
                 : "SELECT id FROM \"\(each.name)\""
             count += try AsideTables.moveInvalidRows(of: each.name, among: ids, connection)
         }
         return count
     }
 
-    /// Hands over the rows of the oldest edits, until `take` returns `false`. Returns whether further edits wait.
-    func takeEdits(_ take: (Edit) throws(StoreError) -> Bool) throws(StoreError) -> Bool {
+    /// Hands over the rows of the oldest edits, of one collection or of all, until `take` returns `false`. Returns the
+    /// number of entries that have left the log.
+    func takeEdits(of collection: String? = nil, _ take: (Edit) throws(StoreError) -> Bool) throws(StoreError) -> Int {
+        var count: Int = 0
         var (last, seen): (EditLog.Entry?, Set<RowKey>) = (nil, [])
-        for entry in try log.oldest() {
+        for entry in try log.oldest(of: collection) {
             last = entry
+            count += 1
             guard let key = entry.id.flatMap({ RowKey(collection: entry.collection, id: $0) }),
                 seen.insert(key).inserted, let edit = try takeEdit(of: key)
             else { continue }
             guard try take(edit) else { break }
         }
-        try log.remove(through: last)
-        return try !log.isEmpty()
+        try log.remove(through: last, of: collection)
+        return count
     }
 
     /// A row that an altered table lacks was deleted only if a trigger says so.
@@ -305,7 +326,7 @@ struct CollectionTables {
         var (theirs, creates): ([ForeignSchema.Object], [String]) = ([], [])
         try TableBuild.dropTables(besides: builds.values, connection)
         for layout in renewing where try isPrepared(layout, connection) { sound[layout.name] = nil }
-        for each in made {
+        for each in made where !postponed.contains(each.name) {
             let layout = declared.first { $0.name == each.name }
             if let layout, fits(layout), each.notesCounters, each.hasCheckView == withViews { continue }
             if let layout, !fits(layout) { try addColumns(of: layout, connection) }
@@ -333,7 +354,7 @@ struct CollectionTables {
             try make(layout, connection)
             if tables[layout.name] != nil { creates += try connection.dropTriggers(of: layout, withView: withViews) }
         }
-        let served: [CollectionLayout] = declared.filter { tables[$0.name] != nil }
+        let served: [CollectionLayout] = declared.filter { tables[$0.name] != nil && !postponed.contains($0.name) }
         let wereUnindexed: Set<String> = unindexed
         creates += try dueIndexes(of: served, savesRoom: savesRoom, connection)
         changes.unindexed = unindexed.subtracting(wereUnindexed)

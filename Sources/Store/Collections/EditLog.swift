@@ -14,8 +14,6 @@ final class EditLog {
         let id: String?
     }
 
-    /// The oldest entries: some tens of milliseconds of work.
-    static let nextPart: String = "SELECT rowid, collection, record_id FROM acs_edits ORDER BY rowid LIMIT 1024"
     /// Has a row if a write to the collection ?1 and the id ?2 waits to be taken over.
     static let ofRow: String = "SELECT 1 FROM acs_times WHERE collection = ?1 AND record_id = ?2"
 
@@ -30,12 +28,12 @@ final class EditLog {
     private let span: Statement
 
     init(on connection: borrowing Connection) throws(StoreError) {
-        part = try Statement(Self.nextPart, on: connection)
-        delete = try Statement("DELETE FROM acs_edits WHERE rowid <= ?1", on: connection)
+        part = try Statement(Self.nextPart(of: nil), on: connection)
+        delete = try Statement("DELETE FROM acs_edits WHERE rowid <= ?1 AND (?2 ISNULL OR collection IN (?2, ''))", on: connection)
         insertBlank = try Statement(
-            "INSERT INTO acs_edits (rowid, collection, record_id) VALUES (?1, '', '')", on: connection)
+            "INSERT INTO acs_edits (rowid, collection, record_id) SELECT min(rowid) - 1, '', '' FROM acs_edits", on: connection)
         extent = try Statement(
-            "SELECT (SELECT max(rowid) FROM acs_edits) - (SELECT min(rowid) FROM acs_edits) + 1", on: connection)
+            "SELECT (SELECT min(rowid) FROM acs_edits), (SELECT max(rowid) + 1 FROM acs_edits)", on: connection)
         times = try EditTimes(on: connection)
         findTimes = try Statement(Self.ofRow, on: connection)
         deleteTimes = try Statement("DELETE FROM acs_times WHERE collection = ?1 AND record_id = ?2", on: connection)
@@ -43,6 +41,22 @@ final class EditLog {
             "DELETE FROM acs_times WHERE collection IN (SELECT name FROM acs_tables)", on: connection)
         span = try Statement(
             "SELECT (SELECT max(rowid) FROM acs_times) - (SELECT min(rowid) FROM acs_times)", on: connection)
+    }
+
+    /// The oldest entries, of one collection or of all: some tens of milliseconds of work.
+    static func nextPart(of collection: String?) -> String {
+        let condition: String = collection.map { "WHERE collection = \($0.literalForSQL)" } ?? ""
+        return "SELECT rowid, collection, record_id FROM acs_edits \(condition) ORDER BY rowid LIMIT 1024"
+    }
+
+    /// The entries of one collection, noticed or not. Scans the whole log.
+    static func length(of collection: String, _ connection: borrowing Connection) throws(StoreError) -> Int {
+        Int(try connection.integer("SELECT count(*) FROM acs_edits WHERE collection = \(collection.literalForSQL)"))
+    }
+
+    /// Whether a write to the collection waits, and has a time.
+    static func hasTimes(of collection: String, _ connection: borrowing Connection) throws(StoreError) -> Bool {
+        try Statement("SELECT 1 FROM acs_times WHERE collection = ?1", on: connection).run(collection)
     }
 
     /// Whether a node has stopped in the middle of the edits. Release 0.5.0 left no blank entry, only a gap.
@@ -73,18 +87,24 @@ final class EditLog {
         return try span.step() ? Int(Int32(clamping: span.integer(0))) + 1 : 1
     }
 
-    /// At least the number of entries, without a scan.
-    func length() throws(StoreError) -> Int {
+    /// The rowids that the entries lie in, found without a scan. `nil`: there is no entry.
+    func rowids() throws(StoreError) -> Range<Int>? {
         defer { extent.reset() }
-        return try extent.step() ? Int(Int32(clamping: extent.integer(0))) : 0
+        guard try extent.step(), !extent.isNull(0) else { return nil }
+        return Int(Int32(clamping: extent.integer(0)))..<Int(Int32(clamping: extent.integer(1)))
     }
 
     /// See `nextPart`.
-    func oldest() throws(StoreError) -> [Entry] {
-        defer { part.reset() }
+    func oldest(of collection: String?) throws(StoreError) -> [Entry] {
+        guard let collection else { return try entries(in: part) }
+        return try entries(in: try Statement(Self.nextPart(of: collection), beside: part))
+    }
+
+    private func entries(in select: borrowing Statement) throws(StoreError) -> [Entry] {
+        defer { select.reset() }
         var entries: [Entry] = []
-        while try part.step() {
-            entries.append(Entry(number: part.integer(0), collection: part.text(1), id: part.validText(2)))
+        while try select.step() {
+            entries.append(Entry(number: select.integer(0), collection: select.text(1), id: select.validText(2)))
         }
         return entries
     }
@@ -98,8 +118,9 @@ final class EditLog {
         return found
     }
 
-    func remove(through entry: Entry?) throws(StoreError) {
-        if let entry { try delete.run(entry.number) }
-        if try isEmpty() { try clearTimes.run() } else if let entry { try insertBlank.run(entry.number) }
+    /// Removes the first entries of a result of `oldest`.
+    func remove(through entry: Entry?, of collection: String?) throws(StoreError) {
+        if let entry { try delete.run(entry.number, collection) }
+        if try isEmpty() { try clearTimes.run() } else if entry != nil { try insertBlank.run() }
     }
 }

@@ -2,7 +2,8 @@
 struct TableWork: Equatable, Sendable {
     /// See `Store.waitingEditCount`.
     var editCount: Int = 0
-    /// By how much this process has shortened `EditLog.length`. Rowids cannot mark a place, since `VACUUM` may change them.
+    /// How far this process has advanced the start of `EditLog.rowids`. A rowid cannot mark a place,
+    /// since `VACUUM` may change them.
     var takenLength: Int = 0
     /// Other programs have written to the tables of collections while records were not admitted.
     var hasUnadmittedEdits: Bool = false

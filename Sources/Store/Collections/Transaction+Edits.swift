@@ -13,32 +13,52 @@ extension Transaction {
         state.tableWork.hasUnadmittedEdits = !areAdmitted && count > 0
     }
 
-    /// Takes over one part of the edits that wait.
-    mutating func takeNextEdits() throws(StoreError) {
-        changes.outside.invalidIDs += try state.tables.setInvalidRowsAside(inPart: true, database.connection)
+    /// Takes over one part of the edits that wait, of one collection or of all. Returns the number of their entries.
+    @discardableResult
+    mutating func takeNextEdits(of collection: String? = nil) throws(StoreError) -> Int {
+        changes.outside.invalidIDs += try state.tables.setInvalidRowsAside(
+            among: EditLog.nextPart(of: collection), database.connection)
         if changes.outside.invalidIDs > 0 { changes.asideTables = try AsideTables.names(database.connection) }
-        try takeEdits(inPart: true, until: context.queue.beginPart())
+        let count: Int = try takeEdits(of: collection, inPart: true, until: context.queue.beginPart())
         try countEdits(areAdmitted: true)
+        // Only deletes may use the last room.
+        if isShortOfRoom, changes.outside.takenOver + changes.outside.edited > 0 { throw .diskFull(path: path) }
+        return count
     }
 
-    /// Takes over all edits, or only the oldest ones.
-    mutating func takeEdits(inPart: Bool = false, until isOver: () -> Bool = { false }) throws(StoreError) {
+    /// Takes over all edits, or only the oldest ones. Returns the number of their entries.
+    @discardableResult
+    mutating func takeEdits(of collection: String? = nil, inPart: Bool = false, until isOver: () -> Bool = { false })
+        throws(StoreError) -> Int
+    {
         let wall: WallReading = context.wallForEdits
         var bytes: Int = 0
         func takeOne(_ edit: CollectionTables.Edit) throws(StoreError) -> Bool {
             bytes += try take(edit, at: wall, broadcasts: bytes <= 2 * Self.editPartBytes)
             return !inPart || bytes < min(Self.editPartBytes, bytesForLog) && !isOver()
         }
-        let length: Int = try state.tables.log.length()
-        while try state.tables.takeEdits(takeOne), !inPart {}
-        state.tableWork.takenLength += try length - state.tables.log.length()
+        let before: Range<Int>? = try state.tables.log.rowids()
+        var count: Int = 0
+        while case let part = try state.tables.takeEdits(of: collection, takeOne), part > 0 {
+            count += part
+            if inPart { break }
+        }
+        if let before {
+            state.tableWork.takenLength += (try state.tables.log.rowids()?.lowerBound ?? before.upperBound) - before.lowerBound
+        }
         state.tableWork.hasUnadmittedEdits = false
+        return count
+    }
+
+    /// Whether another program has written the row, and its record does not have that yet.
+    func hasWaitingEdit(of key: RowKey) throws(StoreError) -> Bool {
+        guard state.tableWork.editCount > 0, key.kind == .record else { return false }
+        return try state.tables.log.has(key.id, in: key.collection)
     }
 
     /// Takes over a waiting edit of one row. Call this before reading a record in order to change it.
     mutating func takeEdit(of key: RowKey) throws(StoreError) {
-        guard state.tableWork.editCount > 0, context.configuration.takesEditFirst, key.kind == .record,
-            try state.tables.log.has(key.id, in: key.collection),
+        guard state.tableWork.editCount > 0, context.configuration.takesEditFirst, try hasWaitingEdit(of: key),
             let edit = try state.tables.takeEdit(of: key)
         else { return }
         _ = try take(edit, at: context.wallForEdits, broadcasts: true)

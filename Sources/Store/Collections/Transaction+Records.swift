@@ -11,7 +11,10 @@ extension Transaction: RecordWriter {
         -> [RecordOutcome]
     {
         guard admits(asked.wireVersion) else { throw .recordsNotAdmitted }
-        for index in asked.indices { try takeEdit(of: asked[index].key) }
+        // A dry run must not use the last room.
+        if state.tableWork.editCount > 0, mode != .dryRun || !isShortOfRoom {
+            for index in asked.indices { try takeEdit(of: asked[index].key) }
+        }
         let writes: [RecordWrite] = try addingKeyCandidates(to: asked, mode: mode)
         guard mode == .separate else {
             let plan: RecordPlan<StoredRow> = try plan(writes, mode: mode)

@@ -16,7 +16,8 @@ extension Transaction {
     }
 
     var hasBuilds: Bool {
-        !state.search.areComplete || !replaced.isEmpty || !state.tableWork.hasUnadmittedEdits && !outdated.isEmpty
+        !state.search.areComplete || !replaced.isEmpty
+            || !state.tableWork.hasUnadmittedEdits && !(outdated.isEmpty && state.tables.postponed.isEmpty)
     }
 
     /// Makes the tables those of these collections. Throws `nameTaken`.
@@ -43,10 +44,7 @@ extension Transaction {
         try state.tables.open(database.connection)
         try state.search.open(keeping: searched, database.connection)
         let isAdmitted: Bool = admitsRecords
-        let mayWait: Bool = state.tables.willStay
-        changes.outside.invalidIDs += try state.tables.setInvalidRowsAside(
-            inPart: isAdmitted && mayWait, database.connection)
-        if isAdmitted, !mayWait || !isShortOfRoom { try takeEdits(inPart: mayWait) }
+        try takeEditsBeforeChanges(areAdmitted: isAdmitted)
         let renewed: [CollectionLayout] = try state.tables.log.isEmpty() ? outdated : []
         changes.outside += try state.tables.reconcile(
             renewing: renewed, withViews: state.wantsCheckViews, savesRoom: options.savesRoom, database.connection)
@@ -56,16 +54,37 @@ extension Transaction {
         changes.asideTables = try AsideTables.names(database.connection)
     }
 
+    /// Takes over all edits of the tables that change now, and the first part of the others.
+    private mutating func takeEditsBeforeChanges(areAdmitted: Bool) throws(StoreError) {
+        let changing: [String] = try state.tables.postponeChanges(
+            isFull: room?.admitsMerges == false, savesRoom: options.savesRoom, database.connection)
+        if !changing.isEmpty || !areAdmitted {
+            let names: String = changing.map(\.literalForSQL).joined(separator: ", ")
+            changes.outside.invalidIDs += try state.tables.setInvalidRowsAside(
+                among: "SELECT * FROM acs_edits" + (areAdmitted ? " WHERE collection IN (\(names))" : ""),
+                database.connection)
+        }
+        guard areAdmitted else { return }
+        for name in changing where try takeEdits(of: name) > 0 && !options.savesRoom {
+            if try database.room()?.admitsMerges == false { throw .diskFull(path: path) }
+        }
+        guard !isShortOfRoom else { return }
+        changes.outside.invalidIDs += try state.tables.setInvalidRowsAside(
+            among: EditLog.nextPart(of: nil), database.connection)
+        try takeEdits(inPart: true)
+    }
+
     /// Does one part of `TableWork`.
     mutating func advanceTables() throws(StoreError) {
         guard state.tableWork.editCount == 0 else {
             try takeNextEdits()
-            // Only deletes may use the last room.
-            if isShortOfRoom, changes.outside.takenOver + changes.outside.edited > 0 { throw .diskFull(path: path) }
             return
         }
         guard !state.tables.isPreparing else { return }
-        if !replaced.isEmpty {
+        if !state.tables.postponed.isEmpty, !state.tableWork.hasUnadmittedEdits {
+            guard room?.admitsMerges != false else { throw .diskFull(path: path) }
+            return try reconcileCollections()
+        } else if !replaced.isEmpty {
             try build(replaced)
             // Lists need this table, so it may take as much room as clients.
             if try database.room()?.admitsWrites != false { return }

@@ -4,12 +4,22 @@ extension WriterCore {
     /// will have it.
     func markEdits() throws(StoreError) -> Int {
         try takeOutsideChanges()
-        return try state.tableWork.takenLength + (state.tableWork.editCount > 0 ? state.tables.log.length() : 0)
+        return try state.tableWork.takenLength + (state.tableWork.editCount > 0 ? state.tables.log.rowids()?.count ?? 0 : 0)
     }
 
     /// Takes over a part of the edits before a result of `markEdits`. Returns whether more of them wait.
     func takeEdits(before mark: Int) throws(StoreError) -> Bool {
         if state.tableWork.hasEdits(before: mark) { try advanceTables() }
         return state.tableWork.hasEdits(before: mark)
+    }
+
+    /// Takes over a part of one collection's edits, and returns the number of their entries.
+    func takeEdits(of collection: String) throws(StoreError) -> Int {
+        try takeOutsideChanges()
+        guard state.tableWork.editCount > 0 else { return 0 }
+        defer { saveTreeIfDue() }
+        return try transact(Transaction.Options(isPatient: true)) { (transaction) throws(StoreError) in
+            try transaction.takeNextEdits(of: collection)
+        }
     }
 }

@@ -2,11 +2,16 @@ package import ACSReplication
 
 /// The removal of a collection, declared or not, from the cluster.
 extension Store {
-    /// The records that a drop would delete, also those that have expired.
+    /// The records that a drop would delete, also those that have expired, and rows whose edits wait.
     package func recordCount(of collection: String) async throws(StoreError) -> Int {
         let caller: ListCaller = ListCaller.current ?? ListCaller(isPatient: true)
         let result: Result<Int, StoreError> = await readers.list(for: caller, budget: QueryBudget.nothing) {
             (reader) throws(StoreError) in
+            if try EditLog.hasTimes(of: collection, reader.connection),
+                let table = try reader.connection.layout(of: collection)
+            {
+                return Int(try reader.connection.integer("SELECT count(*) FROM \(table.quoted)"))
+            }
             let count: Statement = try Statement(RecordTable.countOfCollection, on: reader.connection)
             try count.bind(collection, at: 1)
             return try count.step() ? Int(count.integer(0)) : 0

@@ -117,6 +117,13 @@ package struct FileCheck: Sendable {
         }
     }
 
+    /// Whether other programs have written to the collection's table, and `records` lacks that.
+    package func hasWaitingEdits(in collection: String) throws(StoreError) -> Bool {
+        let connection = try Self.open(path)
+        guard try connection.kind(of: "acs_edits") == "table" else { return false }
+        return try EditLog.length(of: collection, connection) > 0
+    }
+
     /// Opens a snapshot of a node's file.
     static func open(_ path: String) throws(StoreError) -> Connection {
         var status = stat()

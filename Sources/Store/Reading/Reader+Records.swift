@@ -15,11 +15,6 @@ extension Reader {
         if version != tablesVersion { (sources, tablesVersion) = ([:], version) }
     }
 
-    /// Whether another program has written the row, and its record does not have that yet.
-    func hasWaitingEdit(of key: RowKey) throws(StoreError) -> Bool {
-        try prepared(EditLog.ofRow).statement.run(key.collection, key.id)
-    }
-
     /// Throws `cancelled` when SQLite has worked for longer than `timeLimit`.
     func page(_ query: RecordQuery, timeLimit: Duration) throws(StoreError) -> RecordQuery.Page {
         let keys = query.sortKeys

@@ -13,7 +13,7 @@ final class EditTimes {
         fileprivate(set) var starts: [Int: Start] = [:]
         /// Whether the last write was a delete.
         fileprivate(set) var isGone: Bool = false
-        fileprivate var last: Int64?
+        fileprivate(set) var last: Int64?
 
         /// When the column got its value.
         func of(column: Int) -> Int64? { updated[column] ?? inserted ?? last }

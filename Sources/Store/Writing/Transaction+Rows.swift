@@ -43,6 +43,9 @@ extension Transaction {
             state.recordVersion = max(state.recordVersion, record.wireVersion)
             try takeEdits()
         }
+        if room?.admitsMerges == false, !encoded.header.isDeleted, try hasWaitingEdit(of: encoded.key) {
+            return .lacksRoom
+        }
         try takeEdit(of: encoded.key)
         let (header, storage): (RowHeader, any RowStorage) = (
             encoded.header, database.rows.storage(of: encoded.key.kind)

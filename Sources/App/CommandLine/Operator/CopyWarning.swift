@@ -11,7 +11,7 @@ struct CopyWarning {
     static let exit = ExitCode(3)
     /// The sentence for the help of these commands.
     static let help =
-        "3 if the result may lack writes, since the node was not synced or reached none of the other replicas"
+        "3 if the result may lack writes, since the node was not synced, reached none of the other replicas, or had yet to take over writes by SQL"
 
     private let text: String
 

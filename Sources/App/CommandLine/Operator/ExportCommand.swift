@@ -120,7 +120,9 @@ struct ExportCommand: AsyncParsableCommand {
             try begin(nil)
             try check.todos { try take(ByteBuffer(lines: $0, [])) }
         }
-        if check.isTakingEdits { return "the node was still taking over writes by SQL" }
+        if let collection, try check.hasWaitingEdits(in: collection) {
+            return "the node was still taking over writes by SQL"
+        }
         return check.isBulkLoading ? "the node had not finished its first sync" : check.label?.doubt
     }
 
