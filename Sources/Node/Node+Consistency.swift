@@ -81,7 +81,9 @@ extension Node {
         async throws(NodeError) -> Bool
     {
         let result: Result<Bool, StoreError>? = await withTaskGroup(of: Result<Bool, StoreError>.self) { group in
-            group.addTask { do throws(StoreError) { return .success(try await take()) } catch { return .failure(error) } }
+            group.addTask {
+                do throws(StoreError) { return .success(try await take()) } catch { return .failure(error) }
+            }
             group.addTask {
                 try? await Task.sleep(for: .seconds(5))
                 return .failure(.cancelled)

@@ -147,6 +147,11 @@ struct Upkeep: Sendable {
     /// Lets the store look once a second whether its disk hangs. Never waits for the disk.
     private func watchDisk() async {
         var (wasHanging, wasOversized) = (false, false)
+        if store.diskFault == .full {
+            logger.log(
+                .warning, "The disk is full: the node serves reads, and takes writes as soon as there is disk space",
+                [.path: store.path])
+        }
         while await SecondTick.next() {
             store.watchDisk()
             let (isHanging, isOversized) = (store.diskFault == .hanging, store.isLogOversized)

@@ -2,7 +2,7 @@
 package enum DiskFault: String, Hashable, Sendable, CaseIterable {
     /// A call to the disk has not returned for seconds. Writes fail at once until it does.
     case hanging
-    /// Only the reserve for deletes is left, or the last write found no space.
+    /// Only the reserve for deletes is left, or the start or the last write found no space.
     case full
     /// The last write failed: the files are read-only or gone, or the disk reports errors.
     case failing

@@ -13,6 +13,10 @@ extension Store {
     /// Why the disk takes no writes; `nil`: no fault is known. Read from memory.
     package var diskFault: DiskFault? { writer.queue.diskFault }
 
+    /// Whether the disk would take a client's ordinary write now. Read from memory. On an idle node it follows the free space
+    /// within about a second. A quota or a failing disk shows only in writes, so the next successful one ends that fault.
+    package var takesWrites: Bool { diskFault == nil }
+
     /// As of the last `repair`; `nil`: the disk does not tell its size. Read from memory.
     package var diskSpace: DiskSpace? { writer.queue.vitals.space.value }
 

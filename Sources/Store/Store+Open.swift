@@ -10,7 +10,13 @@ extension Store {
     package static func open(_ configuration: StoreConfiguration) throws(StoreError) -> Store {
         // A query of records may take seconds, and walks must not wait for it.
         let hasQueries: Bool = !configuration.collections.isEmpty || configuration.expectsCollections
-        let opened = try OpenedStore(configuration, readerCount: readerCount + (hasQueries ? 1 : 0))
+        let count: Int = readerCount + (hasQueries ? 1 : 0)
+        let opened: OpenedStore
+        do throws(StoreError) {
+            opened = try OpenedStore(configuration, readerCount: count)
+        } catch .diskFull(let path) where Ballast.release(of: path, in: configuration.files) {
+            opened = try OpenedStore(configuration, readerCount: count)
+        }
         opened.core.measureSpace()
         let (writer, pool): (Writer, ReaderPool)
         do throws(SystemThread.Refused) {

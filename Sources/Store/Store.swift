@@ -21,6 +21,7 @@ package final class Store: Sendable {
     /// See `DatabaseLock.crashTimes`.
     package let crashTimes: [Int64]
     private let files: any FileSystem
+    private let hasMembersOfOtherSeeds: Bool
     let wallClock: @Sendable () -> WallReading
     let rows: IndexedRows
     let writer: Writer
@@ -36,6 +37,7 @@ package final class Store: Sendable {
         (committed, rows) = (opened.committed, opened.rows)
         (files, wallClock) = (configuration.files, configuration.wallClock)
         crashTimes = opened.lock.crashTimes
+        hasMembersOfOtherSeeds = opened.hasMembersOfOtherSeeds
         queryNotes = QueryNotes(configuration)
         self.writer = writer
         self.readers = readers
@@ -96,9 +98,10 @@ package final class Store: Sendable {
     /// The cluster that this database belongs to. Read from memory.
     package var cluster: ClusterIdentity { rows.shared.cluster }
 
-    /// The members that were saved last, sorted by name. Rows with an unreadable address are left out.
+    /// The members that were saved last, for the start of a node, sorted by name. Rows with an unreadable address are left out.
     package func knownMembers() async throws(StoreError) -> [KnownMember] {
-        try await readers.read(.walk) { (reader) throws(StoreError) in try reader.knownMembers() }
+        guard !hasMembersOfOtherSeeds else { return [] }
+        return try await readers.read(.walk) { (reader) throws(StoreError) in try reader.knownMembers() }
     }
 
     /// Replaces the saved members.

@@ -15,7 +15,7 @@ INVALID = [
     ("created_at", "x'00'"),
     ("created_at", "'2026-02-31 00:00:00'"),
     ("completed", "2"),
-    ("completed", "'yes'"),
+    ("completed", "-1"),
     ("todo", "x'ff'"),
     ("todo", "CAST(x'ff' AS TEXT)"),
     ("todo", "printf('%.262145c', 'k')"),

@@ -42,6 +42,32 @@ static inline sqlite3_int64 acs_least_wal_bytes(sqlite3 *connection) {
     return frames == 0 ? 0 : 32 + frames * (24 + (page_bytes == 1 ? 65536 : page_bytes));
 }
 
+/// The usual methods follow those of the file: see `acs_share_exclusive_lock`.
+static inline int acs_lock_shared(sqlite3_file *file, int level) {
+    return file->pMethods[1].xLock(file, SQLITE_LOCK_SHARED);
+}
+
+static inline int acs_map_nothing(sqlite3_file *file, int region, int bytes, int extends, void volatile **memory) {
+    return SQLITE_IOERR_SHMMAP;
+}
+
+/// Makes a new connection of the system's VFS take a shared lock in place of any other, and keeps it from the file `-shm`.
+/// The VFS `unix-none` would do without locks, but its close would end the locks of the process's other connections.
+static inline void acs_share_exclusive_lock(sqlite3 *connection) {
+    static sqlite3_io_methods methods[2];
+    sqlite3_file *file = 0;
+    sqlite3_file_control(connection, "main", SQLITE_FCNTL_FILE_POINTER, &file);
+    sqlite3_mutex *mutex = sqlite3_mutex_alloc(SQLITE_MUTEX_STATIC_VFS3);
+    sqlite3_mutex_enter(mutex);
+    if (!methods[0].xLock) {
+        methods[0] = methods[1] = *file->pMethods;
+        methods[0].xLock = acs_lock_shared;
+        methods[0].xShmMap = acs_map_nothing;
+    }
+    sqlite3_mutex_leave(mutex);
+    file->pMethods = methods;
+}
+
 /// Returns the freed pages of a large cache to the system. Swift's Glibc module lacks this function.
 static inline void acs_trim_heap(void) { malloc_trim(0); }
 

@@ -96,7 +96,9 @@ final class ImportEndpoints: Sendable {
 
     /// Catches up once for the requests of one import. Later comparisons would wait for its own rows to spread.
     private func catchUp(on collection: String, for arguments: Arguments) async throws -> [String] {
-        guard let run = arguments.text(Operation.Parameter.importRun.name).map({ "\(collection)/\($0)" }) else { return try await node.catchUp(on: collection) }
+        guard let run = arguments.text(Operation.Parameter.importRun.name).map({ "\(collection)/\($0)" }) else {
+            return try await node.catchUp(on: collection)
+        }
         let notAsked: [String]
         if let last = caughtUp.value, last.run == run, last.at.duration(to: .now) < .seconds(10) {
             notAsked = last.notAsked

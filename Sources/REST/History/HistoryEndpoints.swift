@@ -223,7 +223,8 @@ struct HistoryEndpoints: Sendable {
         let rules: RecordRules = try resource(named: arguments.text("collection"), for: arguments.caller).rules
         try arguments.caller.demand(Rights.Verb.allCases, to: rules.declaration)
         let time: Int64 = try time(in: arguments.body)
-        let notAsked: [String] = arguments.body.string("after") == nil ? try await node.catchUp(on: rules.declaration.name) : []
+        let notAsked: [String] =
+            arguments.body.string("after") == nil ? try await node.catchUp(on: rules.declaration.name) : []
         let (changes, next) = try await node.undo(
             rules, to: time, after: arguments.body.string("after"), isDryRun: arguments.body.boolean("dry_run") == true)
         return .json(
@@ -240,7 +241,8 @@ struct HistoryEndpoints: Sendable {
         try arguments.caller.demand(Rights.Verb.allCases, to: rules.declaration)
         let (id, after): (String?, String?) = (arguments.body.string("id"), arguments.body.string("after"))
         let isDryRun: Bool = arguments.body.boolean("dry_run") == true
-        let notAsked: JSONValue? = JSONValue.notAsked(id != nil || after == nil ? try await node.catchUp(on: rules.declaration.name) : [])
+        let notAsked: JSONValue? = JSONValue.notAsked(
+            id != nil || after == nil ? try await node.catchUp(on: rules.declaration.name) : [])
         if let id {
             guard try await node.compact(id, by: rules, isDryRun: isDryRun) else { throw Problem.noSuchRecord }
             return .json(.ok, .object(ifAny: ["ids": .array([.string(id)]), "not_asked": notAsked]))

@@ -159,7 +159,8 @@ struct CollectionTables {
 
     /// The tables that `reconcile` would drop or change, or give other triggers, for these declarations.
     func changing(for layouts: [CollectionLayout]) -> [String] {
-        made.filter { each in !each.notesCounters || !layouts.contains { $0.name == each.name && fits($0) } }.map(\.name)
+        made.filter { each in !each.notesCounters || !layouts.contains { $0.name == each.name && fits($0) } }.map(
+            \.name)
     }
 
     /// Chooses the `postponed` tables. Returns the other changing ones, in which no edit can wait. Call this between `open`
@@ -170,8 +171,9 @@ struct CollectionTables {
         let names: [String] = changing(for: declared)
         let earlier: Set<String> = exchange(&postponed, with: [])
         for each in made where names.contains(each.name) && each.notesCounters && tables[each.name] != nil {
+            let hasEdits: Bool = try log.isEmpty() ? false : EditLog.hasTimes(of: each.name, connection)
             let waits: Bool =
-                try !log.isEmpty() && EditLog.hasTimes(of: each.name, connection)
+                hasEdits
                 ? isFull || savesRoom || earlier.contains(each.name)
                 : isFull && sound[each.name] != nil && declared.contains { $0.name == each.name }
             if waits { postponed.insert(each.name) }

@@ -29,9 +29,11 @@ final class EditLog {
 
     init(on connection: borrowing Connection) throws(StoreError) {
         part = try Statement(Self.nextPart(of: nil), on: connection)
-        delete = try Statement("DELETE FROM acs_edits WHERE rowid <= ?1 AND (?2 ISNULL OR collection IN (?2, ''))", on: connection)
+        delete = try Statement(
+            "DELETE FROM acs_edits WHERE rowid <= ?1 AND (?2 ISNULL OR collection IN (?2, ''))", on: connection)
         insertBlank = try Statement(
-            "INSERT INTO acs_edits (rowid, collection, record_id) SELECT min(rowid) - 1, '', '' FROM acs_edits", on: connection)
+            "INSERT INTO acs_edits (rowid, collection, record_id) SELECT min(rowid) - 1, '', '' FROM acs_edits",
+            on: connection)
         extent = try Statement(
             "SELECT (SELECT min(rowid) FROM acs_edits), (SELECT max(rowid) + 1 FROM acs_edits)", on: connection)
         times = try EditTimes(on: connection)

@@ -44,7 +44,8 @@ extension Transaction {
             if inPart { break }
         }
         if let before {
-            state.tableWork.takenLength += (try state.tables.log.rowids()?.lowerBound ?? before.upperBound) - before.lowerBound
+            state.tableWork.takenLength +=
+                (try state.tables.log.rowids()?.lowerBound ?? before.upperBound) - before.lowerBound
         }
         state.tableWork.hasUnadmittedEdits = false
         return count

@@ -4,7 +4,8 @@ extension WriterCore {
     /// will have it.
     func markEdits() throws(StoreError) -> Int {
         try takeOutsideChanges()
-        return try state.tableWork.takenLength + (state.tableWork.editCount > 0 ? state.tables.log.rowids()?.count ?? 0 : 0)
+        return try state.tableWork.takenLength
+            + (state.tableWork.editCount > 0 ? state.tables.log.rowids()?.count ?? 0 : 0)
     }
 
     /// Takes over a part of the edits before a result of `markEdits`. Returns whether more of them wait.

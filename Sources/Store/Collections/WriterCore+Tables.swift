@@ -13,6 +13,13 @@ extension WriterCore {
         if state.hasManyColumns { database.releaseMemory() }
     }
 
+    /// Stands in for `declareCollections` in a frozen store. The first transaction reconciles the tables.
+    func showCollectionsAsTheyAre() throws(StoreError) {
+        state.tableWork.editCount = try state.tables.log.count()
+        news.shared.tableWork.value = state.tableWork
+        news.shared.mistypedCounts = try database.connection.mistypedCounts()
+    }
+
     /// See `Store.declare`.
     func declare(_ layouts: [CollectionLayout]) throws(StoreError) {
         try takeOutsideChanges()

@@ -7,11 +7,11 @@ final class Inspection {
 
     /// `pause` follows each snapshot, and gets its duration.
     init(
-        path: String, vfsName: String? = nil, isImmutable: Bool = false,
+        path: String, vfsName: String? = nil, mode: Connection.Mode = .inspection(isImmutable: false),
         isCancelled: @escaping @Sendable () -> Bool = { false },
         pause: @escaping (Duration) throws(StoreError) -> Void = { _ in }
     ) throws(StoreError) {
-        connection = try Connection(path: path, mode: .inspection(isImmutable: isImmutable), vfsName: vfsName)
+        connection = try Connection(path: path, mode: mode, vfsName: vfsName)
         cancellation = Cancellation(everySteps: 2_000, isCancelled)
         self.pause = pause
         cancellation.watch(connection)

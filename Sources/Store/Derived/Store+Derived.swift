@@ -40,6 +40,8 @@ extension Store {
         foundBy find: @escaping @Sendable (Inspection) throws(StoreError) -> [DerivedPart]
     ) async throws(StoreError) -> Bool {
         let files: WatchedFiles = try await chore { $0.database.files }
+        // Nothing could be rebuilt, and the file may thaw under the connection.
+        guard !files.isFrozen else { return false }
         let isCancelled = AtomicFlag()
         let claims: AtomicCount = writer.queue.vitals.logClaims
         let isOver: @Sendable () -> Bool = { [before = claims.value] in isCancelled.isSet || claims.value != before }

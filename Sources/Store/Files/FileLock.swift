@@ -71,6 +71,7 @@ final class FileLock: DatabaseLock, @unchecked Sendable {
     private static func lock(_ path: String, database: String) throws(StoreError) -> Int32 {
         let descriptor = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0o600)
         guard descriptor >= 0 else {
+            if errno == ENOSPC || errno == EDQUOT { throw .diskFull(path: database) }
             throw .cannotOpen(path: database, reason: "\(path) cannot be created: \(systemMessage(errno))")
         }
         guard flock(descriptor, LOCK_EX | LOCK_NB) == 0 else {

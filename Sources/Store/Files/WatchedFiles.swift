@@ -17,17 +17,21 @@ final class WatchedFiles: Sendable {
 
     let path: String
     let system: any FileSystem
+    /// Whether the connections are `Connection.Mode.frozen`, since the start has found no room.
+    let isFrozen: Bool
     private let database: FileIdentity?
     private let isRemoved: @Sendable () -> Bool
     private let logs: [(path: String, identity: FileIdentity)]
 
     /// For a database that is open and was read. A log file that does not exist is not watched.
-    init(database path: String, in system: any FileSystem) {
+    init(database path: String, in system: any FileSystem, isFrozen: Bool = false) {
         self.path = path
         self.system = system
+        self.isFrozen = isFrozen
         database = system.identity(of: path)
         isRemoved = system.watchRemoval(of: path)
-        logs = Self.logSuffixes.compactMap { suffix in system.identity(of: path + suffix).map { (path + suffix, $0) } }
+        let used: [String] = !isFrozen ? Self.logSuffixes : system.size(of: path + "-wal") > 0 ? ["-wal"] : []
+        logs = used.compactMap { suffix in system.identity(of: path + suffix).map { (path + suffix, $0) } }
     }
 
     /// `nil`: all files are in their places. Takes a few microseconds.

@@ -8,7 +8,9 @@ extension Store {
     /// About `maxBytes` of the items after this key. Empty at the end. The first part of a collection waits for its
     /// edits: see `takeWaitingEdits(of:)`.
     package func items(of source: ItemSource, after last: RowKey?, maxBytes: Int) async throws(StoreError) -> [Item] {
-        if case .collection(let name) = source, last == nil, waitingEditCount > 0 { try await takeWaitingEdits(of: name) }
+        if case .collection(let name) = source, last == nil, waitingEditCount > 0 {
+            try await takeWaitingEdits(of: name)
+        }
         return try await readers.read(.list) { [time = wallMilliseconds] (reader) throws(StoreError) in
             try reader.connection.items(of: source, after: last, maxBytes: maxBytes, at: time)
         }

@@ -9,7 +9,7 @@ package struct DerivedCheck: Sendable {
     package init(after check: FileCheck) throws(StoreError) {
         guard check.integrityFaults.isEmpty else { return }
         let revision = FileRevision(of: check.path)
-        let inspection = try Inspection(path: check.path, isImmutable: FileCheck.open(check.path).isImmutable)
+        let inspection = try Inspection(path: check.path, mode: FileCheck.open(check.path).mode)
         var parts: [DerivedPart] = try PageCheck(inspection.connection).parts
         for kind in DerivedKind.allCases {
             if parts.isEmpty { parts = try kind.data.verify(inspection).filter(\.isDamage) }

@@ -132,7 +132,13 @@ package struct FileCheck: Sendable {
         }
         guard status.st_size > 0 else { throw .cannotOpen(path: path, reason: "it is empty") }
         let isInUse = ["-wal", "-journal"].contains { access(path + $0, F_OK) == 0 }
-        let connection = try Connection(path: path, mode: .inspection(isImmutable: !isInUse))
+        do throws(StoreError) { return try open(path, as: .inspection(isImmutable: !isInUse)) } catch .diskFull {
+            return try open(path, as: .frozen)
+        }
+    }
+
+    private static func open(_ path: String, as mode: Connection.Mode) throws(StoreError) -> Connection {
+        let connection = try Connection(path: path, mode: mode)
         try connection.beginSnapshot()
         guard let version = try Schema.version(of: connection, path: path) else {
             throw .foreign(path: path, found: "no node has opened it yet")

@@ -1,8 +1,8 @@
 internal import CACSSQLite
 internal import Glibc
 
-/// The size of a file and the time of its last write. SQLite takes no lock on a file that it opens as immutable, so a
-/// reader notes the revision first, and compares it at the end.
+/// The size of a file and the time of its last write. SQLite takes no lock on a file that it opens as immutable, and a
+/// frozen connection does not hold checkpoints up. So a reader notes the revision first, and compares it at the end.
 struct FileRevision: Equatable {
     private let path: String
     private let bytes: Int
@@ -19,7 +19,7 @@ struct FileRevision: Equatable {
 
     /// Throws if the connection may have read parts of different commits.
     func confirm(readBy connection: borrowing Connection) throws(StoreError) {
-        guard connection.isImmutable, self != Self(of: path) else { return }
+        guard connection.isImmutable || connection.mode == .frozen, self != Self(of: path) else { return }
         throw .cannotOpen(path: path, reason: "it has changed while it was read. Stop its program, and try again")
     }
 }

@@ -16,6 +16,8 @@ struct OpenedStore {
     let path: String
     let nodeID: NodeID
     let streamStart: UInt64
+    /// See `Opening`.
+    let hasMembersOfOtherSeeds: Bool
     let rows: IndexedRows
     let committed: BatchQueue<EncodedRow>
     let core: WriterCore
@@ -29,40 +31,36 @@ struct OpenedStore {
     /// million rows.
     ///
     /// If this throws, the file is as it was, even if it is of an older version or the seed's. A file of another
-    /// program was not even opened for writing.
+    /// program was not even opened for writing. Without room the store is frozen: see DESIGN.md, "A start without room".
     init(_ configuration: StoreConfiguration, readerCount: Int) throws(StoreError) {
         let file = try DatabaseFile(configuration.path, in: configuration.files)
-        let vfsName = configuration.files.vfsName
-        path = file.path
-        lock = try file.lock()
-        let cancellation = Cancellation(configuration.isCancelled)
-        try Self.checkForeign(file, vfsName, cancellation)
+        let lock: any DatabaseLock = try file.lock()
+        try Self.checkForeign(file, configuration.files.vfsName, Cancellation(configuration.isCancelled))
         // A process that was killed may have left an unfinished copy, which takes the room for this start.
-        try? configuration.files.remove(path + Snapshot.suffix)
-        let connection = try Connection(path: path, mode: .readWrite, vfsName: vfsName)
-        cancellation.watch(connection)
-        let opening: Opening
+        try? configuration.files.remove(file.path + Snapshot.suffix)
         do throws(StoreError) {
-            let hasLog = try Self.prepare(connection, configuration, path, cancellation)
-            if hasLog,
-                try DiskRoom(of: WatchedFiles(database: path, in: configuration.files), connection)?.admitsWrites
-                    == false
-            {
-                // The log of the last run may have the room that this start needs.
-                try? connection.execute("PRAGMA wal_checkpoint(TRUNCATE)")
+            self = try Self(file.path, as: .readWrite, configuration, lock: lock, readerCount: readerCount)
+        } catch .diskFull where configuration.files.vfsName == nil {
+            do throws(StoreError) {
+                self = try Self(file.path, as: .frozen, configuration, lock: lock, readerCount: readerCount)
+            } catch .cannotOpen, .failed {
+                throw .diskFull(path: file.path)
             }
-            opening = try connection.withTemporaryFiles(in: configuration.files) {
-                () throws(StoreError) in try Opening(connection, configuration, path: file.path, checksIndexes: hasLog)
-            }
-        } catch {
-            // Moving a long log into the database takes long, and this log may not have been checked.
-            if case .cancelled = error { connection.keepLogOnClose() }
-            throw error
         }
-        cancellation.letGo(connection)
+    }
+
+    private init(
+        _ path: String, as mode: Connection.Mode, _ configuration: StoreConfiguration, lock: any DatabaseLock,
+        readerCount: Int
+    ) throws(StoreError) {
+        self.path = path
+        self.lock = lock
+        let connection = try Connection(path: path, mode: mode, vfsName: configuration.files.vfsName)
+        let opening: Opening = try Self.read(connection, configuration, path)
         nodeID = opening.nodeID
+        hasMembersOfOtherSeeds = opening.hasMembersOfOtherSeeds
         try? configuration.files.remove(path + FileRecovery.suffix)
-        let files = WatchedFiles(database: path, in: configuration.files)
+        let files = WatchedFiles(database: path, in: configuration.files, isFrozen: mode == .frozen)
         committed = BatchQueue<EncodedRow>(
             maxBytes: Self.maxCommittedBytes, maxCount: Self.maxCommittedRows, size: { $0.bytes.count })
         var state = WriterState(
@@ -91,7 +89,7 @@ struct OpenedStore {
                 vitals: queue.vitals),
             state: state,
             WriterContext(nodeID: nodeID, configuration, queue: queue, clock: opening.clock, replaced: shared.replaced),
-            recovery: FileRecovery(configuration, lock: lock, readers: source),
+            recovery: FileRecovery(configuration, lock: lock, readers: source, streamStart: opening.streamStart),
             news: CommitNews(
                 shared: shared, committed: committed, onCommit: configuration.onCommit,
                 onChanges: configuration.onChanges,
@@ -100,10 +98,39 @@ struct OpenedStore {
         streamStart = opening.streamStart
         shared.noteWork(
             expiry: try? core.database.rows.records.nextExpiry(), compaction: core.context.compactions.earliest)
-        try core.declareCollections()
+        if files.isFrozen { try core.showCollectionsAsTheyAre() } else { try core.declareCollections() }
         try? core.endBulkLoadIfDue()
         // Each reader parses the schema. That is final now, and the writer has freed the memory of its comparison.
         readers = try (0..<readerCount).map { (_) throws(StoreError) in try source.open() }
+    }
+
+    private static func read(_ connection: borrowing Connection, _ configuration: StoreConfiguration, _ path: String)
+        throws(StoreError) -> Opening
+    {
+        let cancellation = Cancellation(configuration.isCancelled)
+        cancellation.watch(connection)
+        defer { cancellation.letGo(connection) }
+        guard connection.mode != .frozen else {
+            _ = try LeftLog.check(connection, path: path, in: configuration.files, cancellation)
+            return try Opening(frozen: connection, configuration, path: path)
+        }
+        do throws(StoreError) {
+            let hasLog = try prepare(connection, configuration, path, cancellation)
+            if hasLog,
+                try DiskRoom(of: WatchedFiles(database: path, in: configuration.files), connection)?.admitsWrites
+                    == false
+            {
+                // The log of the last run may have the room that this start needs.
+                try? connection.execute("PRAGMA wal_checkpoint(TRUNCATE)")
+            }
+            return try connection.withTemporaryFiles(in: configuration.files) {
+                () throws(StoreError) in try Opening(connection, configuration, path: path, checksIndexes: hasLog)
+            }
+        } catch {
+            // Moving a long log into the database takes long, and this log may not have been checked.
+            if case .cancelled = error { connection.keepLogOnClose() }
+            throw error
+        }
     }
 
     /// Throws for a file that is neither this program's nor can be taken over. Leaves the file and its log as they are.

@@ -12,8 +12,10 @@ struct Opening {
     /// Its bound is durable.
     private(set) var clock: HybridClock
     private(set) var streamStart: UInt64 = 0
-    /// SQLite's data version when the rows were read.
+    /// SQLite's data version when the rows were read; `.min`: the first transaction has to read them again.
     private(set) var dataVersion: Int64 = 0
+    /// Whether a frozen file still has the members that other seeds make it forget.
+    private(set) var hasMembersOfOtherSeeds: Bool = false
 
     init(
         _ connection: borrowing Connection, _ configuration: StoreConfiguration, path: String, checksIndexes: Bool
@@ -39,11 +41,53 @@ struct Opening {
             if try connection.integer("PRAGMA data_version") != opening.dataVersion {
                 try opening.load(
                     Loader(
-                        path: path, nodeID: opening.nodeID, hasher: opening.cluster.hasher, wall: wall, checksIndexes: false), connection)
+                        path: path, nodeID: opening.nodeID, hasher: opening.cluster.hasher, wall: wall,
+                        checksIndexes: false), connection)
             }
             opening.streamStart = try Self.nextStreamStart(connection, wall.milliseconds)
+            try Self.note(streamStart: opening.streamStart, connection)
         }
         self = opening
+    }
+
+    /// Only reads. Todos that other programs have written, and damaged rows, stay out of the tree. Throws `diskFull` for a
+    /// file that cannot serve as it is: one that needs a migration or a new node id, and a backup.
+    init(frozen connection: borrowing Connection, _ configuration: StoreConfiguration, path: String) throws(StoreError)
+    {
+        guard try Schema.version(of: connection, path: path) ?? 0 >= Schema.version,
+            try RecordTable.isInstalled(connection), try connection.text("PRAGMA journal_mode") == "wal",
+            try BackupLabel.read(connection) == nil, let (place, cluster) = try ClusterRecord.read(connection),
+            configuration.place?.name ?? place.name == place.name
+        else { throw .diskFull(path: path) }
+        try self.init(of: cluster, connection, configuration)
+        let wall: WallReading = configuration.wallClock()
+        streamStart = try Self.nextStreamStart(connection, wall.milliseconds)
+        hasMembersOfOtherSeeds = configuration.place ?? place != place
+        var isWhole: Bool = try ChangeLog.isInstalled(connection) ? connection.text(ChangeLog.ids).isEmpty : false
+        if let restored = try? SavedTree.restore(of: cluster, connection) {
+            loaded.index = restored.index
+            keeper.begin(with: restored)
+        } else {
+            let loader = Loader(path: path, nodeID: nodeID, hasher: cluster.hasher, wall: wall, checksIndexes: false)
+            let found: (loaded: Loader.Loaded, isWhole: Bool) = try loader.look(connection)
+            loaded = found.loaded
+            // A saved tree that is of no use has to go.
+            isWhole = try SavedTree.isEmpty(connection) && isWhole && found.isWhole
+        }
+        dataVersion = isWhole ? try connection.integer("PRAGMA data_version") : .min
+    }
+
+    /// Writes what a frozen start has left out, and keeps the identity that the node has served with.
+    static func complete(
+        streamStart: UInt64, of cluster: ClusterIdentity, _ connection: borrowing Connection,
+        _ configuration: StoreConfiguration
+    ) throws(StoreError) {
+        var configuration: StoreConfiguration = configuration
+        configuration.newCluster = { _ in cluster }
+        try connection.transaction { () throws(StoreError) in
+            _ = try ClusterRecord.open(connection, configuration)
+            try note(streamStart: streamStart, connection)
+        }
     }
 
     private static func read(
@@ -56,27 +100,25 @@ struct Opening {
             let dropped: [String] = try ForeignSchema.dropUnusable(connection)
             try BackupLabel.remove(connection)
             let cluster = try ClusterRecord.open(connection, configuration)
-            let nodeID = NodeID(UInt64(bitPattern: try connection.integer("SELECT node_id FROM node")))
-            let bound = HybridTime(
-                rawValue: UInt64(bitPattern: try connection.integer("SELECT clock_bound FROM node")))
-            var opening = Self(
-                nodeID: nodeID, cluster: cluster, clock: HybridClock(bound: bound),
-                keeper: TreeKeeper(minUnsavedCount: configuration.minUnsavedRows))
+            var opening = try Self(of: cluster, connection, configuration)
             opening.loaded.changes.dropped = dropped
             if try opening.restore(connection) { return opening }
             try opening.load(
                 Loader(
-                    path: path, nodeID: nodeID, hasher: cluster.hasher, wall: wall,
+                    path: path, nodeID: opening.nodeID, hasher: cluster.hasher, wall: wall,
                     checksIndexes: checksIndexes, isTakeOver: isTakeOver), connection)
             return opening
         }
     }
 
-    private init(nodeID: NodeID, cluster: ClusterIdentity, clock: HybridClock, keeper: TreeKeeper) {
-        self.nodeID = nodeID
+    private init(of cluster: ClusterIdentity, _ connection: borrowing Connection, _ configuration: StoreConfiguration)
+        throws(StoreError)
+    {
         self.cluster = cluster
-        self.clock = clock
-        self.keeper = keeper
+        nodeID = NodeID(UInt64(bitPattern: try connection.integer("SELECT node_id FROM node")))
+        let bound: UInt64 = UInt64(bitPattern: try connection.integer("SELECT clock_bound FROM node"))
+        clock = HybridClock(bound: HybridTime(rawValue: bound))
+        keeper = TreeKeeper(minUnsavedCount: configuration.minUnsavedRows)
     }
 
     /// Returns `false` if the file has no usable saved tree, or has damage that only a reading of all rows can repair.
@@ -115,9 +157,10 @@ struct Opening {
     /// Greater than at every earlier start of this file. It follows the wall clock. So after an old backup was restored
     /// it is most likely also greater than at the starts since that backup.
     private static func nextStreamStart(_ connection: borrowing Connection, _ now: Int64) throws(StoreError) -> UInt64 {
-        let last = try connection.integer("SELECT stream_start FROM node")
-        let next = max(last &+ 1, now)
-        try connection.execute("UPDATE node SET stream_start = \(next)")
-        return UInt64(bitPattern: next)
+        UInt64(bitPattern: max(try connection.integer("SELECT stream_start FROM node") &+ 1, now))
+    }
+
+    private static func note(streamStart: UInt64, _ connection: borrowing Connection) throws(StoreError) {
+        try connection.execute("UPDATE node SET stream_start = \(Int64(bitPattern: streamStart))")
     }
 }

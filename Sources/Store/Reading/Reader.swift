@@ -34,11 +34,11 @@ final class Reader {
     /// Throws unless the path still leads to the files that the writer has open.
     convenience init(_ files: WatchedFiles) throws(StoreError) {
         if let fault = files.fault { throw files.error(fault) }
-        try self.init(path: files.path, vfsName: files.system.vfsName)
+        try self.init(path: files.path, mode: files.isFrozen ? .frozen : .readOnly, vfsName: files.system.vfsName)
     }
 
-    init(path: String, vfsName: String? = nil) throws(StoreError) {
-        connection = try Connection(path: path, mode: .readOnly, vfsName: vfsName)
+    init(path: String, mode: Connection.Mode = .readOnly, vfsName: String? = nil) throws(StoreError) {
+        connection = try Connection(path: path, mode: mode, vfsName: vfsName)
         connection.keepLogOnClose()
         JSONText.register(on: connection)
         ComputedTime.register(on: connection)

@@ -251,10 +251,11 @@ final class ReaderPool: @unchecked Sendable {
     private func run(_ thread: Int, _ open: () -> ReaderSlot?) {
         guard let slot = open() else { return }
         while let work = next(for: thread) {
-            let reader: Reader = slot.reader
-            switch work {
-            case .short(let jobs): reader.inOneTransaction(jobs.count) { for job in jobs { job(reader) } }
-            case .long(let job, let kind): run(job, kind, on: reader, thread)
+            slot.read { reader in
+                switch work {
+                case .short(let jobs): reader.inOneTransaction(jobs.count) { for job in jobs { job(reader) } }
+                case .long(let job, let kind): run(job, kind, on: reader, thread)
+                }
             }
         }
     }

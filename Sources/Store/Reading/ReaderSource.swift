@@ -4,6 +4,7 @@ internal import ACSRuntime
 final class ReaderSource: Sendable {
     /// `files` is `nil` while no reader may be opened.
     private let state: LockedBox<(files: WatchedFiles?, inboxes: [ReaderSlot.Inbox])>
+    private let frozenReads: LockedBox<Int> = LockedBox(0)
 
     init(_ files: WatchedFiles) { state = LockedBox((files, [])) }
 
@@ -17,7 +18,7 @@ final class ReaderSource: Sendable {
             return state.files === files
         }
         guard isCurrent else { throw .closed }
-        return ReaderSlot(reader, inbox: inbox)
+        return ReaderSlot(reader, inbox: inbox, frozenReads: frozenReads)
     }
 
     /// Gives each slot a reader of these files. If this throws, all keep their readers. For the writer's thread.
@@ -28,6 +29,9 @@ final class ReaderSource: Sendable {
         for (inbox, reader) in zip(inboxes, opened) { inbox.value = reader }
         state.update { $0.files = files }
     }
+
+    /// Whether a read may be under way on a frozen connection. None begins after `move`.
+    var hasFrozenReads: Bool { frozenReads.value > 0 }
 
     /// Closes the readers that no slot has taken, and forgets the slots.
     func close() { for inbox in state.exchange((nil, [])).inboxes { inbox.value = nil } }

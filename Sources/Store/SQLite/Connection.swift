@@ -4,15 +4,21 @@ internal import Glibc
 /// One SQLite connection, which is closed when this value ends. For one thread at a time,
 /// since SQLite's own mutexes are off.
 struct Connection: ~Copyable {
-    enum Mode {
+    enum Mode: Equatable {
         case readWrite
         case readOnly
         /// Reads a file that may belong to another program, without changing it or its log. `isImmutable`: no log with
         /// content lies beside the file, so SQLite need not create its shared memory.
         case inspection(isImmutable: Bool)
+        /// Reads the file and its log as they are at the first read, and needs no byte of the disk. SQLite keeps the index of
+        /// the log in private memory, as for an exclusive lock (https://sqlite.org/wal.html#noshm). But the lock is only
+        /// shared, so other programs can work, and leave the log when they close. Any checkpoint of later commits makes the
+        /// results wrong, and this connection must make none.
+        case frozen
     }
 
     let handle: OpaquePointer
+    let mode: Mode
 
     /// `path` must be absolute: SQLite takes a name that begins with `file:` for a URI. `vfsName`: see `FileSystem`.
     init(path: String, mode: Mode, vfsName: String? = nil) throws(StoreError) {
@@ -22,7 +28,7 @@ struct Connection: ~Copyable {
         case .readWrite:
             flags |= SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE
             if vfsName == nil { Self.createForOwner(path) }
-        case .readOnly: flags |= SQLITE_OPEN_READONLY
+        case .readOnly, .frozen: flags |= SQLITE_OPEN_READONLY
         case .inspection(let isImmutable):
             flags |= SQLITE_OPEN_READONLY
             if isImmutable {
@@ -38,6 +44,8 @@ struct Connection: ~Copyable {
             throw StoreError(code: code, connection: opened)
         }
         handle = opened
+        self.mode = mode
+        if mode == .frozen { Self.freeze(opened) }
         sqlite3_busy_timeout(handle, 5_000)
         if case .inspection = mode { acs_keep_wal_on_close(handle) }
         // The file's triggers are for the writes of other programs: see `Schema`.
@@ -46,6 +54,13 @@ struct Connection: ~Copyable {
     }
 
     deinit { sqlite3_close_v2(handle) }
+
+    /// See `Mode.frozen`.
+    private static func freeze(_ handle: OpaquePointer) {
+        acs_share_exclusive_lock(handle)
+        acs_keep_wal_on_close(handle)
+        sqlite3_exec(handle, "PRAGMA locking_mode = EXCLUSIVE", nil, nil, nil)
+    }
 
     /// SQLite would create a file that every user can read, unless the process has a strict umask. Its log gets the
     /// mode of the file. SQLite reports a failure, since it meets the same one.
@@ -135,6 +150,8 @@ extension StoreError {
         switch code & 0xff {
         case SQLITE_BUSY, SQLITE_LOCKED: self = .busy(path: path)
         case SQLITE_FULL: self = .diskFull(path: path)
+        // SQLITE_IOERR_SHMSIZE: the file `-shm` cannot grow.
+        case SQLITE_IOERR where code >> 8 == 19: self = .diskFull(path: path)
         case SQLITE_IOERR where systemError == ENOSPC || systemError == EDQUOT: self = .diskFull(path: path)
         case SQLITE_IOERR: self = .ioError(path: path, reason: "\(message), code \(code), errno \(systemError)")
         case SQLITE_CORRUPT: self = .corrupt(path: path, reason: message)

@@ -61,6 +61,15 @@ struct Loader: ~Copyable {
         return loaded
     }
 
+    /// Like `load`, but writes nothing, and leaves out the rows that need a write. `isWhole`: there are none.
+    func look(_ connection: borrowing Connection) throws(StoreError) -> (loaded: Loaded, isWhole: Bool) {
+        var reading: Reading = try read(connection, checksIndexes: false)
+        let found: ChangedRows.Findings = reading.found
+        reading.loaded.spoilt = found.spoilt
+        let hasOrphans: Bool = try connection.integer(RowTables.stampCount) > reading.stampedCount
+        return (reading.loaded, found.inserted.isEmpty && found.edited.isEmpty && found.damaged.isEmpty && !hasOrphans)
+    }
+
     /// Puts the verified rows into the index, and notes the others.
     private func read(_ connection: borrowing Connection, checksIndexes: Bool) throws(StoreError) -> Reading {
         var reading = Reading()

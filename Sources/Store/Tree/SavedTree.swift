@@ -126,6 +126,10 @@ enum SavedTree {
 
     // MARK: Reading
 
+    static func isEmpty(_ connection: borrowing Connection) throws(StoreError) -> Bool {
+        try connection.integer("SELECT 1 FROM tree") == 0
+    }
+
     /// Whether each part fits its checksum.
     static func isSound(_ connection: borrowing Connection) throws(StoreError) -> Bool {
         let parts = try Statement("SELECT value, checksum FROM tree", on: connection)

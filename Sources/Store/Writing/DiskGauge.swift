@@ -4,7 +4,7 @@ internal import Glibc
 struct DiskGauge {
     private static let interval: Duration = .milliseconds(100)
     /// Neither one transaction nor the writes of one interval get from here to the reserve.
-    private static let ampleBytes: Int64 = 2 << 30
+    static let ampleBytes: Int64 = 2 << 30
 
     private var last: (time: ContinuousClock.Instant, capacity: Int64?)?
 

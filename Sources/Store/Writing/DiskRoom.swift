@@ -1,6 +1,8 @@
 /// How a database divides the room that its disk leaves it. See DESIGN.md, "A nearly full disk".
 struct DiskRoom: Equatable {
     static let reserveRange: ClosedRange<Int64> = (1 << 20)...(128 << 20)
+    /// A log with less room, and its index, take hardly any transaction.
+    static let leastLogBytes: Int64 = 128 << 10
     /// What the change of one small row may add to the log: a page in each of its tables and indexes.
     private static let logBytesPerRow: Int64 = 32 << 10
 
@@ -16,8 +18,8 @@ struct DiskRoom: Equatable {
         unusedBytes - Int64(Double(fileBytes - freePageBytes) * share) >= reserve + reserve / 4
     }
 
-    /// Whether clients may do more than delete.
-    var admitsWrites: Bool { unusedBytes >= reserve }
+    /// Whether clients may do more than delete. Each write passes through the log, which cannot use the free pages.
+    var admitsWrites: Bool { unusedBytes >= reserve && capacity - fileBytes >= Self.leastLogBytes }
 
     /// Whether peers may do more than delete. They stop later than clients, so nodes with equal disks stay equal.
     var admitsMerges: Bool { unusedBytes >= reserve / 2 }

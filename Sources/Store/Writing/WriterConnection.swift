@@ -62,6 +62,7 @@ final class WriterConnection {
             checkpoint()
             throw files.error(fault)
         }
+        if files.isFrozen { throw .diskFull(path: files.path) }
         if let room { makeRoom(in: room) }
     }
 
@@ -96,7 +97,7 @@ final class WriterConnection {
         let free = try connection.integer("PRAGMA freelist_count") * pageBytes
         let used = try connection.integer("PRAGMA page_count") * pageBytes - free
         let isDue = (free >= used || connection.hasLostPages) && used <= 32 << 20
-        guard isDue || isRepeated, !isLogCut else { return true }
+        guard isDue || isRepeated, !isLogCut, !files.isFrozen else { return true }
         do throws(StoreError) {
             if isDue { try connection.execute("VACUUM; DROP TABLE IF EXISTS acs_lost_pages") }
         } catch {
@@ -230,6 +231,7 @@ final class WriterConnection {
 
     /// Returns `false` if a reader is in the way. SQLite would wait for the reader, and all writes with it.
     private func emptyLog() throws(StoreError) -> Bool {
+        guard !files.isFrozen else { throw .diskFull(path: files.path) }
         vitals.letGo(connection)
         defer { vitals.watch(connection) }
         return try connection.integer("PRAGMA wal_checkpoint(TRUNCATE)") == 0

@@ -109,16 +109,27 @@ final class WriterCore {
         }
     }
 
-    /// On a nearly full disk, deletes get another try without the writes that shared their transaction.
+    /// On a nearly full disk, deletes get another try without the writes that shared their transaction. If that does not
+    /// help, those of clients get the `Ballast`.
     private func fail(_ work: [WriteQueue.Work], with error: StoreError) {
-        let retries: Bool = DiskFault(error) == .full && room != nil && work.contains { $0.needsRoom }
+        var retries: Bool = false
+        if DiskFault(error) == .full {
+            if work.contains(where: \.needsRoom) {
+                retries = room != nil || database.files.isFrozen
+            } else if work.contains(where: { $0.arrival != nil }), Ballast.release(of: path, in: database.files.system)
+            {
+                retries = true
+                try? recoverFiles()
+            }
+        }
         for piece in work where !retries || piece.needsRoom { piece.fail(error) }
         if retries, case let rest = work.filter({ !$0.needsRoom }), !rest.isEmpty { process(rest) }
     }
 
     private func noteFailure(_ error: StoreError) {
         guard let fault = DiskFault(error) else { return }
-        let level: DiskSpace.Level = room == nil ? .ample : room?.admitsWrites == true ? .low : .full
+        let isFull: Bool = database.files.isFrozen || room?.admitsWrites == false
+        let level: DiskSpace.Level = isFull ? .full : room == nil ? .ample : .low
         atFailure = (database.connection.changeCount, level)
         database.vitals.failure.value = fault
     }
@@ -130,26 +141,29 @@ final class WriterCore {
         database.vitals.failure.value = nil
     }
 
-    /// Lets the fault `full` begin and end without a write. Call this between transactions.
+    /// Lets the fault `full` begin and end without a write, and keeps the `Ballast`. Call this between transactions.
     ///
     /// A write that has failed on an ample disk has met a quota. Only another write shows the end of that.
     func measureSpace() {
+        Ballast.keep(beside: database.files)
         let space: DiskSpace? = DiskSpace(of: database.files, database.connection)
         database.vitals.space.value = space
-        guard let level = space?.level, database.vitals.failure.value != .failing else { return }
+        guard let level = database.files.isFrozen ? .full : space?.level, database.vitals.failure.value != .failing
+        else { return }
         if level == .full {
             atFailure = (database.connection.changeCount, level)
             database.vitals.failure.value = .full
-        } else if let former = atFailure?.level, level < former {
+        } else if let former = atFailure?.level, former != .ample {
             atFailure = nil
             database.vitals.failure.value = nil
         }
     }
 
-    /// Writes the database anew if another program has removed one of its files.
+    /// Writes the database anew if another program has removed one of its files, and thaws a frozen store.
     func recoverFiles() throws(StoreError) {
         guard let new = try recovery.recover(database, moving: &state) else { return }
+        let wasRemoved: Bool = !database.files.isFrozen || database.files.fault != nil
         database = new
-        news.publish(OutsideChanges(recoveredFiles: 1))
+        if wasRemoved { news.publish(OutsideChanges(recoveredFiles: 1)) }
     }
 }

@@ -80,5 +80,7 @@ extension FileCheck.Rows {
     var contents: String { todoCount.counted("todo") + (recordCount > 0 ? ", " + recordCount.counted("record") : "") }
 
     /// `nil`: there is none.
-    var invalidTodos: String? { firstInvalid.map { "\(invalidCount.counted("invalid todo")); the first has the \($0)" } }
+    var invalidTodos: String? {
+        firstInvalid.map { "\(invalidCount.counted("invalid todo")); the first has the \($0)" }
+    }
 }
