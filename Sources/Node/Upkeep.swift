@@ -28,6 +28,7 @@ struct Upkeep: Sendable {
     private func runJobs() async {
         var (schedule, scrub, hasSavedTree) = (schedule, Scrub(), false)
         var failures = RepeatedLog(interval: .seconds(60))
+        var spoiltCount: Int = 0
         func note(_ message: Logger.Message, reason: String) {
             guard let repeats = failures.note("\(message) \(reason)", at: SecondTick.now) else { return }
             logger.log(.error, message, [.reason: reason, .repeats: repeats])
@@ -50,6 +51,13 @@ struct Upkeep: Sendable {
                     "The background check of the database has found damage: check the disk",
                     reason: "\(store.path) differs from its hash tree")
             }
+            if store.spoiltCount > spoiltCount {
+                logger.log(
+                    .warning,
+                    "Another program has written invalid todos, which are not replicated: 'check' names the first, so correct or delete it by SQL",
+                    [.count: store.spoiltCount])
+            }
+            spoiltCount = store.spoiltCount
             // A store that has read all rows at its start is proved by the first step.
             if job == .prove, outcome == .unfinished { hasSavedTree = true }
             if job == .prove, outcome == .done, hasSavedTree {
@@ -139,6 +147,11 @@ struct Upkeep: Sendable {
     /// Lets the store look once a second whether its disk hangs. Never waits for the disk.
     private func watchDisk() async {
         var (wasHanging, wasOversized) = (false, false)
+        if store.diskFault == .full {
+            logger.log(
+                .warning, "The disk is full: the node serves reads, and takes writes as soon as there is disk space",
+                [.path: store.path])
+        }
         while await SecondTick.next() {
             store.watchDisk()
             let (isHanging, isOversized) = (store.diskFault == .hanging, store.isLogOversized)

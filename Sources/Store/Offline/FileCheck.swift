@@ -14,7 +14,11 @@ package struct FileCheck: Sendable {
         package fileprivate(set) var tombstoneCount = 0
         /// Writes of other programs that no node has taken over yet.
         package fileprivate(set) var foreignCount = 0
-        /// Rows whose checksum does not fit, and rows with values that no todo can hold.
+        /// Todos that another program has made invalid. A node holds them back, so they are no fault of the file.
+        package fileprivate(set) var invalidCount = 0
+        /// Why the first of them is invalid.
+        package fileprivate(set) var firstInvalid: String?
+        /// Rows whose checksum does not fit.
         package fileprivate(set) var damagedCount = 0
         /// Table and id of the first damaged row.
         fileprivate var firstDamaged: String?
@@ -113,6 +117,13 @@ package struct FileCheck: Sendable {
         }
     }
 
+    /// Whether other programs have written to the collection's table, and `records` lacks that.
+    package func hasWaitingEdits(in collection: String) throws(StoreError) -> Bool {
+        let connection = try Self.open(path)
+        guard try connection.kind(of: "acs_edits") == "table" else { return false }
+        return try EditLog.length(of: collection, connection) > 0
+    }
+
     /// Opens a snapshot of a node's file.
     static func open(_ path: String) throws(StoreError) -> Connection {
         var status = stat()
@@ -121,7 +132,13 @@ package struct FileCheck: Sendable {
         }
         guard status.st_size > 0 else { throw .cannotOpen(path: path, reason: "it is empty") }
         let isInUse = ["-wal", "-journal"].contains { access(path + $0, F_OK) == 0 }
-        let connection = try Connection(path: path, mode: .inspection(isImmutable: !isInUse))
+        do throws(StoreError) { return try open(path, as: .inspection(isImmutable: !isInUse)) } catch .diskFull {
+            return try open(path, as: .frozen)
+        }
+    }
+
+    private static func open(_ path: String, as mode: Connection.Mode) throws(StoreError) -> Connection {
+        let connection = try Connection(path: path, mode: mode)
         try connection.beginSnapshot()
         guard let version = try Schema.version(of: connection, path: path) else {
             throw .foreign(path: path, found: "no node has opened it yet")
@@ -164,9 +181,12 @@ extension FileCheck.Rows {
                     latest = max(latest, time)
                     tree.insert(entry.digest)
                 case .inserted, .edited:
-                    guard (try? rows.statement.foreignTodo(path: path)) != nil else { fallthrough }
-                    foreignCount += 1
-                case .damaged, .invalid:
+                    do throws(StoreError) {
+                        _ = try rows.statement.foreignTodo(path: path)
+                        foreignCount += 1
+                    } catch { noteInvalid(error) }
+                case .invalid(let error): noteInvalid(error)
+                case .damaged:
                     damagedCount += 1
                     firstDamaged = firstDamaged ?? "id \(rows.id) in \(space.rawValue)"
                 }
@@ -174,5 +194,10 @@ extension FileCheck.Rows {
         }
         foreignCount += Int(try connection.integer("SELECT count(*) FROM (\(RowTables.removalTimes))"))
         if hasher != nil { fingerprint = tree.summary.fingerprint }
+    }
+
+    private mutating func noteInvalid(_ error: StoreError) {
+        invalidCount += 1
+        if firstInvalid == nil, case .invalidRow(_, let id, let reason) = error { firstInvalid = "id \(id): \(reason)" }
     }
 }

@@ -116,10 +116,13 @@ struct ExportCommand: AsyncParsableCommand {
             if check.rows?.recordCount ?? 0 > 0 {
                 TerminalProgress.warn("The file also has records: see --collection.")
             }
+            if let invalid = check.rows?.invalidTodos { TerminalProgress.warn("The export may lack \(invalid).") }
             try begin(nil)
             try check.todos { try take(ByteBuffer(lines: $0, [])) }
         }
-        if check.isTakingEdits { return "the node was still taking over writes by SQL" }
+        if let collection, try check.hasWaitingEdits(in: collection) {
+            return "the node was still taking over writes by SQL"
+        }
         return check.isBulkLoading ? "the node had not finished its first sync" : check.label?.doubt
     }
 
