@@ -222,11 +222,11 @@ def test_a_till_behind_a_slow_link_sells_while_it_catches_up(
         fall_behind(till, office)
         till.start()
         till.sell()
-        eventually("the till fetches", lambda: till.info()["record_count"] > 2)
+        eventually("the till reaches the office", lambda: till.info()["member_count"] == 2)
         info = till.info()
         require(not info["synced"] and info["record_count"] < 20_000, f"the till is not behind: {info}")
-        status = till.request("GET", "/health/ready")[0]
-        require(status == (503 if max_staleness else 200), f"the probe answers {status}")
+        status = 503 if max_staleness else 200
+        eventually(f"the probe answers {status}", lambda: till.request("GET", "/health/ready")[0] == status)
         till.machine.throttle(None)
         eventually("both have all sales", lambda: are_equal(till, office) and office.info()["record_count"] == 20_002)
         till.machine.probe()

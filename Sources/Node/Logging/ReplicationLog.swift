@@ -31,7 +31,7 @@ struct ReplicationLog {
                 logger.info("Node is ready")
             } else {
                 logger.warning(
-                    "Node is ready, but not synced: no synced member has answered. 'auto-cluster-sync status' tells what it waits for"
+                    "Node is ready, but not synced: it may lack data of other members. 'auto-cluster-sync status' tells what it waits for"
                 )
             }
         case .becameSynced: logger.info("Node is synced")
