@@ -2,13 +2,13 @@
 import json, pathlib, re, subprocess, tempfile
 from typing import Any, Iterator
 
-from harness.nodes import PATIENCE_SECONDS, Node, require, run, start_cluster
+from harness.nodes import PATIENCE_SECONDS, Node, eventually, require, run, start_cluster
 
 METHODS: list[str] = ["get", "head", "post", "put", "patch", "delete", "options"]
 # Not every release has these in its OpenAPI document.
 PAGES: list[str] = ["/", "/docs", "/metrics", "/openapi.json", "/openapi.yaml"]
 # The values of these labels differ between nodes or builds.
-OPEN_LABELS: set[str] = {"peer", "version", "transport", "le"}
+OPEN_LABELS: set[str] = {"address", "peer", "version", "transport", "le"}
 # Users choose the keys of these sections. A line has the given name in place of each.
 NAMED_SECTIONS: dict[str, str] = {"collections": "things", "collections.things.fields": "label", "node.http.roles": "clerk",
     "views": "report"}
@@ -29,6 +29,8 @@ def interface(executable: str) -> list[str]:
             start_cluster([one, two], executable)
             document = one.ask("GET", "/openapi.json")
             lines.update(routes(document))
+            if "route GET /health/info answers 200 links" in lines:
+                eventually("the link has its series", lambda: 'state="direct"' in one.metrics())
             call_collections(one, document)
             lines.update(f"route GET {path}" for path in PAGES if one.request("GET", path)[0] == 200)
             lines.update(metrics(one.metrics()))
