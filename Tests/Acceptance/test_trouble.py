@@ -203,8 +203,9 @@ def test_lines_have_priorities_only_in_the_journal(tmp_path: pathlib.Path, is_jo
 
 
 @pytest.mark.exhaustive
-def test_status_works_between_this_program_and_the_last_release(tmp_path: pathlib.Path) -> None:
-    released = build_released()
+@pytest.mark.parametrize("version", ["0.5.0", "0.6.0"])
+def test_status_works_between_this_program_and_a_release(tmp_path: pathlib.Path, version: str) -> None:
+    released = build_released(version)
     with alone(tmp_path) as node:
         node.start(released)
         node.await_synced()

@@ -3,6 +3,7 @@ The clients write todos, and records with tokens and write concern. After 0.2.0,
 the cluster's first one. After 0.3.0, which has no counters, an integer becomes one, and the last upgrade admits `$add`.
 After 0.4.0 and 0.5.0, a client also changes the counter and the set of a large record, and one node goes back for a while.
 Deltas and compaction begin with the last upgrade, and the old release then refuses the files.
+After 0.6.0 the same client writes. Both releases send deltas and compact throughout, and a node can always go back.
 
     --release=VERSION            a release from 0.2.0 on; default: the last one
     AUTO_CLUSTER_SYNC            the new executable; default: that of `make build`
@@ -46,9 +47,11 @@ class Upgrade:
         self.key = base64.b64encode(os.urandom(32)).decode()
         version = run(old, "--version").strip()
         self.has_records, self.has_counters = version != "0.2.0", version not in ["0.2.0", "0.3.0"]
+        # Whether the old release speaks wire version 5, and opens files of format 9.
+        self.has_deltas = self.has_counters and version not in ["0.4.0", "0.5.0"]
         self.ends = contextlib.ExitStack()
         self.nodes = [self.make_node(f"node-{number}") for number in range(1, 4)]
-        self.tally = TallyClient(self.nodes) if version in ["0.4.0", "0.5.0"] else None
+        self.tally = TallyClient(self.nodes) if self.has_counters else None
         self.clients = Clients(self.nodes, self.has_records, self.tally)
         self.kept: list[str] = []
 
@@ -69,34 +72,42 @@ class Upgrade:
             if self.tally:
                 self.tally.create()
                 self.pass_elements(self.tally)
-                await_equal(self.nodes)
             self.prove("three old nodes")
+            if self.tally and self.has_deltas:
+                self.check_new_form(self.tally)
             self.visit("new", self.new)
             for count, node in enumerate(self.nodes, 1):
                 if count == 3 and self.has_records:
-                    # After the last upgrade the writes take a form that no old node can read.
+                    # After the last upgrade the writes may take a form that no old node can read.
                     self.visit("old", self.old)
                 if count == 3 and self.tally:
-                    self.check_old_form(self.tally)
+                    if self.has_deltas:
+                        self.check_mixed_deltas(self.tally)
+                    else:
+                        self.check_old_form(self.tally)
                     self.go_back(self.nodes[0])
                     self.upgrade(self.nodes[0])
                 self.upgrade(node)
                 self.prove(f"{count} of 3 nodes are new")
             if self.tally:
+                if self.has_deltas:
+                    self.pass_elements(self.tally)
                 self.check_new_form(self.tally)
-            if not self.has_records:
+            if not self.has_records or self.has_deltas:
                 self.visit("old", self.old)
             if self.has_records:
                 self.count_visits()
                 self.undo_into(past)
             else:
                 self.write_first_record()
-            if self.tally:
+            if self.has_deltas:
+                self.go_back(self.nodes[0])
+            elif self.tally:
                 self.check_late_old_node()
                 run(self.new, "backup", self.directory / "backup.db", "--url", self.nodes[0].url)
             for node in self.nodes:
                 node.stop()
-            if self.tally:
+            if self.tally and not self.has_deltas:
                 self.check_refusals(self.nodes[0], self.directory / "backup.db", self.tally)
 
     def upgrade(self, node: Node) -> None:
@@ -110,7 +121,7 @@ class Upgrade:
             self.await_writes(others)
             missed = self.spread(others[0], others)
             if self.tally:
-                require({file_format(other.database) for other in others} == {8}, "a stopped old node is locked out")
+                require(all(map(self.has_old_format, others)), "a stopped old node is locked out")
             node.settings["collections"] = COLLECTIONS | PAGES
             node.start(self.new)
             node.await_synced()
@@ -118,6 +129,9 @@ class Upgrade:
             if self.has_records and not self.has_counters:
                 self.check_counters_wait(node)
             require(node.has(missed), f"{node.name} says that it is synced, and lacks a write that it has missed")
+
+    def has_old_format(self, node: Node) -> bool:
+        return file_format(node.database) == (9 if self.has_deltas else 8)
 
     def go_back(self, node: Node) -> None:
         with self.clients:
@@ -138,16 +152,16 @@ class Upgrade:
         node.ask("PUT", "/api/pages/alone", {})
         node.ask("PATCH", "/api/pages/alone", VISIT)
         node.stop()
-        require(file_format(node.database) == 8, "a standalone start has locked out the old members")
+        require(self.has_old_format(node), "a standalone start has locked out the old members")
 
-    def bytes_of_increment(self, tally: TallyClient) -> float:
-        """What the second node receives or fetches for an increment on the first one."""
+    def bytes_of_increment(self, tally: TallyClient, writer: Node, reader: Node) -> float:
+        """What the reader receives or fetches for an increment on the writer."""
         metrics = "acs_transport_received_bytes_total|acs_replication_exchange_bytes_total"
-        before = self.nodes[1].total(metrics)
+        before = reader.total(metrics)
         for _ in range(20):
-            tally.increment(self.nodes[0])
+            tally.increment(writer)
             await_equal(self.nodes)
-        return (self.nodes[1].total(metrics) - before) / 20
+        return (reader.total(metrics) - before) / 20
 
     def passed_elements(self, node: Node) -> int:
         """The elements of `pass_elements` that the node's records still name."""
@@ -156,9 +170,10 @@ class Upgrade:
     def pass_elements(self, tally: TallyClient) -> None:
         for operation in ["$add", "$remove"]:
             self.nodes[0].ask("PATCH", tally.PATH, {"tags": {operation: [f"passer-{n}" for n in range(PASSERS)]}})
+        await_equal(self.nodes)
 
     def check_old_form(self, tally: TallyClient) -> None:
-        size = self.bytes_of_increment(tally)
+        size = self.bytes_of_increment(tally, *self.nodes[:2])
         require(size > len(tally.TEXT), f"an increment takes only {size:.0f} bytes beside an old node")
         for node in self.nodes:
             require(self.passed_elements(node) == PASSERS, f"{node.name} has compacted a set beside an old node")
@@ -172,9 +187,19 @@ class Upgrade:
                 eventually(f"{node.name} compacts the set", lambda: self.passed_elements(node) == 0)
                 require(file_format(node.database) == 9, f"{node.name} has a compacted set in a file of the old format")
         self.prove("the set is compacted")
-        size = self.bytes_of_increment(tally)
-        require(size < len(tally.TEXT) / 4, f"an increment still takes {size:.0f} bytes")
-        print(f"{self.transport}: among new nodes, an increment takes {size:.0f} bytes", flush=True)
+        self.check_delta(tally, *self.nodes[:2])
+
+    def check_delta(self, tally: TallyClient, writer: Node, reader: Node) -> None:
+        size = self.bytes_of_increment(tally, writer, reader)
+        require(size < len(tally.TEXT) / 4, f"an increment on {writer.name} takes {size:.0f} bytes")
+        print(f"{self.transport}: an increment takes {size:.0f} bytes from {writer.name} to {reader.name}", flush=True)
+
+    def check_mixed_deltas(self, tally: TallyClient) -> None:
+        """The first two nodes are new, and the third is old."""
+        self.pass_elements(tally)
+        self.check_new_form(tally)
+        self.check_delta(tally, self.nodes[0], self.nodes[2])
+        self.check_delta(tally, self.nodes[2], self.nodes[0])
 
     def check_refusals(self, node: Node, backup: pathlib.Path, tally: TallyClient) -> None:
         """The old release leaves a file of the new format alone, even if the file has lost its header."""
@@ -276,7 +301,7 @@ class Upgrade:
 
     def visit(self, age: str, visitor: str) -> None:
         """An empty node of one release gets its data from nodes of the other release, writes, and leaves for good."""
-        node = self.make_node(f"{age}-visitor")
+        node = self.make_node(f"{age}-visitor-{len(self.kept)}")
         node.settings["cluster"]["seeds"] = [seed.address for seed in self.nodes]
         node.start(visitor)
         node.await_synced()
