@@ -1,5 +1,6 @@
 import ACSMembership
 import ACSReplication
+import ACSRuntime
 import ACSStore
 import ACSTestSupport
 import Foundation
@@ -358,24 +359,35 @@ struct StoreTests {
         await reopened.close()
     }
 
-    @Test("Waiting writes beyond the limit are refused and not queued")
-    func overload() async throws {
+    @Test(
+        "Waiting writes beyond the limit of requests, or of bytes, are refused and not queued",
+        arguments: [(textBytes: 1, queuedCount: 2), (textBytes: 90_000, queuedCount: 1)])
+    func overload(textBytes: Int, queuedCount: Int) async throws {
         var configuration = StoreConfiguration.test(directory.file("small.db"))
         configuration.maxWaitingRequests = 2
         configuration.maxWaitingBytes = 100_000
         let small = try Store.open(configuration)
-        let failures = await withTaskGroup(of: StoreError?.self) { group in
-            for number in 0..<500 {
-                group.addTask {
-                    await failure {
-                        _ = try await small.create(externID: "\(number)", text: String(repeating: "x", count: 90_000))
-                    }
-                }
-            }
-            return await group.reduce(into: []) { $0 += $1.map { [$0] } ?? [] }
+        let text = String(repeating: "x", count: textBytes)
+        _ = try await small.created("held")
+        // The writer's thread checks a condition, so this one holds it.
+        let isHeld = AtomicFlag()
+        let gate = DispatchSemaphore(value: 0)
+        let holding: TodoCondition = { _ in
+            isHeld.set()
+            return gate.wait(timeout: .now() + .seconds(Patience.seconds)) == .success
         }
-        #expect(failures.allSatisfy { $0 == .overloaded })
-        #expect(small.todoCount == 500 - failures.count && small.todoCount > 0)
+        async let held = small.update(.externID("held"), text: "changed", if: holding)
+        try await eventually("the writer is held") { isHeld.isSet }
+        let queued = (0..<queuedCount).map { number in Task { try await small.created("\(number)", text) } }
+        try await eventually("the first writes wait") { small.waitingWriteCount == queuedCount }
+        await #expect(throws: StoreError.overloaded) { try await small.create(externID: "refused", text: text) }
+        #expect(small.waitingWriteCount == queuedCount)
+        gate.signal()
+        _ = try await held
+        for write in queued { _ = try await write.value }
+        #expect(small.todoCount == 1 + queuedCount)
+        #expect(try await small.todo(externID: "refused") == nil)
+        _ = try await small.created("later", text)
         await small.close()
     }
 }
