@@ -190,9 +190,13 @@ struct ConfigurationFaultTests {
         #expect(faults.first.flatMap(\.line).map { abs($0 - line) <= 1 } == true, "\(faults)")
     }
 
-    @Test("Deep nesting, bombs of aliases and huge files are faults, soon")
-    func measuredBombs() throws {
-        let clock = ContinuousClock()
+    @Test("Deep nesting and bombs of aliases are faults soon")
+    func measuredBombs() {
+        #expect(ContinuousClock().measure { bombs() } < .seconds(30))
+    }
+
+    @Test("Deep nesting and bombs of aliases are faults")
+    func bombs() {
         let bomb =
             "a: &a [x,x,x,x,x,x,x,x]\n"
             + zip("bcdefghij", "abcdefghi").map {
@@ -200,17 +204,18 @@ struct ConfigurationFaultTests {
             }
             .joined()
         let keys = "a: &a {x: y}\n? *a\n: 1\n? {b: *a, c: *a}\n: 2\n"
-        let duration = clock.measure {
-            for text in [
-                bomb + "? *j\n: 1\n", bomb, keys, String(repeating: "[", count: 200_000),
-                String(repeating: "- ", count: 200_000), String(repeating: "{a: ", count: 100_000),
-                String(repeating: "? ", count: 100_000), (0..<20_000).map { "k\($0): v\n" }.joined(),
-                String(repeating: "a: 1\n", count: 20_000),
-            ] {
-                #expect(!settingsFaults(text).isEmpty)
-            }
+        for text in [
+            bomb + "? *j\n: 1\n", bomb, keys, String(repeating: "[", count: 200_000),
+            String(repeating: "- ", count: 200_000), String(repeating: "{a: ", count: 100_000),
+            String(repeating: "? ", count: 100_000), (0..<20_000).map { "k\($0): v\n" }.joined(),
+            String(repeating: "a: 1\n", count: 20_000),
+        ] {
+            #expect(!settingsFaults(text).isEmpty)
         }
-        #expect(duration < .seconds(30))
+    }
+
+    @Test("A file beyond the largest size is a fault")
+    func hugeFile() throws {
         let path = temporaryPath()
         try Data(repeating: UInt8(ascii: "#"), count: ConfigurationFile.maximumBytes).write(to: URL(filePath: path))
         var defaults = Settings(nodeName: "m")

@@ -1,5 +1,6 @@
 import ACSCluster
 import ACSReplication
+import ACSTestSupport
 import Foundation
 import Glibc
 import Logging
@@ -41,16 +42,22 @@ struct LogTests {
     }
 
     @Test("Logging never waits for the reader; dropped lines are counted, and reported as soon as there is room")
-    func measuredUnread() throws {
+    func unread() throws { try logUnread(within: Patience.time) }
+
+    @Test("A thousand lines that nobody reads take less than 5 s")
+    func measuredUnread() throws { try logUnread(within: .seconds(5)) }
+
+    private func logUnread(within time: Duration) throws {
         let pipe = try Pipe()
         let writer = LineWriter(pipe.writer, maximumBytes: 10_000)
         let start = ContinuousClock.now
         let count = 1_000
         for number in 0..<count { writer.write("line \(number) \(String(repeating: "x", count: 100))\n") }
         writer.flush(within: .milliseconds(50))
-        #expect(ContinuousClock.now - start < .seconds(5))
+        #expect(ContinuousClock.now - start < time)
         var (text, later) = ("", 0)
-        while !text.contains("later\n"), later < 100 {
+        let deadline: ContinuousClock.Instant = .now + Patience.time
+        while !text.contains("later\n"), ContinuousClock.now < deadline {
             writer.write("\(later) later\n")
             later += 1
             text += pipe.read(until: "later\n", patience: 200)
@@ -65,7 +72,12 @@ struct LogTests {
     }
 
     @Test("A reader that is gone, and a full disk, end nothing", arguments: [true, false])
-    func measuredBroken(isPipe: Bool) throws {
+    func broken(isPipe: Bool) throws { try flushBroken(isPipe: isPipe, within: Patience.time) }
+
+    @Test("They hold up no flush for 10 s", arguments: [true, false])
+    func measuredBroken(isPipe: Bool) throws { try flushBroken(isPipe: isPipe, within: .seconds(10)) }
+
+    private func flushBroken(isPipe: Bool, within time: Duration) throws {
         let descriptor: Int32
         if isPipe {
             let pipe = try Pipe()
@@ -77,8 +89,8 @@ struct LogTests {
         let writer = LineWriter(descriptor)
         for _ in 0..<100 { writer.write("line\n") }
         let start = ContinuousClock.now
-        writer.flush(within: .seconds(20))
-        #expect(ContinuousClock.now - start < .seconds(10))
+        writer.flush(within: time * 2)
+        #expect(ContinuousClock.now - start < time)
     }
 
     @Test(

@@ -108,9 +108,18 @@ struct SecureServerTests {
         }
     }
 
+    @Test("A shutdown ends beside clients that finish nothing", arguments: ["h2", "http/1.1", nil])
+    func shutdownBesideStalledClient(alpn: String?) async throws {
+        try await shutDown(alpn: alpn, within: Patience.time)
+    }
+
     @Test(
         "Clients that finish nothing do not hold up the shutdown beyond its limit", arguments: ["h2", "http/1.1", nil])
     func measuredShutdownLimit(alpn: String?) async throws {
+        try await shutDown(alpn: alpn, within: .seconds(10))
+    }
+
+    private func shutDown(alpn: String?, within time: Duration) async throws {
         let service = MemoryTodoService()
         service.fill(20_000, text: String(repeating: "x", count: 500))
         let client = try secure.client(alpn)
@@ -130,7 +139,7 @@ struct SecureServerTests {
                 case nil: break
                 }
                 await group.triggerGracefulShutdown()
-                try await eventually("the server ends", within: .seconds(10)) { hasEnded.withLockedValue { $0 } }
+                try await eventually("the server ends", within: time) { hasEnded.withLockedValue { $0 } }
             }
             if alpn == nil {
                 try await RawConnection.with(port: port, body)

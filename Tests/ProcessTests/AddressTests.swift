@@ -32,8 +32,17 @@ struct AddressTests {
         }
     }
 
+    @Test("a node whose address changes while it runs is a member again", arguments: Transports.all)
+    func change(transport: String) async throws {
+        try await changeAddress(transport: transport, isMemberWithin: Patience.time)
+    }
+
     @Test("a node whose address changes while it runs is a member again within 10 s", arguments: Transports.all)
     func measuredChange(transport: String) async throws {
+        try await changeAddress(transport: transport, isMemberWithin: .seconds(10))
+    }
+
+    private func changeAddress(transport: String, isMemberWithin time: Duration) async throws {
         let network = try TestNetwork(3)
         let cluster = try cluster(network, transport)
         try await cluster.startAll()
@@ -41,7 +50,7 @@ struct AddressTests {
         try network.setAddress(of: 2, to: address)
         cluster.moved(2, to: address)
         try await cluster.write("of 0", on: 0)
-        try await areMembers(cluster, within: .seconds(10))
+        try await areMembers(cluster, within: time)
         try await cluster.write("of 2", on: 2)
         try await cluster.converged(count: 2)
     }

@@ -9,10 +9,16 @@ import Transport
 struct AttackTests {
     private static let seconds = ProcessInfo.processInfo.environment["AUTO_CLUSTER_SYNC_ATTACK_SECONDS"]
         .flatMap { Double($0) }
+    private static let minRoundCount: Int = 30
 
     @Test("random bytes and mutated messages do no harm to a cluster without a key", arguments: Transports.all)
     func rubbish(transport: String) async throws {
         try await forgetsInventedMembers(sendRubbish(transport: transport, isSealed: false).cluster)
+    }
+
+    @Test("they do no harm with a key, and neither do replayed packets", arguments: Transports.all)
+    func sealedRubbish(transport: String) async throws {
+        try await forgetsInventedMembers(sendRubbish(transport: transport, isSealed: true, seconds: 3).cluster)
     }
 
     @Test("they take little memory, and do no harm with a key", arguments: Transports.all, [false, true])
@@ -22,8 +28,10 @@ struct AttackTests {
         if isSealed { try await forgetsInventedMembers(cluster) }
     }
 
-    private func sendRubbish(transport: String, isSealed: Bool) async throws -> (cluster: TestCluster, peakBytes: Int) {
-        let seconds = Self.seconds ?? 15
+    private func sendRubbish(
+        transport: String, isSealed: Bool, seconds usual: Double = 15
+    ) async throws -> (cluster: TestCluster, peakBytes: Int) {
+        let seconds = Self.seconds ?? usual
         let cluster = try TestCluster(
             3, transport: transport, keys: { _ in isSealed ? ClusterTests.key(3) : "" }, hasPublishPorts: true)
         try await cluster.startAll()
@@ -33,7 +41,8 @@ struct AttackTests {
         var resident: [Int] = []
         var count = 20
         let start = ContinuousClock.now
-        while ContinuousClock.now - start < .seconds(seconds) {
+        // A busy machine makes few rounds in that time.
+        while ContinuousClock.now - start < .seconds(seconds) || count < 20 + Self.minRoundCount {
             attacker.attack()
             try await cluster[count % 3].create("during-\(count)", "x")
             count += 1

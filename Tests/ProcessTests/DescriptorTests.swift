@@ -7,9 +7,27 @@ import Testing
 @Suite("Few descriptors", .serialized)
 struct DescriptorTests {
     @Test(
-        "A node whose descriptors strangers use up stays idle, and members still come and go",
-        arguments: Transports.all, [false, true])
+        "Members still come and go while strangers use up a node's descriptors", arguments: Transports.all,
+        [false, true])
+    func strangers(transport: String, isSealed: Bool) async throws {
+        try await useUpDescriptors(transport: transport, isSealed: isSealed) { _ in }
+    }
+
+    @Test("That node stays idle, and warns once", arguments: Transports.all, [false, true])
     func measuredStrangers(transport: String, isSealed: Bool) async throws {
+        let log: String = try await useUpDescriptors(transport: transport, isSealed: isSealed) { node in
+            let share = try await node.processorShare(during: .seconds(3))
+            #expect(share < 0.5)
+        }
+        // However many connections it turns away, the operator reads it once.
+        #expect(log.components(separatedBy: "short of file descriptors").count == 2)
+    }
+
+    /// Calls `meanwhile` with the node while the strangers are connected. Returns the node's log.
+    @discardableResult
+    private func useUpDescriptors(
+        transport: String, isSealed: Bool, meanwhile: (NodeProcess) async throws -> Void
+    ) async throws -> String {
         let cluster = try TestCluster(
             3, transport: transport, keys: { _ in isSealed ? ClusterTests.key(3) : "" }, hasPublishPorts: true)
         for index in 0..<3 {
@@ -40,15 +58,14 @@ struct DescriptorTests {
             try await cluster.converged(count: 2)
             return true
         }
-        #expect(try await cluster.process(0).processorShare(during: .seconds(3)) < 0.5)
+        try await meanwhile(cluster.process(0))
         strangers.forEach { close($0) }
         strangers = []
         try await cluster.eventually("there is room for a scrape") {
             try await cluster[0].client.get("/metrics").status == 200
         }
         #expect(try await cluster[0].scrape()["acs_transport_refusals_total{reason=\"out_of_descriptors\"}"] ?? 0 > 0)
-        // However many connections it turns away, the operator reads it once.
-        #expect(try cluster.process(0).output.components(separatedBy: "short of file descriptors").count == 2)
+        return try cluster.process(0).output
     }
 
     @Test(

@@ -9,8 +9,17 @@ final class HTTPAttackTests: SingleNode {
             + [UInt8](repeating: 0x20, count: bytes)
     }
 
-    @Test("Six hundred unfinished bodies of 1 MB do not fill the memory, and clients can still write todos")
+    @Test("Clients can write todos beside six hundred unfinished bodies of 1 MB")
+    func bodies() async throws { _ = try await sendUnfinishedBodies() }
+
+    @Test("Those bodies do not fill the memory")
     func measuredBodies() async throws {
+        let resident: Int = try await sendUnfinishedBodies()
+        #expect(resident > 0 && resident < 300_000_000, "\(resident) bytes")
+    }
+
+    /// Returns the node's highest resident memory, in bytes.
+    private func sendUnfinishedBodies() async throws -> Int {
         let node = try await run(http(", limits: { body_bytes: 1048576, connections: 10000 }"))
         let body = unfinished(1_000_000)
         let attacker = HTTPAttacker(port: port)
@@ -23,10 +32,10 @@ final class HTTPAttackTests: SingleNode {
             #expect(try await client.get("/health/ready").status == 200)
         }
         #expect(attacker.count == 600)
-        #expect(resident > 0 && resident < 300_000_000, "\(resident) bytes")
         // Each of the eight addresses holds at most as much as it leaves free, so another client still finds room.
         #expect(try await client.send("POST", "/todos", body).status == 400)
         node.crash()
+        return resident
     }
 
     @Test("Bytes after the offer of another protocol take no memory")

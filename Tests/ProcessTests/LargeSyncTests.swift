@@ -16,6 +16,20 @@ struct LargeSyncTests {
     /// grow by doubling.
     private static let indexBytesPerRow = 22
 
+    @Test("a database of the first version is taken over and synced to a new node", arguments: Transports.all, [0, 1])
+    func newNode(transport: String, ownCount: Int) async throws {
+        let rowCount: Int = 4_000
+        let cluster = try TestCluster(2, transport: transport, seeds: { _ in [0, 1] }, joinTimeout: 0.5)
+        try cluster.database(0).fill("a", rowCount)
+        if ownCount > 0 { try cluster.database(1).fill("b", ownCount) }
+        try cluster.start(0)
+        try await cluster.ready(0)
+        #expect(try await cluster[0].info().todo_count == rowCount)
+        try cluster.start(1)
+        try await cluster.settled()
+        #expect(try await cluster[1].info().todo_count == rowCount + ownCount)
+    }
+
     @Test(
         "a database of the first version is taken over and synced to a new node, in bounded memory on both",
         .timeLimit(.minutes(10)),

@@ -85,7 +85,25 @@ final class LifeTests: SingleNode {
     // MARK: Health
 
     @Test("While the database is being read, health is answered, and todos are 503", arguments: [false, true])
+    func healthWhileOpening(isMember: Bool) async throws {
+        let disk = try HangingDisk(in: directory)
+        try await checkHealthWhileOpening(isMember: isMember, launcher: disk.launcher) { checks in
+            try disk.hang()
+            try await checks()
+            try disk.release()
+        }
+    }
+
+    /// The lock has to last less than the 5 s that a node waits for another program.
+    @Test("The same holds while another program locks the database", arguments: [false, true])
     func measuredHealthWhileOpening(isMember: Bool) async throws {
+        try await checkHealthWhileOpening(isMember: isMember, launcher: []) { try await database.locked($0) }
+    }
+
+    /// `holding` keeps the database from opening while it calls its argument.
+    private func checkHealthWhileOpening(
+        isMember: Bool, launcher: [String], holding: (() async throws -> Void) async throws -> Void
+    ) async throws {
         try database.fill(10)
         let ports = try FreePorts.take(2)
         let address = isMember ? ", transport: { bind_addr: \"127.0.0.1:\(ports[0])\" }" : ""
@@ -93,9 +111,8 @@ final class LifeTests: SingleNode {
             node: { http: { host: 127.0.0.1, port: \(port), admin: "127.0.0.1:\(ports[1])" }, database: { path: node.db }\(address) }
             """
         var node: NodeProcess?
-        // The lock has to last less than the 5 s that a node waits for another program.
-        try await database.locked {
-            let started = try start(yaml)
+        try await holding {
+            let started = try start(yaml, launcher: launcher)
             node = started
             let reading = "the node is reading its database"
             for client in [client, HTTPClient(port: ports[1])] {

@@ -16,13 +16,18 @@ struct PartitionTests {
     }
 
     @Test(
-        "three nodes that are all cut off take writes, see the others fail, and agree within 5 s after the cut",
+        "three nodes that are all cut off take writes, see the others fail, and agree after the cut",
         arguments: Transports.all)
-    func measuredAllApart(transport: String) async throws {
-        try await cut([0, 1, 2], transport: transport, agreeWithin: .seconds(5))
+    func allApart(transport: String) async throws {
+        try await cut([0, 1, 2], transport: transport)
     }
 
-    private func cut(_ hosts: [Int], transport: String, agreeWithin time: Duration = Patience.time) async throws {
+    @Test("they see the others fail during the cut, and agree within 5 s after it", arguments: Transports.all)
+    func measuredAllApart(transport: String) async throws {
+        try await cut([0, 1, 2], transport: transport, isTimed: true)
+    }
+
+    private func cut(_ hosts: [Int], transport: String, isTimed: Bool = false) async throws {
         let network = try TestNetwork(3)
         let cluster = try TestCluster(3, transport: transport, network: network)
         try cluster.addRecordLoad()
@@ -50,13 +55,21 @@ struct PartitionTests {
             // The cut was real: all fingerprints differ, and each node sees only itself alive.
             let infos = try await (0..<3).asyncMap { try await cluster[$0].info() }
             #expect(Set(infos.map(\.fingerprint)).count == 3)
-            for info in infos {
-                #expect(info.members.allSatisfy { ($0.name == info.node_name) == ($0.status == "alive") }, "\(info)")
+            for (index, first) in infos.enumerated() {
+                var info = first
+                func isAlone() -> Bool {
+                    info.members.allSatisfy { ($0.name == info.node_name) == ($0.status == "alive") }
+                }
+                if isTimed { #expect(isAlone(), "\(info)") }
+                try await cluster.eventually("node \(index + 1) sees the others fail") {
+                    info = try await cluster[index].info()
+                    return isAlone()
+                }
             }
         }
 
         try network.heal()
-        try await cluster.converged(count: count, within: time)
+        try await cluster.converged(count: count, within: isTimed ? .seconds(5) : Patience.time)
         try await cluster.settled()
         for index in 0..<3 {
             let process = try cluster.process(index)

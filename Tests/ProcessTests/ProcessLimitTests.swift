@@ -119,8 +119,13 @@ final class ProcessLimitTests: SingleNode {
         node.stop()
     }
 
-    @Test("A node without free descriptors stays idle, and recovers when there are some again")
-    func measuredUsedUpFiles() async throws {
+    @Test("A node without free descriptors recovers when there are some again")
+    func usedUpFiles() async throws { try await useUpFiles(isMeasured: false) }
+
+    @Test("A node without free descriptors stays idle")
+    func measuredUsedUpFiles() async throws { try await useUpFiles(isMeasured: true) }
+
+    private func useUpFiles(isMeasured: Bool) async throws {
         let ports = try FreePorts.take(2)
         let transport = "node: { transport: { kind: udp, bind_addr: \"127.0.0.1:\(ports[0])\" },"
         let node = try await run(http().replacing("node: {", with: transport) + "cluster: { bootstrap: true }\n")
@@ -133,12 +138,16 @@ final class ProcessLimitTests: SingleNode {
         let strangers = (0..<4).compactMap { _ in Loopback.connect(ports[0]) }
         defer { for stranger in strangers { close(stranger) } }
         #expect(strangers.count == 4)
-        #expect(try await node.processorShare(during: .seconds(2)) < 0.5)
+        try await node.eventually("the node notices it") { node.output.contains("short of file descriptors") }
+        if isMeasured { #expect(try await node.processorShare(during: .seconds(2)) < 0.5) }
         try limit(node, "--nofile=1024:")
         #expect(try await waiting.value == 200)
         let rest = REST(client: client)
         let metrics = try await rest.scrape()
-        for name in ["http_accept_failures_total", #"acs_transport_refusals_total{reason="out_of_descriptors"}"#] {
+        let refusals: String = #"acs_transport_refusals_total{reason="out_of_descriptors"}"#
+        #expect(metrics[refusals] ?? 0 > 0)
+        // These counts depend on how long the shortage has lasted.
+        for name in ["http_accept_failures_total", refusals] where isMeasured {
             let count = metrics[name] ?? 0
             #expect(count > 0 && count < 100, "\(name)")
         }

@@ -130,16 +130,22 @@ struct RoundTripTests {
     }
 
     @Test("export and import say which records have expired since they were saved")
-    func measuredExpiry() async throws {
-        try cluster.stop(0)
-        try cluster.database(0).run("UPDATE items SET expires_at = strftime('%Y-%m-%dT%H:%M:%fZ', 'now', '+5 seconds')")
-        try await cluster.start([0])
+    func expiry() async throws {
         try run("backup saved.db")
         try #require(try run("export saved.jsonl --collection items").contains("1 record"))
-        try await cluster.eventually("the record has expired") {
-            try await client.get("/api/items/tea").status == 404
+        try cluster.stop(0)
+        let later = try TestWallClock(in: cluster.directory, name: "later")
+        try later.set(milliseconds: 2 * 86_400_000)
+        cluster.launchers[0] = later.launcher
+        try await cluster.startAll()
+        #expect(try await client.get("/api/items/tea").status == 404)
+        for (line, words) in [
+            ("import saved.jsonl --collection items \(client.urlOption)", "Past their expiry"),
+            ("export --from saved.db --collection items", "1 expired record"),
+        ] {
+            let command: [String] = later.launcher + [NodeProcess.executable.path] + line.components(separatedBy: " ")
+            let process = try NodeProcess(command: command, in: cluster.directory, log: "\(UUID()).log")
+            #expect(process.waitForExit()?.status == 0 && process.output.contains(words), "\(process.output)")
         }
-        #expect(try run("import saved.jsonl --collection items").contains("Past their expiry"))
-        #expect(try cluster.directory.command("export --from saved.db --collection items").contains("1 expired record"))
     }
 }

@@ -47,8 +47,8 @@ struct SecureNodeTests {
         node.stop()
     }
 
-    @Test("TLS 1.2 and 1.3 are accepted; older versions and requests in clear are refused at once")
-    func measuredVersions() async throws {
+    @Test("TLS 1.2 and 1.3 are accepted; older versions and requests in clear are refused")
+    func versions() async throws {
         let node = try await start("tls: { cert: first.pem, key: first.key }")
         for (version, isSpoken) in [("1.0", false), ("1.1", false), ("1.2", true), ("1.3", true)] {
             let old = ["--tlsv1", "--tls-max", version, "--ciphers", "DEFAULT@SECLEVEL=0"]
@@ -57,6 +57,13 @@ struct SecureNodeTests {
             #expect((answer.status == 200) == isSpoken, "\(version): \(answer)")
             #expect(isSpoken || answer.complaint.contains("alert protocol version"), "\(answer)")
         }
+        #expect(try await Curl.get("http://127.0.0.1:\(port)/health/ready").status == 0)
+        node.stop()
+    }
+
+    @Test("a request in clear is refused at once")
+    func measuredClear() async throws {
+        let node = try await start("tls: { cert: first.pem, key: first.key }")
         let start = ContinuousClock.now
         let plain = try await Curl.get("http://127.0.0.1:\(port)/health/ready")
         #expect(plain.status == 0 && ContinuousClock.now - start < .seconds(5))

@@ -10,15 +10,24 @@ final class SharedFileTests: SingleNode {
     /// The user and the group `nobody`.
     private static let serviceID = 65_534
 
+    @Test("a node stops beside a reader of another program, and keeps its writes")
+    func readerAtStop() async throws { _ = try await stopBesideReader() }
+
     @Test("a reader of another program does not hold up a stop")
     func measuredReaderAtStop() async throws {
+        #expect(try await stopBesideReader() < .seconds(4), "SQLite waits 5 s for a reader")
+    }
+
+    /// Returns how long the stop took.
+    private func stopBesideReader() async throws -> Duration {
         let node = try await run(http())
+        var time: Duration = Patience.time
         try await during("BEGIN; SELECT count(*) FROM todos", on: database.path) {
             try await REST(client: client).create("a", "x")
-            let time = ContinuousClock().measure { node.stop() }
-            #expect(time < .seconds(4), "SQLite waits 5 s for a reader")
+            time = ContinuousClock().measure { node.stop() }
         }
         #expect(try database.rows("SELECT extern_id FROM todos") == ["a"])
+        return time
     }
 
     @Test("the node warns of a log that a reader lets grow, and empties it when the reader is gone")

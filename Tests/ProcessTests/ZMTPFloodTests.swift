@@ -6,8 +6,17 @@ import Testing
 /// Floods that no option of libzmq bounds. `GuardTests` has the same for each kind of socket with a key.
 @Suite("Floods over ZeroMQ", .serialized)
 struct ZMTPFloodTests {
-    @Test("A message without an end takes no memory, and is counted", arguments: ZMTPConnection.Target.allCases)
+    @Test("A message without an end is counted, and keeps no member out", arguments: ZMTPConnection.Target.allCases)
+    func endlessMessage(target: ZMTPConnection.Target) async throws {
+        try await sendEndlessMessage(to: target, maxGrowthBytes: nil)
+    }
+
+    @Test("A message without an end takes no memory", arguments: ZMTPConnection.Target.allCases)
     func measuredEndlessMessage(target: ZMTPConnection.Target) async throws {
+        try await sendEndlessMessage(to: target, maxGrowthBytes: 64 << 20)
+    }
+
+    private func sendEndlessMessage(to target: ZMTPConnection.Target, maxGrowthBytes: Int?) async throws {
         let cluster = try await Self.firstOfTwo()
         let figures = ProcessFigures(pid: try cluster.process(0).pid)
         let before = figures.peakResidentBytes
@@ -17,7 +26,7 @@ struct ZMTPFloodTests {
         let connection = try ZMTPConnection(to: target, of: cluster)
         var sentCount = 0
         while sentCount < 300, connection.send(megabyte) { sentCount += 1 }
-        try #require(figures.peakResidentBytes - before < 64 << 20)
+        if let maxGrowthBytes { try #require(figures.peakResidentBytes - before < maxGrowthBytes) }
         if target == .routerBeforeHello || target == .publisher { #expect(sentCount < 300, "the connection ends") }
         try await cluster.eventually("the frames are counted") {
             let scrape = try await cluster[0].scrape()

@@ -4,7 +4,7 @@ import Testing
 import Transport
 import TransportConformance
 
-/// Measures the memory of a long exchange. Each case has a separate process, so that no other test changes the figures.
+/// Long exchanges. Each case that measures memory has a separate process, so that no other test changes the figures.
 @Suite("Large exchanges over every plugin", .serialized)
 struct LargeExchangeTests {
     /// The environment variable `AUTO_CLUSTER_SYNC_EXCHANGE_MEGABYTES` changes the 100 MB.
@@ -17,6 +17,17 @@ struct LargeExchangeTests {
     /// has a window of 256 KiB, and ZeroMQ has 1 MiB in flight on the link, some of it both in clear and sealed. The
     /// rest is memory that allocators keep.
     static let maxGrowthBytes = 8 << 20
+
+    @Test(
+        "10 MB pass in order and unchanged to a reader that is slow at first",
+        arguments: Conformance.chosen(allPlugins).map(\.name), [false, true])
+    func slowReader(plugin: String, hasKey: Bool) async throws {
+        let tested = try #require(allPlugins.first { $0.name == plugin })
+        try await withNodes(Setting(plugin: tested, key: hasKey ? Setting.testKey : nil), 2) { nodes in
+            let (ours, theirs) = try await nodes[0].open(.replication, to: nodes[1])
+            try await Self.pass(10_000_000 / Self.messageBytes, from: ours, to: theirs, isSlowAtFirst: true)
+        }
+    }
 
     @Test(
         "100 MB pass in order, unchanged and in bounded memory to a reader that is slow at first",

@@ -12,8 +12,14 @@ extension FaultTests {
     struct BrokenConnectionTests {
         enum Cut: CaseIterable { case everything, links, publishers }
 
-        @Test("Each cut is reported at once and healed, and the lost frames are counted", arguments: Cut.allCases)
-        func measuredCut(what: Cut) async throws {
+        @Test("Each cut is reported and healed, and the lost frames are counted", arguments: Cut.allCases)
+        func cut(what: Cut) async throws { try await cut(what, isReportedWithin: Patience.time) }
+
+        /// Silence alone would show a cut after 6 s.
+        @Test("Each cut is reported at once", arguments: Cut.allCases)
+        func measuredCut(what: Cut) async throws { try await cut(what, isReportedWithin: .seconds(5)) }
+
+        private func cut(_ what: Cut, isReportedWithin time: Duration) async throws {
             let pair = try ProxiedPair.make()
             try await pair.settle()
             let sent = Counted()
@@ -37,8 +43,7 @@ extension FaultTests {
                 } else {
                     #expect(await ending(of: ours) == .closed)
                     #expect(await ending(of: theirs) == .closed)
-                    // Silence alone would show it after 6 s.
-                    try await eventually("both report the end", within: .seconds(5)) {
+                    try await eventually("both report the end", within: time) {
                         [0, 1].allSatisfy { pair.disconnections(of: $0) > disconnections[$0] }
                     }
                 }
@@ -126,8 +131,13 @@ extension FaultTests {
             #expect(errors.isSubset(of: [.refused, .closed, .noAnswer]))
         }
 
+        @Test("Connections that swallow everything end, and are replaced")
+        func halfOpen() async throws { try await swallow(endWithin: Patience.time, replaceWithin: Patience.time) }
+
         @Test("Connections that swallow everything end within 10 s, and are replaced within 5 s of the end")
-        func measuredHalfOpen() async throws {
+        func measuredHalfOpen() async throws { try await swallow(endWithin: .seconds(10), replaceWithin: .seconds(5)) }
+
+        private func swallow(endWithin endTime: Duration, replaceWithin replaceTime: Duration) async throws {
             let pair = try ProxiedPair.make()
             try await pair.settle()
             let (ours, theirs) = try await pair.openExchange()
@@ -135,14 +145,14 @@ extension FaultTests {
             let start = ContinuousClock.now
             for proxy in pair.links + pair.publishers { proxy.mode = .swallow }
             async let (ourEnd, theirEnd) = (ending(of: ours), ending(of: theirs))
-            try await eventually("both report the end", within: .seconds(10)) {
+            try await eventually("both report the end", within: endTime) {
                 [0, 1].allSatisfy { pair.disconnections(of: $0) == 1 }
             }
             #expect(await ourEnd == .closed)
             #expect(await theirEnd == .closed)
-            #expect(ContinuousClock.now - start < .seconds(10))
+            #expect(ContinuousClock.now - start < endTime)
             for proxy in pair.links + pair.publishers { proxy.mode = .pass }
-            try await eventually("both are connected again", within: .seconds(5)) {
+            try await eventually("both are connected again", within: replaceTime) {
                 [0, 1].allSatisfy { pair.connections(of: $0) > connections[$0] }
             }
             try await expectWorking(pair.nodes[0], pair.nodes[1], at: pair.addresses[1])

@@ -12,43 +12,50 @@ extension FaultTests {
     @Suite("Credit of exchanges on the wire", .timeLimit(.minutes(5)))
     struct CreditTests {
         @Test("A peer that gives no credit gets one window; after its end everything is freed")
-        func measuredNoCredit() async throws {
+        func noCredit() async throws { try await giveNoCredit(isFreedWithin: Patience.time) }
+
+        @Test("Its end is noticed within 5 s")
+        func measuredNoCredit() async throws { try await giveNoCredit(isFreedWithin: .seconds(5)) }
+
+        private func giveNoCredit(isFreedWithin time: Duration) async throws {
             let (node, context) = (try RunningNode(), try RawContext())
             let fake = try FakeAcceptor(context)
             let (sender, sent) = Self.sendForEver(from: node, to: fake.address, bytes: 65_536)
             let id = try await fake.welcome()
             let number = try await Self.accept(on: fake, id)
-            let got = try await Self.gather(fake) { _, _ in [] }
-            #expect(got.cost[number] ?? 0 > ExchangeStream.windowBytes - ExchangeStream.maxFragmentBytes)
+            let least: Int = ExchangeStream.windowBytes - ExchangeStream.maxFragmentBytes
+            let got = try await Self.gather(fake, moreThan: least) { _, _ in [] }
+            #expect(got.cost[number] ?? 0 > least)
             #expect(got.cost[number] ?? 0 <= ExchangeStream.windowBytes)
             // Messages that were handed over and have not gone out are bounded as well.
             #expect(sent.value <= 2 * ExchangeStream.windowBytes / 65_536 + 1)
             let start = ContinuousClock.now
             fake.router.close()
             #expect(await sender.value == .closed)
-            #expect(ContinuousClock.now - start < .seconds(5))
+            #expect(ContinuousClock.now - start < time)
             try await eventually("everything is free") { node.transport.stats.openExchanges == 0 }
         }
 
         @Test("A peer that gives credit but confirms no arrival gets 1 MiB over all exchanges")
-        func measuredNothingArrived() async throws {
+        func nothingArrived() async throws {
             let (node, context) = (try RunningNode(), try RawContext())
             let fake = try FakeAcceptor(context)
             let senders = (0..<8).map { _ in Self.sendForEver(from: node, to: fake.address, bytes: 20_000) }
             let id = try await fake.welcome()
-            var got = try await Self.gather(fake) { message, cost in
+            let least: Int = LinkWindow.windowBytes - ExchangeStream.maxFragmentBytes - ExchangeStream.frameCost
+            var got = try await Self.gather(fake, moreThan: least) { message, cost in
                 switch message {
                 case .open(let number, _): [(.accepted(exchange: number), id)]
                 case .data(let number, _, _): [(.credit(exchange: number, bytes: UInt32(cost)), id)]
                 default: []
                 }
             }
-            #expect(got.total > LinkWindow.windowBytes - ExchangeStream.maxFragmentBytes - ExchangeStream.frameCost)
+            #expect(got.total > least)
             #expect(got.total <= LinkWindow.windowBytes)
             #expect(got.cost.count > 1)
             // After a confirmation the node goes on.
             try await fake.say(.arrived(bytes: UInt32(got.total)), to: id)
-            got = try await Self.gather(fake) { _, _ in [] }
+            got = try await Self.gather(fake, moreThan: 0) { _, _ in [] }
             #expect(got.total > 0)
             fake.router.close()
             for sender in senders { #expect(await sender.0.value == .closed) }
@@ -61,7 +68,7 @@ extension FaultTests {
                 let fake = try FakeAcceptor(context)
                 let sender = Self.sendForEver(from: node, to: fake.address, bytes: 20_000)
                 let id = try await fake.welcome()
-                _ = try await Self.gather(fake) { message, cost in
+                _ = try await Self.gather(fake, moreThan: 0) { message, cost in
                     switch message {
                     case .open(let number, _): [(.accepted(exchange: number), id)]
                     case .data(let number, _, _): [(.credit(exchange: number, bytes: UInt32(cost)), id)]
@@ -129,7 +136,12 @@ extension FaultTests {
         }
 
         @Test("When a dialling peer is gone, the node frees what that peer had not read")
-        func measuredDeadDialler() async throws {
+        func deadDialler() async throws { try await loseDialler(isFreedWithin: Patience.time) }
+
+        @Test("The node does so within 5 s")
+        func measuredDeadDialler() async throws { try await loseDialler(isFreedWithin: .seconds(5)) }
+
+        private func loseDialler(isFreedWithin time: Duration) async throws {
             let (node, context) = (try RunningNode(), try RawContext())
             let fake = try FakeDialler(context, to: node.address)
             try await fake.greet()
@@ -143,7 +155,7 @@ extension FaultTests {
             let start = ContinuousClock.now
             fake.socket.close()
             for sender in senders { #expect(await sender.value == .closed) }
-            #expect(ContinuousClock.now - start < .seconds(5))
+            #expect(ContinuousClock.now - start < time)
             try await eventually("everything is free") { node.transport.stats.openExchanges == 0 }
         }
 
@@ -186,12 +198,15 @@ extension FaultTests {
             var total: Int { cost.values.reduce(0, +) }
         }
 
-        /// Answers each message, until none arrives for 300 ms or there is far too much data.
+        /// Answers each message, until none arrives for 300 ms after `least` bytes, or there is far too much data.
         private static func gather(
-            _ fake: FakeAcceptor, _ answer: (LinkMessage, Int) -> [(LinkMessage, [UInt8])]
+            _ fake: FakeAcceptor, moreThan least: Int, _ answer: (LinkMessage, Int) -> [(LinkMessage, [UInt8])]
         ) async throws -> Gathered {
             var got = Gathered()
-            while got.total < 4 << 20, let message = await fake.next(within: .milliseconds(300)) {
+            let deadline: ContinuousClock.Instant = .now + Patience.time
+            while got.total < 4 << 20,
+                let message = await fake.next(within: got.total > least ? .milliseconds(300) : deadline - .now)
+            {
                 var cost = 0
                 if case .data(let number, _, let bytes) = message {
                     cost = bytes.count + ExchangeStream.frameCost

@@ -9,6 +9,21 @@ extension FaultTests {
     /// What is left after many peers have come and gone, and what an idle cluster costs. Each test has its own process.
     @Suite("Leaks and idleness")
     struct LeakTests {
+        @Test("Peers that come and go, and dead addresses, leave no descriptors, threads or open exchanges behind")
+        func nothingIsLeft() async {
+            await #expect(processExitsWith: .success) {
+                let hub = try RunningNode()
+                try await Self.joinAndLeave(hub, 0)
+                for round in 0..<5 { try await Self.joinLeaveAndClose(hub, round) }
+                let before = try await Self.figures(of: hub)
+                for round in 0..<20 { try await Self.joinLeaveAndClose(hub, round) }
+                try await Self.dialDeadAddresses(hub, 0..<100)
+                _ = try await Self.figures(of: hub, downTo: before.descriptors)
+                // The thread pool of the tests may have grown.
+                try await eventually("no thread is left") { OwnFigures.now.threads <= before.threads + 2 }
+            }
+        }
+
         @Test("Peers that come and go leave no descriptors, threads, memory or open exchanges behind")
         func measuredComingAndGoing() async {
             let result = await #expect(processExitsWith: .success, observing: [\.standardErrorContent]) {
@@ -36,23 +51,11 @@ extension FaultTests {
         func measuredDeadAddresses() async {
             let result = await #expect(processExitsWith: .success, observing: [\.standardErrorContent]) {
                 let hub = try RunningNode()
-                func dial(_ rounds: Range<Int>) async throws {
-                    for round in rounds {
-                        // Ports of 127.0.0.0/8 where nothing listens.
-                        hub.setPeers(
-                            (0..<4).map {
-                                PeerAddress(host: .v4(0x7f01_0000 + UInt32(round % 5_000 * 4 + $0)), port: 1)
-                            })
-                        hub.broadcast(round)
-                        try await hub.flush()
-                        if round % 20 == 0 { try? await Task.sleep(for: .milliseconds(20)) }
-                    }
-                }
                 let idle = try await Self.figures(of: hub)
-                try await dial(0..<500)
+                try await Self.dialDeadAddresses(hub, 0..<500)
                 // Each link would have four descriptors.
                 let before = try await Self.figures(of: hub, downTo: idle.descriptors)
-                try await dial(500..<2_000)
+                try await Self.dialDeadAddresses(hub, 500..<2_000)
                 let after = try await Self.figures(of: hub, downTo: idle.descriptors)
                 Self.say("dead addresses: before \(before), after \(after)")
                 #expect(after.threads <= before.threads + 2, "\(after)")
@@ -88,6 +91,17 @@ extension FaultTests {
         }
 
         private static func say(_ text: String) { FileHandle.standardError.write(Data((text + "\n").utf8)) }
+
+        private static func dialDeadAddresses(_ hub: RunningNode, _ rounds: Range<Int>) async throws {
+            for round in rounds {
+                // Ports of 127.0.0.0/8 where nothing listens.
+                hub.setPeers(
+                    (0..<4).map { PeerAddress(host: .v4(0x7f01_0000 + UInt32(round % 5_000 * 4 + $0)), port: 1) })
+                hub.broadcast(round)
+                try await hub.flush()
+                if round % 20 == 0 { try? await Task.sleep(for: .milliseconds(20)) }
+            }
+        }
 
         /// Waits until the round has left no exchange, and no descriptor of a link or subscription.
         private static func joinLeaveAndClose(_ hub: RunningNode, _ round: Int) async throws {

@@ -51,44 +51,50 @@ extension FaultTests {
             #expect(last > 10)
         }
 
-        @Test("A subscriber that never reads costs the others nothing, and the publisher no more than its mark")
+        @Test("A subscriber that never reads costs the others nothing")
+        func deafSubscriber() async throws { try await Self.publishBesideDeafSubscriber(isMeasured: false) }
+
+        @Test("A subscriber that never reads costs the publisher no more than its mark")
         func measuredDeafSubscriber() async {
-            await #expect(processExitsWith: .success) {
-                let nodes = [try RunningNode(), try RunningNode(), try RunningNode()]
-                try await settle(nodes)
-                let (publisher, healthy) = (nodes[0], nodes[1...])
-                let context = try RawContext()
-                let deaf = try RawZMQSocket(ZMQ_SUB, in: context, [ZMQ_RCVHWM: 1, ZMQ_RCVBUF: 4_096])
-                deaf.set(ZMQ_SUBSCRIBE, [])
-                try deaf.connect(publisher.transport.publishAddress)
-                try await eventually("it was subscribed once") {
-                    publisher.broadcast(0)
-                    return deaf.receiveNow() != nil
-                }
-                let before = OwnFigures.residentBytes
-                // 120 MB: memory without a bound would show.
-                let (count, bytes) = (2_000, 60_000)
-                for number in 1...count {
-                    publisher.broadcast(number, bytes: bytes)
-                    // Sends no faster than the healthy nodes read, so that only the deaf one could cause their losses.
-                    if number % 50 == 0 {
-                        try await eventually("the healthy ones get everything") {
-                            healthy.allSatisfy { $0.numbers().last == number }
-                        }
+            await #expect(processExitsWith: .success) { try await Self.publishBesideDeafSubscriber(isMeasured: true) }
+        }
+
+        private static func publishBesideDeafSubscriber(isMeasured: Bool) async throws {
+            let nodes = [try RunningNode(), try RunningNode(), try RunningNode()]
+            try await settle(nodes)
+            let (publisher, healthy) = (nodes[0], nodes[1...])
+            let context = try RawContext()
+            let deaf = try RawZMQSocket(ZMQ_SUB, in: context, [ZMQ_RCVHWM: 1, ZMQ_RCVBUF: 4_096])
+            deaf.set(ZMQ_SUBSCRIBE, [])
+            try deaf.connect(publisher.transport.publishAddress)
+            try await eventually("it was subscribed once") {
+                publisher.broadcast(0)
+                return deaf.receiveNow() != nil
+            }
+            let before = OwnFigures.residentBytes
+            // 120 MB: memory without a bound would show.
+            let (count, bytes) = (2_000, 60_000)
+            for number in 1...count {
+                publisher.broadcast(number, bytes: bytes)
+                // Sends no faster than the healthy nodes read, so that only the deaf one could cause their losses.
+                if number % 50 == 0 {
+                    try await eventually("the healthy ones get everything") {
+                        healthy.allSatisfy { $0.numbers().last == number }
                     }
                 }
-                for node in healthy {
-                    #expect(node.numbers().filter { $0 > 0 } == Array(1...count))
-                    #expect(node.dropped(.lost) == 0)
-                }
-                #expect(publisher.dropped(.sendFailed) == 0)
-                let growth = OwnFigures.residentBytes - before
-                #expect(growth < 64 << 20, "\(growth >> 20) MiB more")
-                // The deaf subscriber is still connected: it gets the frames that were kept for it, and misses many.
-                var kept = 0
-                while await deaf.next(within: .milliseconds(500)) != nil { kept += 1 }
-                #expect(kept > 100 && kept < count / 2, "\(kept) frames were kept")
             }
+            for node in healthy {
+                #expect(node.numbers().filter { $0 > 0 } == Array(1...count))
+                #expect(node.dropped(.lost) == 0)
+            }
+            #expect(publisher.dropped(.sendFailed) == 0)
+            guard isMeasured else { return }
+            let growth = OwnFigures.residentBytes - before
+            #expect(growth < 64 << 20, "\(growth >> 20) MiB more")
+            // The deaf subscriber is still connected: it gets the frames that were kept for it, and misses many.
+            var kept = 0
+            while await deaf.next(within: .milliseconds(500)) != nil { kept += 1 }
+            #expect(kept > 100 && kept < count / 2, "\(kept) frames were kept")
         }
 
         @Test("The frames that a slow link loses are counted exactly", arguments: Channel.allCases)
