@@ -121,6 +121,12 @@ def transport(request: pytest.FixtureRequest) -> str:
     return request.param
 
 
+@pytest.fixture(params=[False, pytest.param(True, marks=pytest.mark.measured)], ids=["unmeasured", "measured"])
+def is_measured(request: pytest.FixtureRequest) -> bool:
+    """Runs a test twice: in CI for its behaviour, and with the marker `measured` for its bounds on time or memory."""
+    return request.param
+
+
 @pytest.fixture
 def stage(pytestconfig: pytest.Config) -> Iterator[Stage]:
     with Stage(pytestconfig.option.pictures) as stage:

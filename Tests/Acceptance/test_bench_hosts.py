@@ -82,7 +82,6 @@ def test_a_listener_serves_one_run_to_the_holder_of_its_key(tmp_path: pathlib.Pa
     assert "nothing listens" in refusal(*arguments)
 
 
-@pytest.mark.exhaustive
 @pytest.mark.parametrize(
     ("arguments", "cause"),
     [
@@ -100,7 +99,6 @@ def test_bad_options_are_refused(arguments: str, cause: str) -> None:
     assert cause in refusal(*arguments.split())
 
 
-@pytest.mark.exhaustive
 def test_a_listener_ends_if_no_client_comes() -> None:
     assert "no host came" in refusal("--listen", f"127.0.0.1:{free_ports()}", "--seconds", 1)
 
@@ -119,14 +117,13 @@ def test_each_side_ends_without_the_other(victim: str, blow: str) -> None:
             assert "went away" in failure(left)
 
 
-@pytest.mark.measured
-def test_a_wrong_key_and_a_silent_listener_fail_within_ten_seconds() -> None:
+def test_a_wrong_key_and_a_silent_listener_fail_soon(is_measured: bool) -> None:
     with started(*bench("--listen", f"127.0.0.1:{free_ports()}")) as listener:
         arguments = printed_arguments(listener)
         for key, cause in [(WRONG_KEY, "another key"), (arguments[-1], "does not answer")]:
             start = time.monotonic()
             assert cause in refusal(*arguments[:-1], key)
-            assert time.monotonic() - start < 10
+            assert not is_measured or time.monotonic() - start < 10
             listener.send_signal(signal.SIGSTOP)
 
 

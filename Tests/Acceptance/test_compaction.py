@@ -47,7 +47,7 @@ def test_a_full_set_waits_for_an_absent_replica_and_keeps_its_writes() -> None:
         assert stored_bytes(second) < 1_000
 
 
-@pytest.mark.parametrize("stands_alone", [True, pytest.param(False, marks=pytest.mark.exhaustive)])
+@pytest.mark.parametrize("stands_alone", [True, False])
 def test_a_single_node_compacts_unnoticed(tmp_path: pathlib.Path, stands_alone: bool) -> None:
     node = Node(tmp_path, "alone")
     if stands_alone:

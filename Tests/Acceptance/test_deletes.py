@@ -39,7 +39,7 @@ def rescued_memos(node: Node) -> list[str]:
     return [json.loads(line)["memo"] for line in run(executable(), "rescued", "list", "--url", node.url).splitlines()]
 
 
-@pytest.mark.parametrize("database", [SHORT, pytest.param(LONG, marks=pytest.mark.exhaustive)], ids=["short", "long"])
+@pytest.mark.parametrize("database", [SHORT, LONG], ids=["short", "long"])
 def test_a_backup_brings_no_deleted_values_into_a_new_record(tmp_path: pathlib.Path, database: dict) -> None:
     with shops(tmp_path, 2, database) as [a, b]:
         a.ask("PATCH", f"{ORDER}?create=true", {"customer": "tom", "memo": "old", "paid": True, "items": {"$add": 5}})
@@ -84,7 +84,6 @@ def test_only_overdue_tombstones_wait_for_a_member(tmp_path: pathlib.Path) -> No
         eventually("all warnings show", lambda: all(warnings(a)))
 
 
-@pytest.mark.exhaustive
 def test_a_drop_frees_disk_space_while_its_tombstones_stay(tmp_path: pathlib.Path) -> None:
     def size(node: Node) -> int:
         return sum(path.stat().st_size for path in node.database.parent.glob(f"{node.database.name}*"))

@@ -50,15 +50,14 @@ def test_the_only_request_of_a_user_may_exceed_the_share():
         assert [file["id"] == pin["id"] for pin in pins for file in pin["_expand"].values()] == [True] * 34
 
 
-@pytest.mark.measured
 @pytest.mark.parametrize("path", ["/api/pins", "/api/pins/z0"])
-def test_expansions_that_nobody_reads_stay_within_the_budget_for_answers(path):
+def test_expansions_that_nobody_reads_stay_within_the_budget_for_answers(path, is_measured):
     with serving(COLLECTIONS) as [node]:
         admin = fill(node, 1)
         idle = peak_mebibytes(node)
         with contextlib.ExitStack() as ends:
             connections = [begin(ends, admin, f"GET {path}?{EXPAND}") for _ in range(40)]
             answers = [connection.getresponse() for connection in connections]
-            assert peak_mebibytes(node) - idle < 256
+            assert not is_measured or peak_mebibytes(node) - idle < 256
             assert {(answer.status, answer.headers["Retry-After"]) for answer in answers} == {(200, None), (503, "1")}
         eventually("the room is free again", lambda: admin.send(f"GET {path}?{EXPAND}").status == 200)

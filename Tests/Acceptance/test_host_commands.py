@@ -128,7 +128,6 @@ def test_the_token_goes_only_to_the_service(monkeypatch):
     assert "not this host's service" in command(f"status --token-file {ETC}/tokens", status=1)
 
 
-@pytest.mark.exhaustive
 @pytest.mark.parametrize("host", ["0.0.0.0", "::1", "localhost", "192.0.2.1"])
 def test_commands_reach_each_address_and_a_node_that_wants_certificates(host):
     tls = "tls: {cert: node.pem, key: node.key, client_ca: clients.pem}"

@@ -38,13 +38,13 @@ def links(node: Node) -> dict[str, str]:
     return {link["name"]: link["state"] for link in node.info().get("links", [])}
 
 
-def promptly(claim: str, condition: Callable[[], object]) -> None:
+def soon(claim: str, condition: Callable[[], object], is_measured: bool) -> None:
     began = time.monotonic()
     # The pause spares the nodes' processor time.
     eventually(claim, lambda: condition() or time.sleep(0.3))
     seconds = time.monotonic() - began
     print(f"{claim}: {seconds:.1f} s")
-    assert seconds < PROMISED_SECONDS, claim
+    assert not is_measured or seconds < PROMISED_SECONDS, claim
 
 
 def check_shown(node: Node, other: Node, state: str, address: str) -> None:
@@ -61,21 +61,28 @@ def check_shown(node: Node, other: Node, state: str, address: str) -> None:
     assert ("rtt" in shown) == (state == "publisher_out_of_reach")
 
 
-def cure(nodes: list[HostedNode]) -> None:
+def cure(nodes: list[HostedNode], is_measured: bool) -> None:
     for node in nodes:
         node.machine.filter()
-    promptly("all links are direct", lambda: all(list(links(node).values()) == ["direct"] * 2 for node in nodes))
+    soon("direct", lambda: all(list(links(node).values()) == ["direct"] * 2 for node in nodes), is_measured)
     await_settled(nodes)
     assert not any("faulty link" in status(node) for node in nodes)
     eventually("the figures are back", lambda: all(
         {"rtt", "fingerprint"} <= set(member) for member in nodes[0].info()["members"][1:]))
 
 
-def check_write(writer: Node, reader: Node, concern: str) -> None:
-    key = os.urandom(8).hex()
-    code, headers, _ = writer.exchange("POST", f"/todos?w={concern}", {"extern_id": key, "todo": "x"})
-    assert code == 201
-    assert reader.exchange("GET", todo_path(key), headers={"Sync-Token": headers["Sync-Token"]})[0] == 200
+def check_write(writer: Node, reader: Node, concern: str, is_measured: bool) -> None:
+    """A node waits 5 s for replicas, and then answers 202, or 503 to a token. A busy machine may take longer."""
+
+    def is_confirmed() -> bool:
+        key = os.urandom(8).hex()
+        code, headers, _ = writer.exchange("POST", f"/todos?w={concern}", {"extern_id": key, "todo": "x"})
+        assert code in ([201] if is_measured else [201, 202])
+        read = reader.exchange("GET", todo_path(key), headers={"Sync-Token": headers["Sync-Token"]})[0]
+        assert read in ([200] if is_measured else [200, 503])
+        return (code, read) == (201, 200)
+
+    eventually(f"w={concern} on {writer.name} is confirmed, and {reader.name} takes its token", is_confirmed)
 
 
 def test_a_whole_cluster_has_direct_links(tmp_path: pathlib.Path) -> None:
@@ -86,9 +93,8 @@ def test_a_whole_cluster_has_direct_links(tmp_path: pathlib.Path) -> None:
 
 
 @isolated
-@pytest.mark.measured
 @pytest.mark.parametrize("since", ["start", "later"])
-def test_only_tcp_7946_is_open(tmp_path: pathlib.Path, transport: str, since: str) -> None:
+def test_only_tcp_7946_is_open(tmp_path: pathlib.Path, transport: str, since: str, is_measured: bool) -> None:
     a, b, c = nodes = make_nodes(tmp_path, transport)
     if since == "later":
         start_cluster(nodes, executable())
@@ -100,7 +106,7 @@ def test_only_tcp_7946_is_open(tmp_path: pathlib.Path, transport: str, since: st
         for node in nodes:
             node.await_state("live", path="/health/live")
     state = "only_tcp" if transport == "udp" else "publisher_out_of_reach"
-    promptly(state, lambda: all(list(links(node).values()) == [state] * 2 for node in nodes))
+    soon(state, lambda: all(list(links(node).values()) == [state] * 2 for node in nodes), is_measured)
     listening = set(re.findall(rf"{b.host}:\d+", run(*b.machine.enter, "ss", "-Hltn")))
     [address] = [b.address] if transport == "udp" else listening - {b.address, f"{b.host}:{b.port}"}
     check_shown(a, b, state, address)
@@ -108,26 +114,26 @@ def test_only_tcp_7946_is_open(tmp_path: pathlib.Path, transport: str, since: st
     assert address in run(executable(), "probe", "--synced", "--url", a.url)
     eventually("equal data is not behind", lambda: "behind" not in status(a))
     for writer, reader in (a, b), (b, c), (c, a):
-        check_write(writer, reader, "majority")
-    cure(nodes)
+        check_write(writer, reader, "majority", is_measured)
+    cure(nodes, is_measured)
 
 
 @isolated
-@pytest.mark.measured
-def test_datagrams_are_lost_between_two_members_in_one_direction(tmp_path: pathlib.Path) -> None:
+def test_datagrams_are_lost_between_two_members_in_one_direction(tmp_path: pathlib.Path, is_measured: bool) -> None:
     a, b, c = nodes = make_nodes(tmp_path, "udp")
     start_cluster(nodes, executable())
     c.machine.filter(f"ip saddr {a.host} meta l4proto udp drop")
-    promptly("only_tcp", lambda: links(a).get("c") == links(c).get("a") == "only_tcp")
+    soon("only_tcp", lambda: links(a).get("c") == links(c).get("a") == "only_tcp", is_measured)
     assert links(b) == {"a": "direct", "c": "direct"}
     check_shown(a, c, "only_tcp", c.address)
-    cure(nodes)
+    cure(nodes, is_measured)
 
 
 @isolated
-@pytest.mark.measured
 @pytest.mark.parametrize("since", ["start", "later"])
-def test_the_ends_of_a_chain_are_linked_through_others(tmp_path: pathlib.Path, transport: str, since: str) -> None:
+def test_the_ends_of_a_chain_are_linked_through_others(
+    tmp_path: pathlib.Path, transport: str, since: str, is_measured: bool
+) -> None:
     a, b, c = nodes = make_nodes(tmp_path, transport)
     if since == "later":
         start_cluster(nodes, executable())
@@ -138,22 +144,23 @@ def test_the_ends_of_a_chain_are_linked_through_others(tmp_path: pathlib.Path, t
             node.start()
         for node in nodes:
             node.await_state("live", path="/health/live")
-    promptly("through_others", lambda: links(a).get("c") == links(c).get("a") == "through_others")
+    soon("through_others", lambda: links(a).get("c") == links(c).get("a") == "through_others", is_measured)
     assert links(b) == {"a": "direct", "c": "direct"}
     check_shown(a, c, "through_others", c.address)
     # A new cluster confirms nothing before its nodes have met their seeds.
     if since == "later":
-        check_write(a, c, "majority")
-        check_write(a, c, "all")
-    cure(nodes)
+        check_write(a, c, "majority", is_measured)
+        check_write(a, c, "all", is_measured)
+    cure(nodes, is_measured)
 
 
 @isolated
-@pytest.mark.measured
-def test_a_member_with_another_transport_is_not_advised_for_eviction(tmp_path: pathlib.Path, transport: str) -> None:
+def test_a_member_with_another_transport_is_not_advised_for_eviction(
+    tmp_path: pathlib.Path, transport: str, is_measured: bool
+) -> None:
     a, b, c = nodes = make_nodes(tmp_path, transport)
     start_cluster(nodes, executable())
-    check_write(a, c, "all")
+    check_write(a, c, "all", is_measured)
 
     def restart_with(kind: str) -> None:
         c.stop()
@@ -162,14 +169,14 @@ def test_a_member_with_another_transport_is_not_advised_for_eviction(tmp_path: p
         c.await_state("live", path="/health/live")
 
     restart_with("zmq" if transport == "udp" else "udp")
-    promptly("other_transport", lambda: [links(a).get("c"), *links(c).values()] == ["other_transport"] * 3)
+    soon("other_transport", lambda: [links(a).get("c"), *links(c).values()] == ["other_transport"] * 3, is_measured)
     c.await_state("ready")
     check_shown(c, b, "other_transport", b.address)
     run(executable(), "probe", "--synced", "--url", c.url, statuses=(1,))
     eventually("a forgets the member that has left", lambda: a.info()["member_count"] == 2 or time.sleep(0.3))
     check_shown(a, c, "other_transport", c.address)
     restart_with(transport)
-    cure(nodes)
+    cure(nodes, is_measured)
 
 
 @isolated
@@ -203,13 +210,14 @@ def test_load_loss_pauses_and_restarts_are_no_faulty_links(tmp_path: pathlib.Pat
         end()
         load(2)
         c.start()
-    cure(nodes)
+    cure(nodes, is_measured=True)
     assert not any(WARNING in node.log.read_text() for node in nodes)
 
 
 @isolated
-@pytest.mark.measured
-def test_large_writes_cross_a_narrow_path_without_repair(tmp_path: pathlib.Path, transport: str) -> None:
+def test_large_writes_cross_a_narrow_path_without_repair(
+    tmp_path: pathlib.Path, transport: str, is_measured: bool
+) -> None:
     a, *_ = nodes = make_nodes(tmp_path, transport)
     for node in nodes:
         node.settings["collections"] = {"notes": {"fields": {"text": "string"}}}
@@ -225,8 +233,11 @@ def test_large_writes_cross_a_narrow_path_without_repair(tmp_path: pathlib.Path,
 
     before = repairs()
     for size in [2_000] * 10 + list(range(900, 1_400, 20)):
-        assert a.request("POST", "/api/notes?w=all", {"text": os.urandom(size // 2).hex()})[0] == 201
-    assert repairs() == before
+        code, _ = a.request("POST", "/api/notes?w=all", {"text": os.urandom(size // 2).hex()})
+        assert code in ([201] if is_measured else [201, 202])
+    # A peer that a busy machine holds up asks for a write that is only late.
+    assert not is_measured or repairs() == before
+    await_settled(nodes)
     for node in nodes:
         assert re.findall(r"counter packets (\d+)", run(*node.machine.enter, "nft", "list", "ruleset")) == ["0", "0"]
 

@@ -32,7 +32,6 @@ def test_a_cluster_equals_one_ideal_node(transport: str, retention: str, pytestc
     Run(transport, retention, pytestconfig.option.seed, pytestconfig.option.model_minutes).finish()
 
 
-@pytest.mark.exhaustive
 @pytest.mark.isolated("net")
 @pytest.mark.parametrize("row", differences.Row, ids=lambda row: row.value)
 def test_a_scripted_history_provokes_the_row(row: differences.Row) -> None:
@@ -42,7 +41,6 @@ def test_a_scripted_history_provokes_the_row(row: differences.Row) -> None:
         assert played.world.tally.excused[row], "the model has not needed this excuse"
 
 
-@pytest.mark.exhaustive
 @pytest.mark.isolated("net")
 @pytest.mark.parametrize("name", BREACHES)
 def test_the_invariants_hold_when(name: str) -> None:

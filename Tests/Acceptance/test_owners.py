@@ -445,8 +445,7 @@ class KeyServer:
         self.server.server_close()
 
 
-@pytest.mark.measured
-def test_fetched_keys_rotate_and_outlive_their_server() -> None:
+def test_fetched_keys_rotate_and_outlive_their_server(is_measured: bool) -> None:
     old, new, unknown = Login("RS256"), Login("ES256", "second"), Login("ES256", "third")
     with contextlib.ExitStack() as serving:
         keys = serving.enter_context(KeyServer(old))
@@ -471,9 +470,11 @@ def test_fetched_keys_rotate_and_outlive_their_server() -> None:
                     after.expect(201, "POST /api/notes", {})
                     writes += 1
                     time.sleep(0.02)
-            require(max(each.result() for each in waiting) < 4.9, "requests have outwaited the fetch's time limit")
-            require(writes > 3, f"only {writes} writes have ended while the key server hung")
-            same(keys.requests - requests, 1, "the number of fetches")
+            longest = max(each.result() for each in waiting)
+            if is_measured:
+                require(longest < 4.9, "requests have outwaited the fetch's time limit")
+                require(writes > 3, f"only {writes} writes have ended while the key server hung")
+                same(keys.requests - requests, 1, "the number of fetches")
             node.stop()
 
             serving.close()

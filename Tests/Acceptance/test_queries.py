@@ -376,8 +376,7 @@ def test_answers_equal_an_independent_computation(pytestconfig: pytest.Config, o
     require(results > QUERY_COUNT / 2 and pages > 1.5 * QUERY_COUNT, f"only {results} results in {pages} pages")
 
 
-@pytest.mark.measured
-def test_costly_queries_end_and_hold_up_no_write() -> None:
+def test_costly_queries_end_and_hold_up_no_write(is_measured: bool) -> None:
     numbers = "WITH RECURSIVE n(id) AS (SELECT 1 UNION ALL SELECT id + 1 FROM n {}) SELECT id, -id AS other FROM n"
     declarations = {
         "collections": {"notes": {"fields": {"text": "string"}}},
@@ -397,7 +396,7 @@ def test_costly_queries_end_and_hold_up_no_write() -> None:
                 writes += 1
                 time.sleep(0.02)
             answer = costly.result()
-            require(time.monotonic() - start < 10, f"{path} has taken over five times its limit")
+            require(not is_measured or time.monotonic() - start < 10, f"{path} has taken over five times its limit")
             if answer.status == 200:
                 same(answer.json, [{"other": -1_000_000, "count": 1}], path)
             else:
@@ -406,5 +405,6 @@ def test_costly_queries_end_and_hold_up_no_write() -> None:
 
         before = peak_bytes()
         for path in ["/api/endless", "/api/million?group=other&limit=1"]:
-            require(lets_writes_pass(path), f"{path} holds up writes")
-        require(peak_bytes() - before < 100 << 20, f"the node has grown by {peak_bytes() - before} bytes")
+            require(lets_writes_pass(path) or not is_measured, f"{path} holds up writes")
+        if is_measured:
+            require(peak_bytes() - before < 100 << 20, f"the node has grown by {peak_bytes() - before} bytes")

@@ -6,15 +6,20 @@ The kernel counts all IP packets between three nodes, so headers, heartbeats and
 import base64
 import concurrent.futures
 import contextlib
+import itertools
 import json
 import os
 import pathlib
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 
 import pytest
-from harness.nodes import Node, await_equal, await_settled, executable, run, start_cluster
+from harness.nodes import Node, await_equal, await_settled, eventually, executable, run, start_cluster
 
 WRITES = 360
+SINGLE_WRITES = 10
+# Twice the dearest change of one writer in docs/benchmarks.md, "Bytes of a change".
+MAX_CHANGE_BYTES = 1_150
+TEXT = base64.b85encode(os.urandom(12_800)).decode()
 COLLECTIONS = {"pages": {"fields": {"views": "counter", "tags": "set", "text": "string"}}}
 
 
@@ -50,26 +55,50 @@ def bytes_to_peer(nodes: list[Node], writer_count: int, path: str, change: Calla
     return (counted_bytes() - before) / WRITES / (len(nodes) - 1)
 
 
-def measure(nodes: list[Node], writer_count: int) -> list[float]:
-    small, large, many = (f"/api/pages/{name}-{writer_count}" for name in ["small", "large", "many"])
-    text = base64.b85encode(os.urandom(12_800)).decode()
+def single_writes(nodes: list[Node], path: str, change: Callable[[int], object]) -> Iterator[float]:
+    """Makes one write at each step, and gives the bytes to a peer until all nodes have it."""
+    for number in itertools.count():
+        before = counted_bytes()
+        nodes[0].ask("PATCH", path, change(number))
+        await_equal(nodes)
+        yield (counted_bytes() - before) / (len(nodes) - 1)
+
+
+def await_cheap_writes(writes: Iterator[float], limit: float) -> None:
+    figures: list[float] = []
+
+    def are_enough_cheap() -> bool:
+        figures.append(next(writes))
+        print(f"{figures[-1]:.0f}", end=" ")
+        return sum(figure <= limit for figure in figures) == SINGLE_WRITES
+
+    eventually(f"{SINGLE_WRITES} writes send at most {limit:.0f} bytes each", are_enough_cheap)
+
+
+def create_pages(nodes: list[Node], suffix: int) -> tuple[str, str, str]:
+    """The paths of a small record, a large one, and one with a large set."""
+    small, large, many = (f"/api/pages/{name}-{suffix}" for name in ["small", "large", "many"])
     nodes[0].ask("PUT", small, {"views": 0})
-    nodes[0].ask("PUT", large, {"views": 0, "text": text})
+    nodes[0].ask("PUT", large, {"views": 0, "text": TEXT})
     nodes[0].ask("PUT", many, {})
     nodes[0].ask("PATCH", many, {"tags": {"$add": [os.urandom(6).hex() for _ in range(1000)]}})
     await_settled(nodes)
+    return small, large, many
+
+
+def measure(nodes: list[Node], writer_count: int) -> list[float]:
+    small, large, many = create_pages(nodes, writer_count)
     cases = [(small, increment), (large, increment), (many, add_element)]
     figures = [bytes_to_peer(nodes, writer_count, path, change) for path, change in cases]
     for node in nodes:
         assert node.ask("GET", small)["views"] == WRITES
-        assert {"views": WRITES, "text": text}.items() <= node.ask("GET", large).items()
+        assert {"views": WRITES, "text": TEXT}.items() <= node.ask("GET", large).items()
         assert len(node.ask("GET", many)["tags"]) == 1000 + WRITES
     return figures
 
 
-@pytest.mark.measured
-@pytest.mark.isolated("net")
-def test_a_change_of_a_large_record_sends_at_most_twice_the_bytes(tmp_path: pathlib.Path, transport: str) -> None:
+@contextlib.contextmanager
+def counted_cluster(tmp_path: pathlib.Path, transport: str) -> Iterator[list[Node]]:
     run("ip", "link", "set", "lo", "up")
     key = base64.b64encode(os.urandom(32)).decode()
     with contextlib.ExitStack() as ends:
@@ -78,6 +107,22 @@ def test_a_change_of_a_large_record_sends_at_most_twice_the_bytes(tmp_path: path
             node.settings["collections"] = COLLECTIONS
         start_cluster(nodes, executable())
         count_packets_between(nodes)
+        yield nodes
+
+
+@pytest.mark.isolated("net")
+def test_a_change_of_a_large_record_travels_without_the_record(tmp_path: pathlib.Path, transport: str) -> None:
+    """Heartbeats and repairs add to a write that takes long, but nothing makes a write cheaper than its change."""
+    with counted_cluster(tmp_path, transport) as nodes:
+        small, large, many = create_pages(nodes, 1)
+        for path, change in [(small, increment), (large, increment), (many, add_element)]:
+            await_cheap_writes(single_writes(nodes, path, change), MAX_CHANGE_BYTES)
+
+
+@pytest.mark.measured
+@pytest.mark.isolated("net")
+def test_a_change_of_a_large_record_sends_at_most_twice_the_bytes(tmp_path: pathlib.Path, transport: str) -> None:
+    with counted_cluster(tmp_path, transport) as nodes:
         for writer_count in [1, 3]:
             small, large, many = measure(nodes, writer_count)
             print(

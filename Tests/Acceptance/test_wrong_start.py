@@ -130,7 +130,6 @@ def test_a_drop_purges_an_undeclared_history() -> None:
         same(sql(node, count), [(0,)], "the versions after the drop")
 
 
-@pytest.mark.exhaustive
 def test_an_undeclared_history_ages_out_by_its_last_limit() -> None:
     with cluster(1, {"collections": notes("1h")}) as (node,):
         node.ask("PUT", NOTE, {"text": "private"})

@@ -22,6 +22,8 @@ FAULT_SUITES: set[str] = {
 # These run many seeds of the simulator. They belong to the group `campaigns`.
 SEED_SUITES: set[str] = {f"SimulationTests.{name}Tests" for name in ["Crowd", "Detection", "Meeting", "VirtualDisk"]}
 LONG_SUITES: set[str] = FAULT_SUITES | SEED_SUITES
+# These files wait for minutes, so they begin first.
+SLOW_FILES: set[str] = {"test_links.py", "test_model.py"}
 # The start of the test program takes longer than most suites, so several suites of a module share one.
 SUITES_PER_PROCESS: int = 8
 
@@ -98,9 +100,10 @@ def batched(jobs: list[Job]) -> Iterator[Job]:
 
 def pytest_files(marks: str, kind: Kind = Kind.SUITE) -> Iterator[Job]:
     lines = lines_of(PYTEST, ACCEPTANCE, "--collect-only", "--verbosity=-1", "-m", marks)
-    for file, count in collections.Counter(line.split("::")[0] for line in lines if ".py::" in line).items():
+    files = collections.Counter(line.split("::")[0] for line in lines if ".py::" in line)
+    for file in sorted(files, key=lambda name: name not in SLOW_FILES):
         path = f"{ACCEPTANCE}/{file}"
-        yield Job(path, kind, [PYTEST, path, "-m", marks, "--junit-xml"], count)
+        yield Job(path, kind, [PYTEST, path, "-m", marks, "--junit-xml"], files[file])
 
 
 def acceptance(_: Path) -> Iterator[Job]:
@@ -165,8 +168,8 @@ def measured(build: Path) -> Iterator[Job]:
 
 
 def exhaustive(_: Path) -> Iterator[Job]:
-    # These need the network, which no suite has.
-    for line in ["scripts/make-test-root", "scripts/build-released 0.5.0"]:
+    # These need the network, which no suite has. Tests run these releases beside the present program.
+    for line in ["scripts/make-test-root", "scripts/build-released 0.5.0", "scripts/build-released 0.6.0"]:
         yield Job(line, Kind.PREPARATION, line.split())
     for script in ["scripts/check-traces", "scripts/check-documentation"]:
         yield Job(script, Kind.BACKGROUND, [script])
