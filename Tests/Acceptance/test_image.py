@@ -103,10 +103,12 @@ def pass_on_apt_proxies() -> None:
 
 
 def leave_network() -> None:
-    """The containers share this process's network, and the image has a fixed port."""
+    """The containers share this process's network, and the image has a fixed port. Like Docker's, it has only IPv4."""
     assert is_isolated()
     assert ctypes.CDLL(None).unshare(CLONE_NEWNET) == 0
-    run("ip", "link", "set", "lo", "up")
+    pathlib.Path("/proc/sys/net/ipv6/conf/default/disable_ipv6").write_text("1")
+    for command in ["link set lo up", "link add eth0 up type bridge", "address add 192.0.2.2/24 dev eth0"]:
+        run("ip", *command.split())
 
 
 @contextlib.contextmanager
