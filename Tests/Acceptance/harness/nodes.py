@@ -24,11 +24,11 @@ def require(condition: object, complaint: str) -> None:
         raise Failure(complaint)
 
 
-def eventually(claim: str, condition: Callable[[], object]) -> None:
+def eventually(claim: str, condition: Callable[[], object], pause: float = 0.02) -> None:
     end = time.monotonic() + PATIENCE_SECONDS
     while not condition():
         require(time.monotonic() < end, f"not within {PATIENCE_SECONDS:.0f} s: {claim}")
-        time.sleep(0.02)
+        time.sleep(pause)
 
 
 def run(executable: str, *arguments: object, text: str = "", statuses: tuple[int, ...] = (0,)) -> str:

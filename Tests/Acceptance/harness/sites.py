@@ -168,4 +168,5 @@ class LocalEndpoint(Endpoint):
             return super().exchange(method, path, body, headers)
 
     def await_todo(self, text: str) -> None:
-        eventually(f"{self.name} has the todo '{text}'", lambda: self.todo(text))
+        # Many sites wait at once.
+        eventually(f"{self.name} has the todo '{text}'", lambda: self.todo(text), pause=0.25)

@@ -13,6 +13,8 @@ from .nodes import ROOT, eventually, executable, keep_logs, require, run
 from .sites import Host, LocalEndpoint, Site, stop
 
 TOKEN: str = "a-token-for-the-pods-of-the-test"
+SERVICE: str = "auto-cluster-sync-peers"
+PODS: list[str] = [f"auto-cluster-sync-{number}" for number in range(3)]
 
 
 class Way:
@@ -125,10 +127,7 @@ class Compose(Way):
 
 
 class Kubernetes(Compose):
-    host_names = [
-        (f"auto-cluster-sync-{number}", f"auto-cluster-sync-{number}.auto-cluster-sync-peers", "auto-cluster-sync-peers")
-        for number in range(3)
-    ]
+    host_names = [(pod, f"{pod}.{SERVICE}", SERVICE) for pod in PODS]
     file, key = "kubernetes.yaml", r"config\.yaml"
 
     def install(self) -> None:
