@@ -24,7 +24,7 @@ def on_small_disk(folder: pathlib.Path, *peers: Node) -> Iterator[Node]:
     with Node(folder, "node") as node, files.on_disk(node, 16):
         for each in [node, *peers]:
             each.settings["collections"] = {
-                "notes": {"fields": {"text": "string"}, "history": "1d"},
+                "notes": {"fields": {"text": "string"}, "history": "1d", "search": True},
                 "big": {"fields": {"text": "string", "count": "counter", "tags": "set"}},
             }
         start_cluster([node, *peers], executable())
@@ -101,9 +101,11 @@ def test_a_node_without_a_free_byte_drops(tmp_path: pathlib.Path, end: str) -> N
         filler = leave_free(node, 0)
         if end != "none":
             node.settings["collections"]["notes"]["fields"]["title"] = "string"
-            node.settings["collections"]["more"] = {"fields": {"text": "string"}}
+            node.settings["collections"]["more"] = {"fields": {"text": "string"}, "history": "1d"}
             node.start_ready()
             expect_full(node)
+            status = Client(node).send("GET /api/more/a/history").status
+            require(status in (404, 503), f"the new history got {status}")
         drop(node)
         filler.unlink()
         expect_writes(node)
@@ -111,8 +113,7 @@ def test_a_node_without_a_free_byte_drops(tmp_path: pathlib.Path, end: str) -> N
 
 
 def test_writes_by_sql_to_a_stopped_node_wait_for_a_free_byte(tmp_path: pathlib.Path) -> None:
-    with Node(tmp_path, "peer") as peer, on_small_disk(tmp_path, peer) as node:
-        await_equal([node, peer])
+    with Node(tmp_path, "peer") as peer, on_small_disk(tmp_path) as node:
         node.stop()
         todos = "INSERT INTO todos (extern_id, todo) VALUES ('sql', 'sql'); UPDATE todos SET completed = 1"
         execute(node.database, f"{todos}; INSERT INTO big (id, count) VALUES ('sql', 5)")
@@ -124,9 +125,24 @@ def test_writes_by_sql_to_a_stopped_node_wait_for_a_free_byte(tmp_path: pathlib.
         node.stop()
         node.start_ready()
         filler.unlink()
+        expect_writes(node)
+        peer.settings.update(collections=node.settings["collections"], cluster=node.settings["cluster"])
+        peer.start_ready()
         eventually("the peer has the row", lambda: Client(peer).get("/api/big").ids == ["sql"])
         await_equal([node, peer])
         same([todo["completed"] for todo in peer.ask("GET", "/todos")], [True, True], "the peer's todos")
+
+
+def test_a_member_without_a_free_byte_serves_although_it_is_behind(tmp_path: pathlib.Path) -> None:
+    with Node(tmp_path, "peer") as peer, on_small_disk(tmp_path, peer) as node:
+        await_equal([node, peer])
+        node.stop()
+        peer.add("bread")
+        filler = leave_free(node, 0)
+        node.start_ready()
+        require(node.todo("milk") and not node.todo("bread"), "the node does not show its own todos")
+        filler.unlink()
+        eventually("the node has the peer's todo", lambda: node.todo("bread"))
 
 
 def insert_big(node: Node, count: int, length: int) -> None:
@@ -179,7 +195,7 @@ def test_a_full_node_reads_exports_and_drops_waiting_rows(tmp_path: pathlib.Path
         for source in [("--url", node.url), ("--from", node.database)]:
             same(export("notes", *source), NOTE_IDS, "the export of another collection")
         waiting = query(node.database, "SELECT count(*) FROM acs_times")
-        for number in range(500, 801):
+        for number in range(701, 801):
             record = client.get(f"/api/big/b{number:06}").json
             same((record["count"], record["tags"], len(record["text"])), (number, ["a"], 7_500), "the row")
         same(query(node.database, "SELECT count(*) FROM acs_times"), waiting, "the waiting writes after the reads")

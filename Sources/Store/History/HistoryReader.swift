@@ -16,13 +16,18 @@ final class HistoryReader {
     init(_ collection: String, on reader: Reader, of node: NodeID) throws(StoreError) {
         (self.reader, self.collection, self.node) = (reader, collection, node)
         let notes: String = HistoryTables.notes(of: collection)
-        rows = try Statement(
-            """
+        let select: String = """
             SELECT replaced, checksum, place, at, origin, is_own, tombstone,
                 (SELECT caught_up FROM \(notes) WHERE place <= change.place ORDER BY place DESC LIMIT 1)
               FROM \(HistoryTables.table(of: collection)) AS change LEFT JOIN \(notes) USING (place, at)
               WHERE id = ?1 AND place <= ?2 ORDER BY place DESC
-            """, on: reader.connection)
+            """
+        do throws(StoreError) { rows = try Statement(select, on: reader.connection) } catch .failed
+            where reader.connection.mode == .frozen
+        {
+            // The start had no room for a new history.
+            throw .tableChanges(name: collection)
+        }
     }
 
     /// Hands over the changes before `cursor`, the latest first, while `take` returns `true`. Returns the record before the

@@ -26,7 +26,7 @@ extension Connection {
         var system: UnsafeMutablePointer<sqlite3_vfs>?
         sqlite3_file_control(handle, "main", SQLITE_FCNTL_VFS_POINTER, &system)
         let other = try Connection(
-            path: path, mode: .inspection(isImmutable: isImmutable),
+            path: path, mode: mode == .frozen ? .frozen : .inspection(isImmutable: isImmutable),
             vfsName: system.map { String(cString: $0.pointee.zName) })
         sqlite3_create_module(other.handle, "fts5", nil, nil)
         IndexSums.register(on: other.handle)
