@@ -1,4 +1,4 @@
-"""A node starts, reads and exports on a disk without a free byte, and waiting SQL writes hold up only their collection."""
+"""A node starts, reads and exports without a free byte, and waiting SQL writes hold up only their collection."""
 
 import contextlib
 import json
