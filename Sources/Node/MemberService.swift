@@ -172,6 +172,8 @@ final class MemberService: Sendable {
         membership.joining.isBootstrap = cluster.isBootstrap
         var replication: ReplicationConfiguration = profiled
         replication.awaitsEdits = true
+        // A full node cannot store what it fetches, so it waits no longer than one behind a slow link.
+        if !store.takesWrites { replication.startLimit = ReplicationConfiguration(.wan).startLimit }
         replication.syncTimeout = cluster.syncTimeout
         replication.gcInterval = settings.database.gcInterval
         replication.tombstoneRetention = settings.database.tombstoneRetention

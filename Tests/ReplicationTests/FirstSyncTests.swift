@@ -43,6 +43,24 @@ struct FirstSyncTests {
         }
     }
 
+    @Test("a node whose store refuses the rows of each walk opens after sync_timeout")
+    func fullDisk() {
+        var engine = joinedEngine(peers: [2])
+        var effects = engine.receive([heartbeat(from: 2)], at: milliseconds(10))
+        effects += run(&engine, to: milliseconds(1_000))
+        var walkCount = 0
+        for second: UInt64 in 1...32 where !engine.isReady {
+            let now = milliseconds(second * 1_000)
+            if effects.contains(where: isWalk) {
+                walkCount += 1
+                engine.engine.walkProgressed(with: NodeID(2), at: now)
+                _ = engine.engine.walkFailed(with: NodeID(2), .store, at: now)
+            }
+            effects = run(&engine, to: milliseconds(second * 1_000 + 1_000))
+        }
+        #expect(walkCount > 10 && engine.isReady && !engine.isSynced)
+    }
+
     @Test("after a donor has failed, the next one is a peer that is still heard")
     func avoidsSilent() throws {
         for seed: UInt64 in 1...20 {

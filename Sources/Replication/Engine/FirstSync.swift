@@ -12,6 +12,7 @@ struct FirstSync: Hashable, Sendable {
 
     private let startedAt: EngineInstant
     private var lastProgress: EngineInstant
+    private var progressBeforeWalk: EngineInstant = .zero
     private var donor: NodeID?
     /// At least one peer was there. If all peers have left, data that they had may be missing here.
     private var hasSeenPeers = false
@@ -79,7 +80,10 @@ struct FirstSync: Hashable, Sendable {
         return .ask(untried(table), from: listensUntil, until: deadline)
     }
 
-    mutating func walkBegan(with node: NodeID) { donor = node }
+    mutating func walkBegan(with node: NodeID) {
+        donor = node
+        progressBeforeWalk = lastProgress
+    }
 
     /// The walk has merged or skipped rows, so it makes progress.
     mutating func noteProgress(with node: NodeID, at now: EngineInstant) { if donor == node { lastProgress = now } }
@@ -110,7 +114,12 @@ struct FirstSync: Hashable, Sendable {
         return .goesOn
     }
 
-    mutating func walkFailed(with node: NodeID) { if donor == node { donor = nil } }
+    /// Rows that the store refuses are no progress. Otherwise a node with a full disk would never show the data that it has.
+    mutating func walkFailed(with node: NodeID, isStoreFault: Bool) {
+        guard donor == node else { return }
+        donor = nil
+        if isStoreFault { lastProgress = progressBeforeWalk }
+    }
 
     /// Whether a peer is left that may have rows which this node lacks.
     func hasDonor(_ table: PeerTable) -> Bool { !untried(table).isEmpty }

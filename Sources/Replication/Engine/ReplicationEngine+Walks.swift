@@ -105,7 +105,8 @@ extension ReplicationEngine {
         stats.failedWalks += 1
         if error == .unknownRecord { stats.unknownRecords += 1 }
         if readiness.sync?.isAsking(node) == true { streams.expectNothing() }
-        readiness.sync?.walkFailed(with: node)
+        let isStoreFault: Bool = error == .store && !readiness.isBlank
+        readiness.sync?.walkFailed(with: node, isStoreFault: isStoreFault)
         noteObstacle(error, with: node, at: now)
         noteGap(node, at: now)
         let effects = gcWalkEnded(with: node, nil, of: walk, at: now)
