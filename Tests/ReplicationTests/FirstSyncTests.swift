@@ -43,6 +43,20 @@ struct FirstSyncTests {
         }
     }
 
+    @Test("a node that its start limit has opened still gives way to the deletes of its only peer")
+    func cutShort() {
+        var engine = joinedEngine(peers: [2])
+        engine.engine.readiness.limit = .seconds(3)
+        #expect(engine.receive([heartbeat(from: 2)], at: milliseconds(10)).contains(where: isWalk))
+        _ = run(&engine, to: milliseconds(3_000))
+        let question = engine.engine.vet(.collect(.forget([])), of: NodeID(2), at: milliseconds(3_000))
+        #expect(engine.isReady && !engine.isSynced)
+        guard case .collect(.forget) = question else {
+            Issue.record("the store is asked \(question)")
+            return
+        }
+    }
+
     @Test("a node whose store refuses the rows of each walk opens after sync_timeout")
     func fullDisk() {
         var engine = joinedEngine(peers: [2])

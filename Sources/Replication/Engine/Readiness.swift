@@ -22,6 +22,8 @@ struct Readiness: Sendable {
     private(set) var beganAt = EngineInstant.zero
     /// See `ReplicationConfiguration.startLimit`; `nil`: this start has none.
     var limit: Duration?
+    /// The limit has ended the first sync, and no walk has been complete since.
+    var isCutShort: Bool = false
 
     /// When the first sync ends at the latest. A part of a bulk load is never served.
     var opensBy: EngineInstant? { bulkLoad == nil ? limit.map { beganAt + $0 } : nil }

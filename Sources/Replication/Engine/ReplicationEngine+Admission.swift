@@ -47,10 +47,11 @@ extension ReplicationEngine {
         if past == .evictedUnproven || proof.hasHeld || walks[donor]?.hasForked == true { return true }
         guard past == .member else { return false }
         // Either this node's file is old, or the donor's was. The other peers tell which. A node that serves
-        // clients does not give way to a single one.
+        // clients does not give way to a single one, unless only a slow link has made it open before this walk.
         let (marks, theirs) = (peerMarks(at: now), table.state(donor).report)
         let agreeing = theirs.isHeard ? marks.count { $0 == theirs.mark } : 0
-        return surroundings.isAsking || agreeing * 2 <= marks.count || (isReady && agreeing < 2)
+        return surroundings.isAsking || agreeing * 2 <= marks.count
+            || (isReady && !readiness.isCutShort && agreeing < 2)
     }
 
     /// Whether all peers have this node's floor and roster.

@@ -56,7 +56,10 @@ extension ReplicationEngine {
     mutating func advanceSync(_ summary: TreeSummary, at now: EngineInstant) -> [Effect] {
         // A leaving node does not open any more.
         guard !isLeaving, readiness.sync != nil else { return [] }
-        if let latest = readiness.opensBy, now >= latest { return becomeReady(summary, at: now) }
+        if let latest = readiness.opensBy, now >= latest {
+            readiness.isCutShort = true
+            return becomeReady(summary, at: now)
+        }
         let end = endOfWait(summary, at: now)
         let step = readiness.sync?.advance(table, configuration, own: summary, waitsUntil: end, at: now)
         switch step ?? .wait {
@@ -76,6 +79,7 @@ extension ReplicationEngine {
         with node: NodeID, _ outcome: WalkOutcome, since began: EngineInstant, _ summary: TreeSummary,
         at now: EngineInstant
     ) -> [Effect] {
+        if outcome.isComplete { readiness.isCutShort = false }
         let isDonorSynced = outcome.isPeerSynced && trustsWord(summary)
         if readiness.sync?.isAsking(node) == true, outcome.isWhole, endsLoad(node, isSynced: isDonorSynced) {
             readiness.isHalfLoaded = false
