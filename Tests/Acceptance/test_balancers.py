@@ -78,7 +78,6 @@ class Shop:
         return status
 
     def fill(self, host: Host) -> None:
-        run("mount", "-o", "remount,size=16m", host.disk)
         space = os.statvfs(host.disk)
         (host.disk / "filler").write_bytes(bytes(space.f_bavail * space.f_bsize))
         probe = ["GET", "/health/ready?writes=true", None, f"{host.name}:8080"]

@@ -126,6 +126,9 @@ def test_a_member_serves_alone_says_what_it_lacks_and_joins_later(
         till.sell()
         till.machine.probe()
         has(run(*till.machine.command(executable(), "status"), statuses=(0, 1)), f"for {lack} in {key}")
+        if key.endswith("bind_addr"):
+            probe = till.machine.command(executable(), "probe", "--synced")
+            has(subprocess.run(probe, capture_output=True, text=True).stderr, f"Waiting for {lack} in {key}")
         has(till.request("GET", "/metrics")[1].decode(), 'acs_trouble{cause="address"} 1')
 
         till.machine.set_names(True)

@@ -67,7 +67,6 @@ def fits_in_memory(host: Host) -> None:
 
 
 def fill_disk(host: Host) -> None:
-    run("mount", "-o", "remount,size=24m", host.disk)
     with (host.disk / "filler").open("wb", buffering=0) as file, pytest.raises(OSError) as refusal:
         while True:
             file.write(bytes(1 << 20))

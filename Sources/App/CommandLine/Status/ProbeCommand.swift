@@ -58,7 +58,8 @@ struct ProbeCommand: AsyncParsableCommand {
         let advice: [String] = links.advice.map { Terminal.output.paint($0) }
         if let fault = Self.fault(in: info) {
             let cause: String = "\(node.url) \(Terminal.output.paint(fault))"
-            throw CommandFailure(([cause] + advice).joined(separator: "\n"))
+            let stalls: [String] = info.strings("stalls").map { Terminal.output.paint("Waiting \($0)") }
+            throw CommandFailure(([cause] + advice + stalls).joined(separator: "\n"))
         }
         let faults: JSONValue? = advice.isEmpty ? nil : .array(links.faults.map { JSONValue.object($0) })
         let value: JSONValue = .object(ifAny: ["ready": .boolean(true), "synced": .boolean(true), "links": faults])
