@@ -169,7 +169,8 @@ cluster:
   seeds:
 
   # lan, or wan for slow or metered links: under a tenth of the idle traffic, and a failure shows after a minute. Unless
-  # they are set, wan makes collection_interval 60, sync_timeout 120, and join_timeout 2 for a node with data.
+  # they are set, wan makes collection_interval 60, sync_timeout 120, and join_timeout 2 for a node with data. A member
+  # with data then takes writes within 5 s of its start, and catches up meanwhile.
   profile: lan
 
   # true: no seed has data. If no other node answers within two seconds, this node begins the cluster, and is synced.
@@ -178,7 +179,8 @@ cluster:
   # answered.
   bootstrap: false
 
-  # Seconds that a node waits at its start for seeds that do not answer.
+  # Seconds that a node waits at its start for seeds that do not answer. With the profile wan, a member with data waits
+  # 3 at most.
   join_timeout: 10
 
   # Seconds that the first sync may stand still. Then the node becomes ready, and says that it is not synced. A new node
@@ -191,7 +193,7 @@ cluster:
 
   # Seconds without a word from any other member after which the node says that it is not ready, so that balancers avoid
   # it. null: never. The node cannot tell a cut network from dead members: of a cluster of two, the survivor is not
-  # ready either.
+  # ready either. With the profile wan, a node is also not ready while it catches up after its start.
   max_staleness: null
 
   # The cluster key, a secret that all nodes share: base64 of 32 bytes. "auto-cluster-sync -keygen" makes one. It
