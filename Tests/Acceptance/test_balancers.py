@@ -5,6 +5,7 @@ import http.client
 import json
 import os
 import pathlib
+import re
 import shutil
 import ssl
 import uuid
@@ -39,7 +40,7 @@ class Shop:
         self.sold = 0
         for host in self.hosts:
             shutil.copytree(folder / host.name, host.disk, dirs_exist_ok=True)
-            (host.disk / "collections.yaml").write_text("collections: {products: {fields: {sold: counter}}}")
+            (host.disk / "collections.yaml").write_text("collections: {products: {fields: {sold: counter, text: string}}}")
         self.nodes = {host: host.start(executable(), "-config", "config.yaml") for host in self.hosts}
         for host in self.hosts:
             host.probe("--synced", "--cacert", "node.pem", "--url", f"{host.name}:8080", "--token-file", "tokens")
@@ -48,6 +49,7 @@ class Shop:
         program = shutil.which(ROOT / ".build/tools" / name) or f"/usr/sbin/{name}"
         if name == "haproxy":
             text, options = blocks("deploy.md", "Several nodes behind a balancer")[0], ["-f"]
+            run(*self.front.command("sh", "-ec", re.findall(r"# (cat .*)", text)[0]))
         else:
             text, options = NGINX % blocks("deploy.md", "Several nodes behind nginx")[0], ["-p", "./", "-c"]
         (self.front.disk / "balancer.conf").write_text(text)
@@ -78,10 +80,17 @@ class Shop:
         return status
 
     def fill(self, host: Host) -> None:
-        space = os.statvfs(host.disk)
-        (host.disk / "filler").write_bytes(bytes(space.f_bavail * space.f_bsize))
-        probe = ["GET", "/health/ready?writes=true", None, f"{host.name}:8080"]
-        eventually(f"{host.name} says that it cannot store", lambda: self.ask(*probe)[0] == 503)
+        """Another program takes all free space. The node still has that of its own log."""
+        address = f"{host.name}:8080"
+
+        def is_full() -> bool:
+            space = os.statvfs(host.disk)
+            with contextlib.suppress(OSError), (host.disk / "filler").open("ab", buffering=0) as filler:
+                filler.write(bytes(space.f_bavail * space.f_bsize))
+            self.ask("POST", "/api/products", {"text": "x" * 60_000}, address)
+            return self.ask("GET", "/health/ready?writes=true", None, address)[0] == 503
+
+        eventually(f"{host.name} says that it cannot store", is_full)
 
 
 @pytest.mark.parametrize("balancer", ["haproxy", "nginx"])
