@@ -51,16 +51,6 @@ tests:
         eval_time: 5m
         exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
 
-  - name: AddressMissing
-    interval: 1m
-    input_series:
-      - { series: 'acs_trouble{instance="bad", cause="address"}', values: 1x9 }
-      - { series: 'acs_trouble{instance="booting", cause="address"}', values: 0x5 1x3 }
-    promql_expr_test:
-      - expr: count by (instance) (ALERTS{alertname="AddressMissing", alertstate="firing"})
-        eval_time: 8m
-        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
-
   - name: MemberFailed
     interval: 1m
     input_series:

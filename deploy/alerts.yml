@@ -31,14 +31,6 @@ groups:
           summary: "{{ $labels.instance }} could not reload its files, and may fail at its next start."
           description: "`auto-cluster-sync status` or the log names the cause. Correct the file, and reload again."
 
-      - alert: AddressMissing
-        expr: acs_trouble{cause="address"} > 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: "{{ $labels.instance }} waits for an address that its settings name."
-          description: "`auto-cluster-sync status` or the log names it. Check the machine's network and its name service."
-
       - alert: MemberFailed
         expr: max by (job) (acs_membership_members{state="failed"}) > 0
         for: 2m

@@ -26,6 +26,7 @@ http {
     %s
 }
 """
+COLLECTIONS = "collections: {products: {fields: {sold: counter, text: string}}}"
 TEA = "/api/products/tea"
 
 
@@ -40,7 +41,7 @@ class Shop:
         self.sold = 0
         for host in self.hosts:
             shutil.copytree(folder / host.name, host.disk, dirs_exist_ok=True)
-            (host.disk / "collections.yaml").write_text("collections: {products: {fields: {sold: counter, text: string}}}")
+            (host.disk / "collections.yaml").write_text(COLLECTIONS)
         self.nodes = {host: host.start(executable(), "-config", "config.yaml") for host in self.hosts}
         for host in self.hosts:
             host.probe("--synced", "--cacert", "node.pem", "--url", f"{host.name}:8080", "--token-file", "tokens")

@@ -46,7 +46,8 @@ struct StatusReporter: Sendable {
         let waitsAlone = settings.cluster == nil ? figures?.syncWaitsAlone : nil
         let stalls: [Stall] = settings.cluster == nil ? figures?.stallsAlone ?? [] : view?.stalls ?? []
         let troubles: [Trouble] = Trouble.all(of: parts, showsFaults: showsFaults)
-        let stallTexts: [String] = troubles.map(\.description) + stalls.map(\.description)
+        let addresses: [String] = node.addressWaits.missing.map { "for \($0)" }
+        let stallTexts: [String] = addresses + troubles.map(\.description) + stalls.map(\.description)
         let fingerprint = (view?.summary ?? figures?.summary)?.fingerprint
         return NodeStatus(
             nodeName: settings.nodeName, readiness: readiness,

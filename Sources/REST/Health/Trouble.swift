@@ -2,14 +2,13 @@ internal import ACSRuntime
 internal import ACSStore
 internal import AutoClusterSyncNode
 
-/// What waits for the operator before clients notice it. It shows among the `stalls`, and leaves the node ready.
+/// What waits for the operator before clients notice it. It shows among the `stalls`, and leaves the node ready and synced.
 struct Trouble: Sendable {
     /// The raw values are labels of a metric.
     enum Cause: String, Sendable, CaseIterable {
         case reload
         case diskSpace = "disk_space"
         case restarts
-        case address
     }
 
     /// A node keeps restarting from this many crashes within an hour.
@@ -26,7 +25,7 @@ struct Trouble: Sendable {
         let figures: StoreFigures? = parts.node.figures
         let found: [Self?] = [
             reload(parts.reloadFaults, showsFaults: showsFaults), diskSpace(figures?.diskSpace),
-            restarts(figures?.crashTimes ?? []), addresses(parts.node.addressWaits.missing),
+            restarts(figures?.crashTimes ?? []),
         ]
         return found.compactMap { $0 }
     }
@@ -42,11 +41,6 @@ struct Trouble: Sendable {
     private static func diskSpace(_ space: DiskSpace?) -> Self? {
         guard let space, space.level != .ample else { return nil }
         return Self(cause: .diskSpace, description: "for more disk space: only \(space.freeBytes >> 20) MiB are left")
-    }
-
-    private static func addresses(_ missing: [MissingAddress]) -> Self? {
-        guard !missing.isEmpty else { return nil }
-        return Self(cause: .address, description: missing.map { "for \($0)" }.joined(separator: ", and "))
     }
 
     private static func restarts(_ crashTimes: [Int64]) -> Self? {
