@@ -47,7 +47,10 @@ extension Script {
         },
         Script(.startLimit, nodes: 2, "a member that is far behind a slow link takes writes, and ends equal") { world in
             for node in world.nodes { node.profile = .wan }
-            world.found(0..<2)
+            for index in 0..<2 { world.start(index) }
+            world.run(seconds: 45)
+            world.write(.create(text: "x"), key: "todo", on: 1)
+            world.run(seconds: 15)
             world.kill(0)
             for number in 0..<1_000 {
                 world.write(.create(text: String(repeating: "x", count: 1_000)), key: "missed-\(number)", on: 1)

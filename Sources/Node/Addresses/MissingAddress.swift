@@ -15,6 +15,7 @@ package struct MissingAddress: Error, Hashable, Sendable, CustomStringConvertibl
     /// The sentence that ends a node without data; `nil`: such a node waits too.
     let startFault: String?
 
+    /// `host` is the name or the address as the setting `key` has it.
     package init(key: String, host: String, _ cause: Cause, startFault: String?) {
         self.key = key
         self.host = host
