@@ -154,7 +154,8 @@ def test_an_idle_node_follows_its_disk_space(tmp_path: pathlib.Path) -> None:
     run("mount", "-t", "tmpfs", "-o", "size=64m", "tmpfs", disk)
     try:
         with node.running():
-            assert troubles(node) == [] and 60 << 20 < node.total("acs_store_free_bytes") < 64 << 20
+            ballast = (disk / "database-ballast").stat().st_size
+            assert troubles(node) == [] and 60 << 20 < node.total("acs_store_free_bytes") + ballast < 64 << 20
             leave(5_800 << 10)
             expect_trouble(node, "disk_space", "only 5 MiB are left")
             Client(node).expect(201, "POST /api/notes", {})
