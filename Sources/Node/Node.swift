@@ -217,7 +217,6 @@ public final class Node: Sendable {
         configuration.expectsCollections = self.configuration.declarationFiles.count > 1
         if !standsAlone {
             configuration.commonVersion = { [weak self] in self?.commonVersion ?? 0 }
-            configuration.isProved = { [weak self] in self?.parts?.member?.gate.isProved.isSet == true }
             configuration.caughtUpTo = { [weak self] in self?.parts?.member?.gate.caughtUpTo.value ?? 0 }
         }
         var compaction: Compaction = .standard

@@ -25,8 +25,6 @@ package struct StoreConfiguration: Sendable {
     /// A version of replication that all replicas speak. Records are written in no later form than this one, or than one
     /// that the file has held. Must return at once.
     package var commonVersion: @Sendable () -> UInt8 = { ReplicationMessage.versions.upperBound }
-    /// Whether a comparison has proved that the file has the cluster's data: see `ShareWriter`. Must return at once.
-    package var isProved: @Sendable () -> Bool = { true }
     /// When a sweep compacts a record. Must return at once.
     package var compaction: @Sendable () -> Compaction = { .standard }
     /// The file has all writes that any replica made up to this wall time; 0: that is not known. Must return at once.
@@ -66,6 +64,8 @@ package struct StoreConfiguration: Sendable {
     package var files: any FileSystem = SystemFiles()
     /// Makes the id of a new database.
     package var newNodeID: @Sendable () -> NodeID = { NodeID(UInt64.random(in: 1...UInt64.max)) }
+    /// Names the shares of this process. Neither file nor clock may decide the name, since a copy can have the same ones.
+    package var newShareWriter: @Sendable () -> UInt64 = { UInt64.random(in: 1...UInt64.max) }
     /// Makes the identity of a new database, at this wall time in milliseconds. The identity
     /// then gets the name of `place`.
     package var newCluster: @Sendable (Int64) -> ClusterIdentity = { milliseconds in

@@ -169,18 +169,4 @@ struct RecordWritingTests {
         #expect(added.conflicts(with: removed).map(\.lost) == [StringSet(["x"]).value])
         #expect(try added.conflicts(with: Writer(2, at: 3).write(.edit(adding: ["x", "y"]), to: start)) == [])
     }
-
-    @Test("a process adds to its node's share only with a proof, and never again after a loss")
-    func shareWriter() {
-        let wall = WallReading(milliseconds: 1)
-        var shares = ShareWriter(NodeID(7), at: wall)
-        var writers = [shares.writer(isProved: true), shares.writer(isProved: false)]
-        writers.append(ShareWriter(NodeID(7), at: WallReading(milliseconds: 2)).writer(isProved: false))
-        writers.append(ShareWriter(NodeID(8), at: wall).writer(isProved: false))
-        for _ in 0..<2 {
-            shares.noteLoss(at: wall)
-            writers.append(shares.writer(isProved: true))
-        }
-        #expect(writers[0] == 7 && Set(writers).count == 6)
-    }
 }

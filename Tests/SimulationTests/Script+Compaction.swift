@@ -1,3 +1,4 @@
+import ACSCluster
 import ACSReplication
 @testable import ACSSimulation
 import Transport
@@ -43,6 +44,21 @@ extension Script {
                 return world.reach(within: .seconds(90)) { $0.isWhole && $0.areEqual }
                     && world.record(on: 0)?[Things.tags] == StringSet().value
             },
+            Script(.shareWriter, nodes: 3, store: store, "two clones that sell apart count each sale (\(store))") {
+                world in
+                world.found(0..<2)
+                world.write(.create(text: "x"), key: "things/one", on: 1)
+                world.run(seconds: 1)
+                world.discardDatabase(of: 2, for: world.nodes[1].replica.copy(seed: 1))
+                world.nodes[2].isCopy = true
+                world.cut([1])
+                world.sell(afterStartOf: 2)
+                world.write(.update(text: "y", completed: nil), key: "things/one", on: 1)
+                world.run(seconds: 1)
+                world.kill(2)
+                world.mend([1])
+                return world.reach(within: .seconds(40)) { $0.countsEachSale(3, on: 0) && $0.countsEachSale(3, on: 1) }
+            },
             Script(.shareHandoff, nodes: 2, store: store, "five starts behind a cut leave two shares (\(store))") {
                 world in
                 world.found(0..<2)
@@ -66,6 +82,20 @@ extension Script {
 
 extension World {
     fileprivate func record(on index: Int) -> UserRecord? { nodes[index].replica.rows["things/one"]?.record }
+
+    /// Starts the node anew, and adds to the counter once the node is synced.
+    fileprivate func sell(afterStartOf index: Int) {
+        kill(index)
+        start(index)
+        require("a synced node") { $0.nodes[index].process?.withCore { $0.replication.isSynced } == true }
+        write(.update(text: "y", completed: nil), key: "things/one", on: index)
+        run(seconds: 1)
+    }
+
+    fileprivate func countsEachSale(_ count: Int, on index: Int) -> Bool {
+        let amounts: [Int64] = Array((tallies.entries["things/one"] ?? [:]).keys)
+        return amounts.count == count && record(on: index)?[Things.count].count == amounts.reduce(0, +)
+    }
 
     fileprivate func edit(_ element: String, isAdded: Bool, on index: Int) {
         var write = ClientWrite(

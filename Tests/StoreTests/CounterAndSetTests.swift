@@ -117,17 +117,15 @@ struct CounterAndSetTests {
         #expect(try shop.rows(shown) == [#"0|["a","new","old"]"#, "0|[]"])
     }
 
-    @Test("each process without a proof takes a share of its own", arguments: [false, true])
-    func shares(isProved: Bool) async throws {
-        let clock = TestClock()
-        let shop = try Shop(Shop.mergingLayout(), clock: clock) { $0.isProved = { isProved } }
+    @Test("each process takes a share of its own, also if its clock starts at the same time")
+    func shares() async throws {
+        let shop = try Shop(Shop.mergingLayout(), clock: TestClock())
         try await shop.write(.create, "tea")
         for _ in 0..<3 {
             for _ in 0..<2 { try await shop.add(1, to: "tea") }
-            clock.milliseconds += 1
             try await shop.restart()
         }
-        #expect(try await shop.row("tea").record?.entries.count == (isProved ? 1 : 3))
+        #expect(try await shop.row("tea").record?.entries.count == 3)
         #expect(try shop.rows(shown) == ["6|[]"])
     }
 
@@ -136,7 +134,6 @@ struct CounterAndSetTests {
         let clock = TestClock()
         let eventCount: LockedBox<Int> = LockedBox(0)
         let shop = try Shop(Shop.mergingLayout(), clock: clock) {
-            $0.isProved = { false }
             $0.onChanges = { _ in eventCount.update { $0 += 1 } }
         }
         shop.commonVersion.value = ReplicationMessage.deltasVersion

@@ -366,7 +366,6 @@ package actor NodeDriver {
         }
         if movesGate || moment.damageCount != damageCount { positions.forgetHeld() }
         damageCount = moment.damageCount
-        gate.isProved.set(!core.replication.needsProof)
         gate.isDeltasVersionCommon.set(core.replication.isCommon(ReplicationMessage.deltasVersion))
         if movesGate { gate.set(Self.closure(of: &core, at: moment)) }
         let deadline = core.nextDeadline

@@ -94,7 +94,7 @@ extension UserRecord.Field {
 
     var isElement: Bool { !isNote && entryKind == .element }
 
-    /// Whether this is the share of one process. See `ShareWriter`.
+    /// Whether this is the share of one process. Releases up to 0.6.0 also wrote one share for the node itself.
     var isTemporaryShare: Bool { !isNote && entryKind == .share && writer != stamp.origin.rawValue && stamp != .least }
 
     var elementID: ElementID {

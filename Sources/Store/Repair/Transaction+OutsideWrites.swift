@@ -73,7 +73,7 @@ extension Transaction {
         let stored: UInt8 = try RecordTable.recordVersion(database.connection)
         if stored < state.recordVersion { try RecordTable.noteRecords(of: state.recordVersion, database.connection) }
         state.recordVersion = max(state.recordVersion, stored)
-        context.shareWriter.noteLoss(at: wallReading)
+        context.shareWriter = context.configuration.newShareWriter()
         try reload(at: context.wallForEdits, checksIndexes: true)
     }
 

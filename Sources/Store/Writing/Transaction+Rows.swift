@@ -11,7 +11,7 @@ extension Transaction {
     func terms(for key: RowKey) -> WriteTerms {
         WriteTerms(
             hasLives: admits(ReplicationMessage.livesVersion),
-            writer: context.shareWriter.writer(isProved: context.configuration.isProved()),
+            writer: context.shareWriter,
             collectedUpTo: state.fence.collectedUpTo(key), keepsHistory: state.history.limits(of: key) != nil,
             compaction: compaction)
     }

@@ -10,7 +10,8 @@ final class WriterContext {
     let replaced: LockedBox<ReplacedRegisters>
     /// A time that was given out once is never given out again.
     var clock: HybridClock
-    var shareWriter: ShareWriter
+    /// See `WriteTerms.writer`. It changes whenever rows may have gone back to earlier versions.
+    var shareWriter: UInt64
     var compactions = CompactionQueue()
     /// Readers of changes know of all expiries up to here.
     var reportedExpiry: ExpiryPlace
@@ -26,7 +27,7 @@ final class WriterContext {
         self.queue = queue
         self.clock = clock
         self.replaced = replaced
-        shareWriter = ShareWriter(nodeID, at: configuration.wallClock())
+        shareWriter = configuration.newShareWriter()
         reportedExpiry = ExpiryPlace(milliseconds: configuration.wallClock().milliseconds)
     }
 

@@ -41,7 +41,7 @@ package enum Excuse: String, Sendable, CaseIterable {
         case .secondCreate:
             ("docs/concurrent-writes.md", "the later create stays, and the earlier record is")
         case .oldForm: ("docs/upgrading.md", "Until every replica has the new release, writes keep their old form")
-        case .oldShare: ("docs/concurrent-writes.md", "can overwrite increments of its own that it has forgotten")
+        case .oldShare: ("docs/concurrent-writes.md", "while a copy of its disk sells apart from the cluster")
         case .collectedDelete: ("docs/history.md", "An evicted node's write to a record that the cluster has deleted")
         case .replicaCount:
             ("docs/concurrent-writes.md", "can count too many replicas, or take too few for a majority")

@@ -31,10 +31,10 @@ final class MemoryDatabase: NodeDatabase {
     var rows: [ByteString: EncodedRow] { replica.rows }
     var summary: TreeSummary { replica.summary }
 
-    func open(_ wall: WallReading, forgetsBound: Bool) -> UInt64 {
+    func open(_ wall: WallReading, shareWriter: UInt64, forgetsBound: Bool) -> UInt64 {
         committed = Self.makeQueue()
         (replica.knowledge, replica.keepsHistory) = (.none, true)
-        return replica.restart(wall, forgetsBound: forgetsBound)
+        return replica.restart(wall, shareWriter: shareWriter, forgetsBound: forgetsBound)
     }
 
     var damageCount: Int { 0 }

@@ -66,8 +66,9 @@ protocol NodeDatabase: Replica, AnyObject {
     /// The faults of the disk under the database.
     var faults: DiskFaults { get set }
 
-    /// A process starts. Gives the number of this start, which is greater than all earlier ones.
-    func open(_ wall: WallReading, forgetsBound: Bool) throws(StoreError) -> UInt64
+    /// A process starts. Gives the number of this start, which is greater than all earlier ones. `shareWriter`: the first
+    /// result of `StoreConfiguration.newShareWriter`.
+    func open(_ wall: WallReading, shareWriter: UInt64, forgetsBound: Bool) throws(StoreError) -> UInt64
     /// The members that were saved last.
     func knownMembers() -> [KnownMember]
     /// Answers a question of a walk that changes nothing.
@@ -103,14 +104,13 @@ protocol NodeDatabase: Replica, AnyObject {
     func restored(as id: NodeID, seed: UInt64) -> any NodeDatabase
 }
 
-/// See `StoreConfiguration.commonVersion` and `isProved`.
+/// See `StoreConfiguration.commonVersion` and `compaction`.
 struct StoreKnowledge: Sendable {
     var commonVersion: UInt8 = ReplicationMessage.versions.upperBound
-    var isProved: Bool = true
     var compaction: Compaction = .standard
 
     /// At the start of a process.
-    static let none: StoreKnowledge = StoreKnowledge(commonVersion: 0, isProved: false)
+    static let none: StoreKnowledge = StoreKnowledge(commonVersion: 0)
 }
 
 /// The result of a read.

@@ -32,6 +32,7 @@ final class SQLiteDatabase: NodeDatabase {
     private var store: SteppedStore?
     private var heldVersion: UInt8 = 0
     private let told: LockedBox<StoreKnowledge> = LockedBox(StoreKnowledge())
+    private let shareWriter: LockedBox<UInt64> = LockedBox(0)
     /// The keys of the conflicts that the store has written or merged since the last look at its rows.
     private let conflictKeys: LockedBox<[ByteString]> = LockedBox([])
     /// Results of work, in the order in which the store gave them.
@@ -65,7 +66,8 @@ final class SQLiteDatabase: NodeDatabase {
 
     // MARK: Processes
 
-    func open(_ wall: WallReading, forgetsBound: Bool) throws(StoreError) -> UInt64 {
+    func open(_ wall: WallReading, shareWriter: UInt64, forgetsBound: Bool) throws(StoreError) -> UInt64 {
+        self.shareWriter.value = shareWriter
         self.wall.value = wall
         contents.forget()
         contents.isKept = true
@@ -143,7 +145,10 @@ final class SQLiteDatabase: NodeDatabase {
         configuration.checkpointPages = checkpointPages
         configuration.collections = declaration.next.layouts(historyMilliseconds: historyMilliseconds)
         configuration.commonVersion = { [told] in told.value.commonVersion }
-        configuration.isProved = { [told] in told.value.isProved }
+        configuration.newShareWriter = { [shareWriter] in
+            defer { shareWriter.update { $0 &+= 1 } }
+            return shareWriter.value
+        }
         configuration.compaction = { [told] in told.value.compaction }
         configuration.onChanges = { [conflictKeys] changes in
             let keys: [RowKey] = changes[.record]?.compactMap(\.new?.key).filter(Conflict.isKey) ?? []

@@ -178,7 +178,7 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case hiddenDelete
     /// A field belongs to a life of its record, so concurrent creates merge and a delete ends later updates too.
     case lives
-    /// A process without a proof adds to a new share of each counter.
+    /// Each process adds to a new share of each counter.
     case shareWriter
     /// A sweep drops the removed elements of sets.
     case setCompaction

@@ -16,7 +16,7 @@ package struct MemoryReplica: Replica, Sendable {
     /// Whether the process declares history.
     var keepsHistory: Bool = false
     var historyMilliseconds: Int64 = Things.historyMilliseconds
-    private var shareWriter: ShareWriter
+    private var shareWriter: UInt64
     private var replaced = ReplacedRegisters()
     private(set) var compactions = CompactionQueue()
     /// The records that merges and compactions have written, until they are taken for the broadcast.
@@ -55,7 +55,8 @@ package struct MemoryReplica: Replica, Sendable {
     ) {
         (self.nodeID, self.without) = (nodeID, without)
         self.cluster = cluster
-        (hasher, shareWriter) = (cluster.hasher, ShareWriter(nodeID, at: WallReading(milliseconds: 0)))
+        hasher = cluster.hasher
+        shareWriter = nodeID.rawValue
     }
 
     private subscript(key: RowKey) -> EncodedRow? {
@@ -73,10 +74,11 @@ package struct MemoryReplica: Replica, Sendable {
 
     /// Starts a new process: the rows stay, and the clock continues from its durable bound, or from zero with
     /// `forgetsBound`. Gives the number of this start.
-    package mutating func restart(_ wall: WallReading, forgetsBound: Bool = false) -> UInt64 {
+    package mutating func restart(_ wall: WallReading, shareWriter: UInt64, forgetsBound: Bool = false) -> UInt64 {
         clock = HybridClock(bound: forgetsBound ? .zero : durableBound)
         (fence, isBulkLoadOver) = (Fence(fence.state), false)
-        (shareWriter, writtenByMerges) = (ShareWriter(nodeID, at: wall), [])
+        self.shareWriter = shareWriter
+        writtenByMerges = []
         compactions = CompactionQueue()
         replaced = ReplacedRegisters()
         lastStart = max(lastStart + 1, UInt64(clamping: wall.milliseconds))
@@ -140,7 +142,7 @@ package struct MemoryReplica: Replica, Sendable {
     fileprivate var terms: WriteTerms {
         WriteTerms(
             hasLives: max(recordVersion, knowledge.commonVersion) >= ReplicationMessage.livesVersion,
-            writer: shareWriter.writer(isProved: knowledge.isProved), collectedUpTo: fence.state.floor.time,
+            writer: shareWriter, collectedUpTo: fence.state.floor.time,
             keepsHistory: keepsHistory,
             compaction: max(recordVersion, knowledge.commonVersion) >= ReplicationMessage.deltasVersion
                 ? knowledge.compaction.applied(to: fence.state.roster) : .off)

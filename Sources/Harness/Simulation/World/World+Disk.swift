@@ -122,8 +122,6 @@ extension World {
         node.replica.knowledge.commonVersion =
             admits(ReplicationMessage.deltasVersion, on: node) ? ReplicationMessage.deltasVersion : checked
         node.replica.knowledge.compaction = compaction
-        node.replica.knowledge.isProved =
-            options.without.contains(.shareWriter) || node.process?.withCore { $0.replication.needsProof } == false
         let results = node.replica.commitTransaction(at: reading(node))
         noteOutsideWrites(on: node)
         for result in results where options.hasCheckers {

@@ -44,7 +44,11 @@ extension World {
             }
         }
         do throws(StoreError) {
-            let start = try node.replica.open(wall, forgetsBound: options.without.contains(.durableClock))
+            // A draw from a generator would change the history of every seed.
+            let unique: UInt64 = UInt64(node.index + 1) << 56 | UInt64((now - .zero) / Duration.microseconds(1)) << 8
+            let start = try node.replica.open(
+                wall, shareWriter: options.without.contains(.shareWriter) ? node.nodeID.rawValue : unique,
+                forgetsBound: options.without.contains(.durableClock))
             check(start: start, of: node)
             noteOutsideWrites(on: node)
             checkTable(of: node)
