@@ -1,5 +1,14 @@
 /// The result of a merge.
 package struct MergeOutcome: Hashable, Sendable {
+    /// The result for one row.
+    package enum Step: Equatable, Sendable {
+        /// The row has changed something. `over`: the greatest stamp of the row that it replaced.
+        case news(over: Stamp?)
+        case known, passedOver, refused, postponed
+        /// The row is news and no delete, and the disk is nearly full.
+        case lacksRoom
+    }
+
     /// For each row, in the given order: whether it changed anything here.
     package var isNews: [Bool]
     /// Rows that were news, and whose stamps are further ahead of the wall than right clocks make them.
@@ -21,10 +30,24 @@ package struct MergeOutcome: Hashable, Sendable {
         self.passedOverCount = passedOverCount
     }
 
+    /// Adds the result for the next row.
+    package mutating func note(_ step: Step, of row: RowHeader, at wall: WallReading) {
+        switch step {
+        case .news(let stored):
+            noteNews(row.latestStamp, over: stored, at: wall)
+            return isNews.append(true)
+        case .refused: refused.append(row)
+        case .postponed: postponedCount += 1
+        case .passedOver: passedOverCount += 1
+        case .known, .lacksRoom: break
+        }
+        isNews.append(false)
+    }
+
     /// Counts a row with the greatest stamp `stamp` that was news, if the clock of its writer was ahead. `stored`: the
     /// greatest stamp of the row that it replaced. A write over a row that is ahead must itself be ahead, and is not
     /// counted. Nothing is counted while the wall time is unconfirmed, since this node's clock may be the wrong one.
-    package mutating func noteNews(_ stamp: Stamp, over stored: Stamp?, at wall: WallReading) {
+    private mutating func noteNews(_ stamp: Stamp, over stored: Stamp?, at wall: WallReading) {
         guard wall.isConfirmed, wall.isAhead(stamp.time), !(stored.map { wall.isAhead($0.time) } ?? false) else {
             return
         }

@@ -26,22 +26,16 @@ extension Transaction {
         try state.history.note(replaced: before, of: key, by: origin ?? nodeID, at: wallReading.milliseconds, note)
     }
 
-    /// Writes the conflicts of a merge that have no record yet.
-    mutating func keepConflicts(of stored: EncodedRow, with theirs: EncodedRow, in merged: EncodedRow)
-        throws(StoreError)
-    {
-        guard let ours = stored.record, let theirs = theirs.record, let merged = merged.record, !merged.marks.isEmpty
-        else { return }
-        let conflicts: [Conflict] = ours.conflicts(
-            with: theirs, in: merged, state.fence.state.floor, missed: state.fence.pendingFloor)
-        guard !conflicts.isEmpty, case let name = ours.key.collection else { return }
+    /// See `RowMerger`.
+    mutating func keep(_ conflicts: [Conflict], of sides: [UserRecord], at _: WallReading) throws(StoreError) {
+        guard let name = sides.first?.key.collection else { return }
         // A node that does not declare the collection may be the only one that meets the conflict.
         let layout: CollectionLayout? = collections.first { $0.name == name }
         guard let life = layout == nil ? Conflict.defaultLifeMilliseconds : layout?.history?.milliseconds else {
             return
         }
         let drop: HybridTime? = try lastDrop(of: name)
-        let sides: [Ownership] = [ours, theirs].filter { !$0.isDeleted }.map {
+        let owners: [Ownership] = sides.filter { !$0.isDeleted }.map {
             Ownership(of: $0, owner: layout?.owner, team: layout?.team)
         }
         for var conflict in conflicts where layout?.automatic.contains(conflict.field) != true {
@@ -51,7 +45,7 @@ extension Transaction {
                 continue
             }
             arrival = nil
-            conflict.ownership = sides.reduce(sides.first ?? Ownership()) { $0.intersection($1) }
+            conflict.ownership = owners.reduce(owners.first ?? Ownership()) { $0.intersection($1) }
             conflict.bindOwnership(owner: layout?.owner, team: layout?.team)
             if let row = try plan(conflict.create(forMilliseconds: life), over: nil).1 {
                 try writeLocal(row, over: nil)

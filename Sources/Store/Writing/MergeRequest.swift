@@ -44,30 +44,14 @@ final class MergeRequest {
             let isNew: Bool =
                 storedKeys.map { ($0.isEmpty || !$0.contains(header.key.text)) && !Conflict.isKey(header.key) } ?? false
             if isNew, transaction.admitNew(rows[index], header, trust, at: wall) {
-                part.isNews.append(true)
-                part.noteNews(header.latestStamp, over: nil, at: wall)
+                part.note(.news(over: nil), of: header, at: wall)
                 continue
             }
             if firstNew < index { try transaction.insert(rows[firstNew..<index], areLocal: false) }
             firstNew = index + 1
-            switch try transaction.merge(rows[index], trust, isNew: isNew, at: wall) {
-            case .news(let stored):
-                part.isNews.append(true)
-                part.noteNews(header.latestStamp, over: stored, at: wall)
-            case .known: part.isNews.append(false)
-            case .lacksRoom:
-                part.isNews.append(false)
-                refusal = .diskFull(path: transaction.path)
-            case .refused:
-                part.isNews.append(false)
-                part.refused.append(header)
-            case .postponed:
-                part.isNews.append(false)
-                part.postponedCount += 1
-            case .passedOver:
-                part.isNews.append(false)
-                part.passedOverCount += 1
-            }
+            let step: MergeOutcome.Step = try transaction.merge(rows[index], trust, isNew: isNew, at: wall)
+            part.note(step, of: header, at: wall)
+            if step == .lacksRoom { refusal = .diskFull(path: transaction.path) }
         }
         try transaction.insert(rows[firstNew..<range.upperBound], areLocal: false)
     }

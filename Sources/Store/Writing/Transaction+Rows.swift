@@ -24,26 +24,16 @@ extension Transaction {
 
     // MARK: Merges
 
-    /// The result of merging one row.
-    enum Merged: Equatable {
-        /// The row has changed something. `over`: the greatest stamp of the row that it
-        /// replaced; `nil`: there was none.
-        case news(over: Stamp?)
-        case known, passedOver, refused, postponed
-        /// The row is news and no delete, and the disk is nearly full.
-        case lacksRoom
-    }
-
     /// Merges one row. A spoilt row stays as it is: an operator has to repair it. `isNew`: the file is known to lack its key.
     mutating func merge(_ encoded: EncodedRow, _ trust: Fence.Trust, isNew: Bool = false, at wall: WallReading)
-        throws(StoreError) -> Merged
+        throws(StoreError) -> MergeOutcome.Step
     {
         // Another node has written a record, so the cluster admits those of its form.
         if state.tableWork.hasUnadmittedEdits, let record = encoded.record {
             state.recordVersion = max(state.recordVersion, record.wireVersion)
             try takeEdits()
         }
-        if room?.admitsMerges == false, !encoded.header.isDeleted, try hasWaitingEdit(of: encoded.key) {
+        if !hasRoomForMerges, !encoded.header.isDeleted, try hasWaitingEdit(of: encoded.key) {
             return .lacksRoom
         }
         try takeEdit(of: encoded.key)
@@ -53,26 +43,7 @@ extension Transaction {
         guard storage.canHold(encoded),
             let old = try ignoringInvalidRow({ () throws(StoreError) in isNew ? nil : try storage.load(header.key) })
         else { return .passedOver }
-        let stored: RowHeader? = old?.encoded.header
-        guard !state.fence.refuses(header, over: stored, trust) else { return .refused }
-        let (theirs, isWritten): (EncodedRow, Bool) = encoded.meeting(old?.encoded, at: wall)
-        let merged: EncodedRow = old?.encoded.merged(with: theirs) ?? theirs
-        switch state.fence.judge(theirs, over: old?.encoded, in: merged, trust, at: wall) {
-        case .merge: break
-        case .refuse: return .refused
-        case .postpone: return .postponed
-        }
-        if room?.admitsMerges == false, !merged.header.isDeleted, merged.body != old?.encoded.body { return .lacksRoom }
-        if let old { try keepConflicts(of: old.encoded, with: theirs, in: merged) }
-        context.note(encoded, replacedBy: merged)
-        guard merged.body != old?.encoded.body else { return .known }
-        noteMerge(of: encoded, over: old?.encoded, trust, at: wall)
-        if let old, state.fence.rescues(old.encoded, endedBy: theirs, in: merged, on: nodeID, at: wall) {
-            try rescue(old)
-        }
-        try write(merged, over: old, from: header.latestStamp.origin)
-        if isWritten || merged.joinsSums(of: old?.encoded, and: theirs) { changes.local.append(merged) }
-        return .news(over: stored?.latestStamp)
+        return try merge(encoded, into: old.map { ($0, $0.encoded) }, trust, at: wall)
     }
 
     /// Whether `insert` takes this row of a peer, whose key the file lacks. If so, its merge is noted.
@@ -94,14 +65,6 @@ extension Transaction {
             rows.indices.dropFirst().allSatisfy({ rows[$0 - 1].key < rows[$0].key })
         else { return nil }
         return try database.rows.keys(of: first.kind, in: first.text...last.text, limit: rows.count)
-    }
-
-    /// A merge of `row` changes the stored one.
-    private mutating func noteMerge(
-        of row: EncodedRow, over stored: EncodedRow?, _ trust: Fence.Trust, at wall: WallReading
-    ) {
-        state.fence.noteMerge(of: row, over: stored, trust, at: wall)
-        context.clock.observe(row.header.latestStamp.time, at: wall)
     }
 
     // MARK: Garbage collection
@@ -136,7 +99,7 @@ extension Transaction {
         return stored.encoded.header
     }
 
-    private mutating func rescue(_ row: StoredRow) throws(StoreError) {
+    mutating func rescue(_ row: StoredRow) throws(StoreError) {
         try database.rows.storage(of: row.reference.space.kind).rescue(row.reference)
         changes.hasRescuedChanged = true
     }
@@ -273,5 +236,26 @@ extension Transaction {
         let entryCount: Int = (before?.record?.entries.count ?? 0) + (after?.record?.entries.count ?? 0)
         let entryBytes: Int = entryCount * MemoryLayout<UserRecord.Field>.stride
         changes.visible.note(from: before, to: after, origin: origin, bytes: bytes + entryBytes)
+    }
+}
+
+/// See the protocol.
+extension Transaction: RowMerger {
+    var fence: Fence {
+        get { state.fence }
+        set { state.fence = newValue }
+    }
+
+    var hasRoomForMerges: Bool { room?.admitsMerges != false }
+
+    func note(_ version: EncodedRow, replacedBy result: EncodedRow) { context.note(version, replacedBy: result) }
+
+    func observe(_ time: HybridTime, at wall: WallReading) { context.clock.observe(time, at: wall) }
+
+    mutating func store(merged: EncodedRow, over old: StoredRow?, from origin: NodeID, broadcasts: Bool)
+        throws(StoreError)
+    {
+        try write(merged, over: old, from: origin)
+        if broadcasts { changes.local.append(merged) }
     }
 }

@@ -34,12 +34,12 @@ package struct MemoryReplica: Replica, Sendable {
     /// The number of the last start: the wall time in milliseconds, or one more than the last number if that is
     /// greater.
     private var lastStart: UInt64 = 0
-    private var buckets: [UInt16: Set<RowKey>] = [:]
+    private(set) var buckets: [UInt16: Set<RowKey>] = [:]
     /// The cluster's identity, with the key of the hash tree.
     package private(set) var cluster: ClusterIdentity
-    private var hasher: RowHasher
+    private(set) var hasher: RowHasher
     /// Keeps collected rows out.
-    package private(set) var fence = Fence()
+    package var fence = Fence()
     /// The keys of the deleted rows.
     private(set) var tombstoneKeys: Set<RowKey> = []
     /// See `TopSums.resumeKey`.
@@ -59,7 +59,7 @@ package struct MemoryReplica: Replica, Sendable {
         shareWriter = nodeID.rawValue
     }
 
-    private subscript(key: RowKey) -> EncodedRow? {
+    private(set) subscript(key: RowKey) -> EncodedRow? {
         get { rows[key.text] }
         set {
             (rows[key.text], recordVersion) = (newValue, max(recordVersion, newValue?.record?.wireVersion ?? 0))
@@ -148,18 +148,6 @@ package struct MemoryReplica: Replica, Sendable {
                 ? knowledge.compaction.applied(to: fence.state.roster) : .off)
     }
 
-    private mutating func keepConflicts(
-        of old: EncodedRow?, with theirs: EncodedRow, in merged: EncodedRow, _ wall: WallReading
-    ) {
-        guard let old = old?.record, let theirs = theirs.record, let merged = merged.record,
-            !without.contains(.conflicts)
-        else { return }
-        for conflict in old.conflicts(with: theirs, in: merged, fence.state.floor, missed: fence.pendingFloor)
-        where self[conflict.ownKey] == nil {
-            writtenByMerges += write([conflict.create(forMilliseconds: historyMilliseconds)], at: wall).map(\.new)
-        }
-    }
-
     /// The write without the stamps of the mechanisms that are off.
     private func mutated(_ write: RecordWrite, at wall: WallReading) -> RecordWrite? {
         guard !without.isEmpty, let old = self[write.key]?.record else { return write }
@@ -188,25 +176,6 @@ package struct MemoryReplica: Replica, Sendable {
         return expired
     }
 
-    /// Answers any question of a walk.
-    package mutating func answer(_ question: WalkQuestion, at wall: WallReading) -> WalkAnswer {
-        switch question {
-        case .merge(let incoming, let floor): return .merge(merge(incoming, from: floor, at: wall))
-        case .bulkLoad(let incoming, let floor): return .merge(bulkLoad(incoming, from: floor, at: wall))
-        case .collect(let request): return .collect(collect(request, at: wall))
-        case .adopt(let cluster):
-            adopt(cluster)
-            return .adopted
-        case .topSums: return .topSums(topSums)
-        case .bucketSums(let tops): return .bucketSums(bucketSums(tops: tops))
-        case .digests(let wanted, let limit): return .digests(digests(buckets: wanted, limit: limit))
-        case .compare(let theirs, let limit): return .compare(compare(theirs, limit: limit))
-        case .rows(let wants, let limit): return .rows(rows(wants, limit: limit))
-        case .rest(let places, let limit): return .rest(rows(at: places, limit: limit))
-        case .page(let after, let maxBytes): return .page(page(after: after, maxBytes: maxBytes))
-        }
-    }
-
     /// Takes over the identity of another cluster where this one gives way to it. With another key all rows are hashed
     /// anew.
     package mutating func adopt(_ other: ClusterIdentity) {
@@ -221,101 +190,15 @@ package struct MemoryReplica: Replica, Sendable {
         for row in rows.values { index(row) }
     }
 
-    /// The sums below the root, and the identity whose key they were made with.
-    package var topSums: TopSums {
-        TopSums(summary: tree.summary, sums: tree.topSums, cluster: cluster, fence: fence, resumeKey: resumeKey)
-    }
-
-    /// The 256 sums of the buckets below each of these tops.
-    package func bucketSums(tops: [UInt8]) -> [[UInt64]] { tops.map { tree.bucketSums(top: $0) } }
-
-    /// Digests of the rows in the first of these buckets: of at least one bucket, and then within `limit`.
-    package func digests(buckets: [UInt16], limit: WalkLimit) -> [BucketDigests] {
-        var answer: [BucketDigests] = []
-        var budget = WalkBudget(limit)
-        for bucket in buckets where answer.isEmpty || !budget.isSpent {
-            answer.append(digests(bucket, &budget))
-        }
-        return answer
-    }
-
-    /// The wanted rows of the first of these buckets, within `limit`.
-    package func rows(_ wants: [BucketWant], limit: WalkLimit) -> RowBatch {
-        var batch = RowBatch()
-        var budget = WalkBudget(limit)
-        for want in wants where batch.bucketCount == 0 || !budget.isSpent {
-            _ = digests(want.bucket, &budget)
-            add(want.bucket, Set(want.keyHashes), to: &batch, &budget)
-        }
-        return batch
-    }
-
-    /// The first of the rows that did not fit into an earlier answer, at least one.
-    package func rows(at places: [RowPlace], limit: WalkLimit) -> RowBatch {
-        var batch = RowBatch()
-        var budget = WalkBudget(limit)
-        for (index, place) in places.enumerated() {
-            let found = rows(in: UInt16(place.keyHash >> 48), with: [place.keyHash])
-            guard budget.hold(found.reduce(0) { $0 + $1.bytes.count }) || batch.rows.isEmpty else {
-                batch.rest = Array(places[index...])
-                break
-            }
-            batch.rows += found
-        }
-        return batch
-    }
-
-    private func add(
-        _ bucket: UInt16, _ hashes: Set<UInt64>, to batch: inout RowBatch, _ budget: inout WalkBudget
-    ) {
-        for row in rows(in: bucket, with: hashes) {
-            if budget.hold(row.bytes.count) {
-                batch.rows.append(row)
-            } else {
-                batch.rest.append(RowPlace(keyHash: hasher.keyHash(row.key), reference: 0))
-            }
-        }
-        batch.bucketCount += 1
-    }
-
     /// Merges rows. The outcome tells for each of them whether it changed anything.
     package mutating func merge(_ incoming: [EncodedRow], from floor: Floor = Floor(), at wall: WallReading)
         -> MergeOutcome
     {
         let trust = fence.trust(in: floor)
         var outcome = MergeOutcome(isNews: [])
-        for encoded in incoming {
-            let (header, old) = (encoded.header, self[encoded.key])
-            guard !fence.refuses(header, over: old?.header, trust) else {
-                outcome.isNews.append(false)
-                outcome.refused.append(header)
-                continue
-            }
-            let (theirs, isWritten): (EncodedRow, Bool) = encoded.meeting(
-                without.contains(.unseenExpiry) ? nil : old, at: wall)
-            var merged = old.map { $0.bytes == theirs.bytes ? $0 : $0.merged(with: theirs) } ?? encoded.compacted
-            let verdict: Fence.Verdict = fence.judge(theirs, over: old, in: merged, trust, at: wall)
-            guard verdict == .merge || without.contains(.oldLives) else {
-                outcome.isNews.append(false)
-                if verdict == .refuse { outcome.refused.append(header) } else { outcome.postponedCount += 1 }
-                continue
-            }
-            if without.contains(.fieldDrop) { merged = merged.keepingFields(of: old) }
-            keepConflicts(of: old, with: theirs, in: merged, wall)
-            replaced.note(encoded, replacedBy: merged)
-            let isNews = merged.bytes != old?.bytes
-            outcome.isNews.append(isNews)
-            guard isNews else { continue }
-            fence.noteMerge(of: encoded, over: old, trust, at: wall)
-            clock.observe(header.latestStamp.time, at: wall)
-            outcome.noteNews(header.latestStamp, over: old?.header.latestStamp, at: wall)
-            if let old, !without.contains(.presumedEnds),
-                fence.rescues(old, endedBy: theirs, in: merged, on: nodeID, at: wall)
-            {
-                rescued[old.key] = old.record
-            }
-            if isWritten || merged.joinsSums(of: old, and: theirs) { writtenByMerges.append(merged) }
-            put(merged)
+        for row in incoming {
+            let step: MergeOutcome.Step = merge(row, into: self[row.key].map { ($0, $0) }, trust, at: wall)
+            outcome.note(step, of: row.header, at: wall)
         }
         return outcome
     }
@@ -348,49 +231,6 @@ package struct MemoryReplica: Replica, Sendable {
         let digest = hasher.digest(row)
         tree.insert(digest)
         buckets[digest.bucket, default: []].insert(row.key)
-    }
-
-    private func digests(_ bucket: UInt16, _ budget: inout WalkBudget) -> BucketDigests {
-        let found = (buckets[bucket] ?? []).compactMap { self[$0] }
-        for row in found { budget.noteRead(row.bytes.count) }
-        let entries = found.map { row in
-            let digest = hasher.digest(row)
-            return BucketDigests.Entry(keyHash: digest.keyHash, rowHash: digest.shortRowHash)
-        }
-        return BucketDigests(bucket: bucket, entries: entries.sorted { $0.keyHash < $1.keyHash })
-    }
-
-    /// Compares a peer's digests with the rows here: which rows to send, and which to ask for.
-    package func compare(_ theirs: [BucketDigests], limit: WalkLimit) -> Comparison {
-        var comparison = Comparison(ours: RowBatch(), wanted: [])
-        var budget = WalkBudget(limit)
-        for their in theirs where comparison.ours.bucketCount == 0 || !budget.isSpent {
-            let our = digests(their.bucket, &budget).entries.filter { their.span.contains($0.keyHash) }
-            let theirHashes = Dictionary(their.entries.map { ($0.keyHash, $0.rowHash) }) { first, _ in first }
-            let ourHashes = Dictionary(our.map { ($0.keyHash, $0.rowHash) }) { first, _ in first }
-            let send = our.filter { theirHashes[$0.keyHash] != $0.rowHash }.map(\.keyHash)
-            add(their.bucket, Set(send), to: &comparison.ours, &budget)
-            let want = their.entries.filter { ourHashes[$0.keyHash] != $0.rowHash }.map(\.keyHash)
-            if !want.isEmpty { comparison.wanted.append(BucketWant(bucket: their.bucket, keyHashes: want)) }
-        }
-        return comparison
-    }
-
-    private func rows(in bucket: UInt16, with hashes: Set<UInt64>) -> [EncodedRow] {
-        (buckets[bucket] ?? []).filter { hashes.contains(hasher.keyHash($0)) }.sorted().compactMap { self[$0] }
-    }
-
-    /// Rows with keys after `after`, in key order, up to `maxBytes`, but at least one.
-    package func page(after: RowKey?, maxBytes: Int) -> RowPage {
-        let later = sortedRows.drop { row in after.map { row.key <= $0 } ?? false }
-        var page: [EncodedRow] = []
-        var bytes = 0
-        for row in later {
-            bytes += row.bytes.count
-            if !page.isEmpty && bytes > maxBytes { break }
-            page.append(row)
-        }
-        return RowPage(rows: page, isLast: page.count == later.count)
     }
 }
 
@@ -431,6 +271,48 @@ private final class Planner: RecordWriter {
     }
 
     func tooLarge(bytes: Int, limit: Int) -> StoreError { .tooLarge(bytes: bytes, limit: limit) }
+}
+
+extension MemoryReplica: RowMerger {
+    /// A full disk fails whole transactions instead.
+    package var hasRoomForMerges: Bool { true }
+
+    /// The plan without the mechanisms that are off.
+    package func plan(merging row: EncodedRow, over stored: EncodedRow?, _ trust: Fence.Trust, at wall: WallReading)
+        -> MergePlan
+    {
+        let met: EncodedRow? = without.contains(.unseenExpiry) ? nil : stored
+        var plan = MergePlan(row.meeting(met, at: wall), over: stored, fence, trust, at: wall)
+        if without.contains(.oldLives) { plan.verdict = .merge }
+        if without.contains(.fieldDrop) { plan.merged = plan.merged.keepingFields(of: stored) }
+        return plan
+    }
+
+    /// See the protocol.
+    package mutating func keep(_ conflicts: [Conflict], of _: [UserRecord], at wall: WallReading) {
+        for conflict in conflicts where self[conflict.ownKey] == nil && !without.contains(.conflicts) {
+            writtenByMerges += write([conflict.create(forMilliseconds: historyMilliseconds)], at: wall).map(\.new)
+        }
+    }
+
+    /// See the protocol.
+    package mutating func note(_ version: EncodedRow, replacedBy result: EncodedRow) {
+        replaced.note(version, replacedBy: result)
+    }
+
+    /// See the protocol.
+    package mutating func observe(_ time: HybridTime, at wall: WallReading) { clock.observe(time, at: wall) }
+
+    /// See the protocol.
+    package mutating func rescue(_ row: EncodedRow) {
+        if !without.contains(.presumedEnds) { rescued[row.key] = row.record }
+    }
+
+    /// A new row gets bytes of its own, so that it does not keep its message alive.
+    package mutating func store(merged: EncodedRow, over old: EncodedRow?, from _: NodeID, broadcasts: Bool) {
+        put(old == nil ? merged.compacted : merged)
+        if broadcasts { writtenByMerges.append(merged) }
+    }
 }
 
 extension MemoryReplica: FencedRows {

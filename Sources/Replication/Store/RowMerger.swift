@@ -1,0 +1,91 @@
+package import Transport
+
+/// What the steps of a merge need of a store, within one transaction.
+package protocol RowMerger {
+    /// A row as the store has it.
+    associatedtype Stored
+    associatedtype Failure: Error
+
+    var nodeID: NodeID { get }
+    var fence: Fence { get set }
+    /// `false` while the disk is so full that it takes only deletes.
+    var hasRoomForMerges: Bool { get }
+
+    /// Only the simulator replaces this, to switch mechanisms off.
+    func plan(merging row: EncodedRow, over stored: EncodedRow?, _ trust: Fence.Trust, at wall: WallReading)
+        -> MergePlan
+    /// Writes those of one record's conflicts that have no record yet. `sides`: the two versions.
+    mutating func keep(_ conflicts: [Conflict], of sides: [UserRecord], at wall: WallReading) throws(Failure)
+    /// See `ReplacedRegisters.note`.
+    mutating func note(_ version: EncodedRow, replacedBy result: EncodedRow)
+    /// See `HybridClock.observe`.
+    mutating func observe(_ time: HybridTime, at wall: WallReading)
+    /// Keeps a rescued copy.
+    mutating func rescue(_ row: Stored) throws(Failure)
+    /// Stores the result of a merge with a row whose latest write is from `origin`.
+    mutating func store(merged: EncodedRow, over old: Stored?, from origin: NodeID, broadcasts: Bool) throws(Failure)
+}
+
+/// What a peer's row would make of the stored one.
+package struct MergePlan {
+    fileprivate let theirs: EncodedRow
+    fileprivate let isWritten: Bool
+    /// The merge of both rows.
+    package var merged: EncodedRow
+    /// Whether the fence admits that.
+    package var verdict: Fence.Verdict
+
+    /// `meeting`: see `EncodedRow.meeting`.
+    package init(
+        _ meeting: (row: EncodedRow, isWritten: Bool), over stored: EncodedRow?, _ fence: Fence, _ trust: Fence.Trust,
+        at wall: WallReading
+    ) {
+        (theirs, isWritten) = meeting
+        merged = stored.map { $0 == meeting.row ? $0 : $0.merged(with: meeting.row) } ?? meeting.row
+        verdict = fence.judge(theirs, over: stored, in: merged, trust, at: wall)
+    }
+}
+
+extension RowMerger {
+    /// See the protocol.
+    package func plan(merging row: EncodedRow, over stored: EncodedRow?, _ trust: Fence.Trust, at wall: WallReading)
+        -> MergePlan
+    {
+        MergePlan(row.meeting(stored, at: wall), over: stored, fence, trust, at: wall)
+    }
+
+    /// Merges a peer's row with the one that the store has under its key.
+    package mutating func merge(
+        _ row: EncodedRow, into old: (stored: Stored, row: EncodedRow)?, _ trust: Fence.Trust, at wall: WallReading
+    ) throws(Failure) -> MergeOutcome.Step {
+        let header: RowHeader = row.header
+        guard !fence.refuses(header, over: old?.row.header, trust) else { return .refused }
+        let plan: MergePlan = plan(merging: row, over: old?.row, trust, at: wall)
+        guard plan.verdict == .merge else { return plan.verdict == .refuse ? .refused : .postponed }
+        let merged: EncodedRow = plan.merged
+        let isNews: Bool = merged != old?.row
+        if isNews, !hasRoomForMerges, !merged.header.isDeleted { return .lacksRoom }
+        if let ours = old?.row.record, let theirs = plan.theirs.record, let both = merged.record, !both.marks.isEmpty {
+            let found: [Conflict] = ours.conflicts(
+                with: theirs, in: both, fence.state.floor, missed: fence.pendingFloor)
+            if !found.isEmpty { try keep(found, of: [ours, theirs], at: wall) }
+        }
+        note(row, replacedBy: merged)
+        guard isNews else { return .known }
+        noteMerge(of: row, over: old?.row, trust, at: wall)
+        if let old, fence.rescues(old.row, endedBy: plan.theirs, in: merged, on: nodeID, at: wall) {
+            try rescue(old.stored)
+        }
+        let broadcasts: Bool = plan.isWritten || merged.joinsSums(of: old?.row, and: plan.theirs)
+        try store(merged: merged, over: old?.stored, from: header.latestStamp.origin, broadcasts: broadcasts)
+        return .news(over: old?.row.header.latestStamp)
+    }
+
+    /// Tells fence and clock that a merge of `row` changes the stored one.
+    package mutating func noteMerge(
+        of row: EncodedRow, over stored: EncodedRow?, _ trust: Fence.Trust, at wall: WallReading
+    ) {
+        fence.noteMerge(of: row, over: stored, trust, at: wall)
+        observe(row.header.latestStamp.time, at: wall)
+    }
+}
