@@ -94,3 +94,14 @@ def test_a_drop_frees_disk_space_while_its_tombstones_stay(tmp_path: pathlib.Pat
         run(executable(), "drop", "--collection", "drafts", "--yes", "--url", node.url)
         eventually("the file shrinks", lambda: size(node) < 1_000_000)
         assert node.info()["collection"]["tombstones"] >= 1_500
+
+
+@pytest.mark.parametrize("database", [SHORT, LONG, {}], ids=["short", "long", "default"])
+def test_an_interval_that_shortens_the_retention_is_named(tmp_path: pathlib.Path, database: dict) -> None:
+    with shops(tmp_path, 1, database) as [node]:
+        texts = [
+            node.log.read_text(),
+            run(executable(), "status", "--url", node.url),
+            run("sh", "-c", '"$0" check-config "$1" 2>&1', executable(), node.configuration),
+        ]
+        assert ["add tombstone_retention: 7d" in text for text in texts] == [database is SHORT] * 3

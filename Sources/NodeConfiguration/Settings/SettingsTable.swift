@@ -112,7 +112,7 @@ package struct SettingsTable: Sendable {
                 + "nodes still have them, unless the cut took theirs too."
         ) { $0.settings.database.synchronous = $1 },
         Setting(
-            "node.database.collection_interval", .longSeconds, default: "10",
+            Settings.gcIntervalSetting, .longSeconds, default: "10",
             "Seconds between garbage collections of tombstones, the marks that deletes leave. Give all nodes the same value."
         ) { $0.gcInterval = $1 },
         Setting(

@@ -18,6 +18,7 @@ struct GCStatus: Sendable, Equatable {
             .required("held_up_by", Schema.array(of: holdup).noted("Those that garbage collection has to wait for.")),
             .required(
                 "rescued", count.noted("Todos and records that this node has set aside: see `GET /admin/rescued`.")),
+            .optional("warning", Schema.string().noted("Why the cluster forgets deletes earlier than by default.")),
         ])
 
     private static let count = Schema.integer(0...Int64.max).example(0)
@@ -36,7 +37,7 @@ struct GCStatus: Sendable, Equatable {
 
     let json: JSONValue
 
-    init(_ figures: StoreFigures, holdups: [Holdup]) {
+    init(_ figures: StoreFigures, holdups: [Holdup], warning: String?) {
         let (state, tombstoneCount) = figures.gc
         let holdups = holdups.map { holdup -> JSONValue in
             [
@@ -50,6 +51,7 @@ struct GCStatus: Sendable, Equatable {
             "floor": state.floor.isEmpty ? nil : .string(Timestamp.format(state.floor.time.milliseconds)),
             "roster": .array(state.roster.replicas.map(\.name).sorted().map { .string($0) }),
             "held_up_by": .array(holdups), "rescued": .integer(figures.rescuedCount),
+            "warning": warning.map { .string($0) },
         ])
     }
 }

@@ -48,6 +48,7 @@ struct StatusReporter: Sendable {
         let troubles: [Trouble] = Trouble.all(of: parts, showsFaults: showsFaults)
         let addresses: [String] = node.addressWaits.missing.map { "for \($0)" }
         let stallTexts: [String] = addresses + troubles.map(\.description) + stalls.map(\.description)
+        let retentionWarning: String? = settings.retentionWarning?.description
         let fingerprint = (view?.summary ?? figures?.summary)?.fingerprint
         return NodeStatus(
             nodeName: settings.nodeName, readiness: readiness,
@@ -55,7 +56,7 @@ struct StatusReporter: Sendable {
             isSynced: view?.isSynced ?? (waitsAlone == []),
             isClusterMode: settings.cluster != nil, transport: settings.cluster?.transport.kind,
             members: view?.members ?? [alone(fingerprint)], todoCount: figures?.todoCount, fingerprint: fingerprint,
-            gc: figures.map { GCStatus($0, holdups: view?.holdups ?? $0.holdupsAlone) },
+            gc: figures.map { GCStatus($0, holdups: view?.holdups ?? $0.holdupsAlone, warning: retentionWarning) },
             heldBackCount: figures?.spoiltCount, syncWaits: view?.syncWaits ?? waitsAlone ?? [],
             stalls: stallTexts,
             diskFault: figures?.diskFault?.description, recordCount: figures?.recordCount ?? 0,

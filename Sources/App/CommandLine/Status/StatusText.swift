@@ -21,7 +21,7 @@ struct StatusText {
         let head: [String] =
             [heading, ""] + table.takeLines(for: terminal) + isolation.map { terminal.paint($0, .bad) }
         let collections: [String] = CollectionsText(collections: info.objects("collections"), terminal: terminal).lines
-        let notes: [String] = collections + declarations.map { terminal.paint($0, .warning) } + backup
+        let notes: [String] = collections + (declarations + retention).map { terminal.paint($0, .warning) } + backup
         return head + notes + ["", waiting.isEmpty ? "Nothing waits." : terminal.paint("Waiting:", .strong)] + waiting
     }
 
@@ -118,6 +118,10 @@ struct StatusText {
             }
             + info.strings("dropped").map { "Dropped, since the node could not write with it: \($0)" }
         return (lines + outside).isEmpty ? [] : [""] + lines + outside
+    }
+
+    private var retention: [String] {
+        info.object("collection").string("warning").map { ["", "Check the configuration: \($0)"] } ?? []
     }
 
     private var backup: [String] {
