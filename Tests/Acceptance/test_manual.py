@@ -133,21 +133,6 @@ def test_a_lost_node_comes_back_and_its_rescued_data_is_restored_or_dropped(pair
     assert a.ask("GET", PRODUCTS + "/tea")["name"] == "Tea"
 
 
-def test_the_only_copy_survives_the_replacement_of_its_database(lone):
-    put(lone, "mate", "tea")
-    lone.add("Buy milk")
-    records = lone.ask("GET", PRODUCTS)
-    for words in ["export products", "export saved"]:
-        follow(lone, "troubleshooting", "Replacing a database", words)
-    lone.stop()
-    for path in list(lone.database.parent.glob(lone.database.name + "*")):
-        path.unlink()
-    lone.start_ready()
-    assert ids(lone) == []
-    follow(lone, "troubleshooting", "Replacing a database", "import")
-    assert lone.ask("GET", PRODUCTS) == records and lone.todo("Buy milk")
-
-
 def test_undelete_brings_back_the_chosen_record(lone):
     put(lone, "mate", "tea")
     tea = lone.ask("GET", PRODUCTS + "/tea")

@@ -124,21 +124,26 @@ package struct FileCheck: Sendable {
         return try EditLog.length(of: collection, connection) > 0
     }
 
-    /// Opens a snapshot of a node's file.
-    static func open(_ path: String) throws(StoreError) -> Connection {
+    /// Opens a snapshot of a node's file. `mayBeTruncated`: only a read of a missing page fails then.
+    static func open(_ path: String, mayBeTruncated: Bool = false) throws(StoreError) -> Connection {
         var status = stat()
         guard stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG else {
             throw .cannotOpen(path: path, reason: "it is not a regular file")
         }
         guard status.st_size > 0 else { throw .cannotOpen(path: path, reason: "it is empty") }
         let isInUse = ["-wal", "-journal"].contains { access(path + $0, F_OK) == 0 }
-        do throws(StoreError) { return try open(path, as: .inspection(isImmutable: !isInUse)) } catch .diskFull {
-            return try open(path, as: .frozen)
+        do throws(StoreError) {
+            return try open(path, as: .inspection(isImmutable: !isInUse), mayBeTruncated)
+        } catch .diskFull {
+            return try open(path, as: .frozen, mayBeTruncated)
         }
     }
 
-    private static func open(_ path: String, as mode: Connection.Mode) throws(StoreError) -> Connection {
+    private static func open(_ path: String, as mode: Connection.Mode, _ mayBeTruncated: Bool) throws(StoreError)
+        -> Connection
+    {
         let connection = try Connection(path: path, mode: mode)
+        if mayBeTruncated { try connection.execute("PRAGMA writable_schema = ON") }
         try connection.beginSnapshot()
         guard let version = try Schema.version(of: connection, path: path) else {
             throw .foreign(path: path, found: "no node has opened it yet")

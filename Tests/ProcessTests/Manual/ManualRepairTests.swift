@@ -48,15 +48,18 @@ struct ManualRepairTests {
 
     @Test("a node whose database is replaced gets all todos back")
     func replacingDatabase() async throws {
-        let cluster = try await TestCluster.serving(["a", "b"], count: 2)
+        let cluster = try await TestCluster.serving(["a", "flipped"], count: 2)
         let page = try Procedure(.replacingDatabase, in: cluster)
-        try page.run("export")
         try cluster.stop(0)
+        let file: URL = cluster.directory.appendingPathComponent("node-1.db")
+        try Data([UInt8](Data(contentsOf: file)).replacing(Array("flipped".utf8), with: Array("flopped".utf8)))
+            .write(to: file)
         try page.run("mkdir")
+        try page.run("restore")
         try cluster.start(0)
         try page.run("probe")
         page.finish()
-        #expect(try await cluster.keys(of: 0) == ["a", "b"])
+        #expect(try await cluster.keys(of: 0) == ["a", "flipped"])
     }
 
     @Test("a node whose log was emptied gets its latest writes back after a restart")
