@@ -10,28 +10,28 @@ struct ReadableRows {
     func scan(_ connection: borrowing Connection, _ take: (RowScanner) throws(StoreError) -> Bool) throws(StoreError)
         -> Bool
     {
-        var done: Int64 = 0
+        var first: Int64 = 1
         var isWhole: Bool = true
         while true {
-            if let rows = try? RowScanner(space, .ids(after: done, through: .max), on: connection) {
+            if let rows = try? RowScanner(space, .fromID(first), on: connection) {
                 while let hasRow = try? rows.next() {
                     guard hasRow else { return isWhole }
                     // The id of a damaged row may be any number.
-                    if try take(rows) { done = max(done, rows.id) }
+                    if try take(rows) { first = max(first, rows.id &+ 1) }
                 }
             }
             isWhole = false
-            guard let next = readablePlace(after: done, connection) else { return isWhole }
-            done = next
+            guard let next = readablePlace(after: first, connection) else { return isWhole }
+            first = next
         }
     }
 
-    /// The next id after which a row can be read. A seek by id avoids the pages before it.
+    /// The next id from which rows can be read. A seek by id avoids the pages before it.
     private func readablePlace(after id: Int64, _ connection: borrowing Connection) -> Int64? {
         var start: Int64 = id
         var failed: Int64 = id
         while case let step = 1 + (failed - start) / Self.exactProbeCount, failed < .max - step {
-            if (try? RowScanner(space, .ids(after: failed + step, through: .max), on: connection).next()) == nil {
+            if (try? RowScanner(space, .fromID(failed + step), on: connection).next()) == nil {
                 failed += step
             } else if step == 1 {
                 return failed + 1

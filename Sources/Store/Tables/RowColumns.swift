@@ -10,6 +10,8 @@ extension RowTables {
         case indexedColumns
         /// In the order of their ids.
         case ids(after: Int64, through: Int64)
+        /// The same from this id on. It reads no page of an earlier row.
+        case fromID(Int64)
         /// The row whose id is parameter 1.
         case id
         /// The rows whose ids are so many parameters, in the order of the ids.
@@ -35,6 +37,7 @@ extension RowTables {
             return
                 "SELECT id, extern_id\(space == .todos ? ", NULL, completed, created_at" : "") FROM \(space.rawValue) NOT INDEXED"
         case .ids(let after, let last): return rows + " WHERE t.id > \(after) AND t.id <= \(last) ORDER BY t.id"
+        case .fromID(let first): return rows + " WHERE t.id >= \(first) ORDER BY t.id"
         case .id: return rows + " WHERE t.id = ?1"
         case .listedIDs(let count):
             return rows + " WHERE t.id IN (\(repeatElement("?", count: count).joined(separator: ", "))) ORDER BY t.id"
