@@ -84,13 +84,15 @@ def test_the_office_becomes_synced_and_makes_a_good_backup(sites):
 
 
 @pytest.mark.exhaustive
-def test_a_restart_adds_no_share(sites):
+def test_the_shares_of_daily_starts_do_not_pile_up(sites):
     sites.pass_day()
+    first = sites.size("products")
     sites.pass_day()
-    size = sites.size("products")
-    for _ in range(5):
+    growth = sites.size("products") - first
+    # Besides its share, a shop has two notes, and up to two shares that wait for a sweep.
+    for _ in range(8):
         sites.pass_day()
-        assert sites.size("products") <= size
+        assert sites.size("products") <= first + 4 * growth
     assert sites.office.ask("GET", "/api/products/tea")["sold"] == sites.sold
 
 
