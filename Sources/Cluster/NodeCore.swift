@@ -158,7 +158,7 @@ package struct NodeCore: Sendable {
                 seeds: seeds, knownMembers: known, hasData: hasData && !isBulkLoading, limit: replication.startLimit,
                 at: moment.time)
             keys.begin(at: moment.time)
-            tellMembers()
+            tellMembers(at: moment.time)
             carryOut(effects, moment, &out)
         case .arrived(let arrivals, on: .membership):
             receive(arrivals, moment, &out)
@@ -342,10 +342,10 @@ package struct NodeCore: Sendable {
         carryOut(effects, moment, &out)
     }
 
-    private mutating func tellMembers() {
+    private mutating func tellMembers(at now: EngineInstant) {
         replication.setMembers(
             knownMembers.compactMap { member in member.nodeID.map { Roster.Replica(nodeID: $0, name: member.name) } },
-            local: Roster.Replica(nodeID: membership.local.nodeID, name: membership.local.name))
+            local: Roster.Replica(nodeID: membership.local.nodeID, name: membership.local.name), at: now)
         replication.setVersions(of: membership.members.compactMap(\.replicationPeer))
     }
 
@@ -417,7 +417,7 @@ package struct NodeCore: Sendable {
 
     private mutating func changePeers(_ moment: Moment, _ out: inout [Effect]) {
         founding.noteChange(peerCount: membership.clusterSize - 1, at: moment.time)
-        tellMembers()
+        tellMembers(at: moment.time)
         let living = membership.livingMembers
         let effects = replication.setPeers(
             living.current.compactMap(\.replicationPeer),

@@ -43,28 +43,29 @@ extension ReplicationEngine {
     package mutating func noteExpiry(_ earliest: Int64?) { sweep.nextExpiry = earliest }
 
     /// The replicas that need a comparison before the store's earliest work can be done.
-    var awaitedBySweep: Set<NodeID> {
+    var awaitedBySweep: [NodeID] {
         guard let earliest = sweep.nextExpiry else { return [] }
-        let unfetched: Set<NodeID> = comparisons.lacking { Self.sweepLimit($0.wallMilliseconds) >= max(earliest, 0) }
-            .union(gc.others.ids.filter { !comparisons.has($0) && uses(.sweepProof) })
+        let time: Int64 = min(max(earliest, 0), HybridTime.maxMilliseconds) + Self.sweepMarginMilliseconds
+        let unfetched: [NodeID] = ledger.lacking(.writes(upTo: time)).filter(holdsUpSweep)
         // A second comparison helps only when this node has the writes of all.
-        guard unfetched.isEmpty else { return unfetched }
-        return comparisons.lacking { Self.sweepLimit($0.settledMilliseconds) >= max(earliest, 0) }
+        return unfetched.isEmpty ? ledger.lacking(.noRenewals(upTo: time)).filter(holdsUpSweep) : unfetched
     }
+
+    private func holdsUpSweep(_ node: NodeID) -> Bool { uses(.sweepProof) || table.has(node) }
 
     /// Returns the time up to which the store is to sweep now, or else the peers to walk with.
     mutating func advanceSweep(at now: EngineInstant) -> (upTo: Int64?, open: [ReplicationPeer]) {
         let ownTime: Int64 = sweep.ownClock.time(wallMilliseconds: gc.wallMilliseconds, at: now)
         guard let earliest = sweep.nextExpiry, isSynced || !uses(.sweepProof), uses(.sweep),
-            case let time = comparisons.isEmpty ? ownTime : agreedTime(at: now) ?? slowestTime(at: now),
+            case let time = ledger.isEmpty ? ownTime : agreedTime(at: now) ?? slowestTime(at: now),
             earliest <= Self.sweepLimit(time), case let rank = sweepRank, rank == 0 || uses(.comparedUntil)
         else {
             restSweep()
             return (nil, [])
         }
         let latest: Int64 = (agreedTime(at: now) ?? gc.wallMilliseconds) + WallReading.allowedSkewMilliseconds
-        comparisons.capTimes(epoch: latest - now.wholeMilliseconds)
-        let awaited: Set<NodeID> = awaitedBySweep
+        ledger.capTimes(epoch: latest - now.wholeMilliseconds)
+        let awaited: [NodeID] = awaitedBySweep
         let passTime: Duration = .seconds(5) + .milliseconds(100) * table.count
         let mayWalk: Bool = sweep.due.hasCome(for: earliest, after: passTime * rank, at: now)
         let maySweep: Bool = sweep.proved.hasCome(
@@ -74,7 +75,7 @@ extension ReplicationEngine {
         let isInVain: Bool = isLarge && !awaited.allSatisfy(table.has)
         sweep.began = mayWalk && !isInVain ? sweep.began ?? now : nil
         if let began = sweep.began {
-            func until(_ peer: ReplicationPeer) -> EngineInstant { comparisons.until(peer.nodeID) ?? .zero }
+            func until(_ peer: ReplicationPeer) -> EngineInstant { ledger[peer.nodeID]?.comparison?.until ?? .zero }
             let open: [ReplicationPeer] = peers.filter { awaited.contains($0.nodeID) || until($0) < began }
             // A peer that has just died does not hold up the work that is proved.
             guard maySweep, open.isEmpty || now - began >= Self.sweepPause else {
@@ -84,7 +85,7 @@ extension ReplicationEngine {
         guard maySweep else { return (nil, []) }
         restSweep()
         sweep.notBefore = now + Self.sweepPause
-        return (Self.sweepLimit(min(time, comparisons.settledMilliseconds)), [])
+        return (Self.sweepLimit(min(time, ledger.least(\.settledMilliseconds, where: holdsUpSweep))), [])
     }
 
     private mutating func restSweep() {

@@ -26,14 +26,12 @@ extension ReplicationEngine {
         let holding = Holding(unmerged: merges.firstUnmerged, now: now)
         var effects: [Effect] = waits.debts.isEmpty ? [] : payDebts(holding)
         guard !waits.entries.isEmpty else { return effects }
-        let replicas: [NodeID] = gc.others.ids
+        let replicas: [NodeID] = ledger.replicaIDs
         let replicaCount: Int? = knowsCluster ? replicas.count + 1 : nil
         waits.listConfirmedHeads(of: replicas)
         var lacking: [StreamID: UInt64] = [:]
         var unconfirmed: UInt64 = 0
         var asksForCopies: Bool = false
-        let isCatchingUp: Bool = waits.entries.contains { $0.wait.isCatchUp }
-        let caughtUp: EngineInstant? = isCatchingUp ? caughtUpUntil(with: replicas, at: now) : nil
         let isRepetition: Bool = waits.nextAsk.map { $0 <= now } ?? false
         // The nodes whose word is missing, each with the oldest wait for it.
         var awaited: [NodeID: EngineInstant] = [:]
@@ -70,8 +68,7 @@ extension ReplicationEngine {
                 asksForCopies = asksForCopies || end == nil || count > 1
             case .caughtUp, .caughtUpWithPeers:
                 let hasEdits: Bool = entry.wait == .caughtUpWithPeers || edits.covers(entry.began)
-                let isMet: Bool = caughtUp.map { $0 >= entry.began } == true && hasEdits
-                end = isMet || isOverdue ? endOfCatchUp(since: entry.began, hasEdits: hasEdits) : nil
+                end = endOfCatchUp(since: entry.began, hasEdits: hasEdits, isOverdue: isOverdue)
             }
             if let end {
                 effects.append(.waitEnded(entry.id, end))
@@ -91,7 +88,7 @@ extension ReplicationEngine {
             let late: [NodeID] = replicas.filter { waits.confirmed[$0] ?? 0 < unconfirmed }
             effects += ask(late, for: [Head(stream: own.id, head: waits.askedHead)])
         }
-        if isCatchingUp { effects += catchUp(with: replicas, at: now) }
+        effects += catchUp(at: now)
         if !lacking.isEmpty, uses(.tokenWalks) { effects += seek(lacking, asks: isDue, holding) }
         if !awaited.isEmpty { effects += walk(withOverdue: awaited, at: now) }
         return effects
@@ -121,7 +118,7 @@ extension ReplicationEngine {
     /// A peer holds these heads.
     mutating func receive(answer: ReplicationMessage.Heads, at now: EngineInstant) {
         guard table.has(answer.sender.origin) else {
-            guard !waits.entries.isEmpty, gc.others.ids.contains(answer.sender.origin) else { return }
+            guard !waits.entries.isEmpty, ledger.replicaIDs.contains(answer.sender.origin) else { return }
             for told in answer.heads where told.stream == own.id {
                 waits.relayed[answer.sender.origin] = min(told.head, own.head)
             }
@@ -164,7 +161,7 @@ extension ReplicationEngine {
         guard isReady else { return }
         for index in waits.entries.indices { waits.entries[index].isGivenUp = true }
         heldHeads = HeldHeads(since: now)
-        comparisons.void(at: now)
+        ledger.voidComparisons(at: now)
         streams.noteAllLost()
         for peer in peers { noteGap(peer.nodeID, at: now) }
     }
@@ -194,7 +191,7 @@ extension ReplicationEngine {
     /// Whether the origin's stream may have counted a row that the store has passed over.
     func mayLackRows(of origin: NodeID) -> Bool {
         guard let since = waits.passedOverAt else { return false }
-        return table.state(origin).standing.coveredUntil ?? .zero <= since
+        return ledger[origin]?.stay?.coveredUntil ?? .zero <= since
     }
 
     /// Whether the node is no replica any more. A renamed cluster has new ids, and its roster has forgotten the old ones. But

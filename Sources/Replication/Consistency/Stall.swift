@@ -70,9 +70,9 @@ extension ReplicationEngine {
     /// What this node cannot do now. `wallMilliseconds`: the reading of its wall clock.
     package func stalls(wallMilliseconds: Int64) -> [Stall] {
         guard isReady, !isLeaving else { return [] }
-        let replicas: [Roster.Replica] = otherReplicas
+        let replicas: [Roster.Replica] = ledger.replicas
         let absent: [Roster.Replica] = replicas.filter { !table.has($0.nodeID) }
-        let awaited: Set<NodeID> = absent.isEmpty ? [] : awaitedBySweep
+        let awaited: [NodeID] = absent.isEmpty ? [] : awaitedBySweep
         return Stall.all(
             absent: absent.map(\.name), uncompared: absent.filter { awaited.contains($0.nodeID) }.map(\.name),
             replicaCount: knowsCluster ? replicas.count + 1 : nil, nextExpiry: sweep.nextExpiry,

@@ -45,5 +45,14 @@ struct Waits: Sendable {
 
     mutating func confirm(upTo head: UInt64, by node: NodeID) { confirmed[node] = max(confirmed[node] ?? 0, head) }
 
+    func invariants(peers: [NodeID], ownHead: UInt64) -> KeyValuePairs<String, Bool> {
+        [
+            "only peers confirm, and no more than was sent": confirmed.allSatisfy {
+                peers.contains($0) && $1 <= ownHead
+            },
+            "each wait has a time-out": entries.isEmpty || nextAsk != nil,
+        ]
+    }
+
     mutating func forget(_ node: NodeID) { (confirmed[node], debts[node]) = (nil, nil) }
 }

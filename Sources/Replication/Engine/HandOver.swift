@@ -26,15 +26,4 @@ package struct HandOver: Hashable, Sendable {
     init(at now: EngineInstant) { began = now }
 
     var deadline: EngineInstant { began + Self.limit }
-
-    /// The end, if it needs no further walk. `isAlone`: the roster has no other replica.
-    func verdict(
-        _ table: PeerTable, own: TreeSummary, mark: UInt32, _ edits: EditBarrier, isAlone: Bool, at now: EngineInstant
-    ) -> End? {
-        if table.isEmpty { return isAlone ? .alone : .unsure }
-        let reports = table.peers.lazy.map { table.state($0.nodeID).report }
-        let isEqual: Bool = reports.contains { $0.isReady && $0.summary == own && $0.mark == mark }
-        if isEqual, edits.covers(began) { return .safe }
-        return now < deadline ? nil : .unsure
-    }
 }

@@ -3,7 +3,7 @@ internal import Transport
 /// What the engine knows of one peer besides its stream.
 struct PeerState: Hashable, Sendable {
     var report = PeerReport()
-    var standing = PeerStanding()
+    var standing = ObstacleWatch()
 }
 
 /// The peers, and for each its state and its next timer. Both go when a node is no longer a peer.

@@ -70,7 +70,7 @@ extension ReplicationEngine {
     package func replicas(before version: UInt8) -> [String] {
         guard table.versions.recordVersion < version else { return [] }
         let seen: SeenVersions = seenVersions
-        let old: [Roster.Replica] = otherReplicas.filter {
+        let old: [Roster.Replica] = ledger.replicas.filter {
             (table.versions.highest[$0.nodeID] ?? seen.version(of: $0.nodeID)) < version
         }
         return old.map(\.name).sorted()
@@ -87,7 +87,7 @@ extension ReplicationEngine {
     /// What heartbeats say of the versions above 4. While all replicas run, each one sees that for itself.
     var versionClaim: SeenVersions.Claim? {
         let common: SeenVersions.Claim = gc.state.versions.common
-        return common.version >= ReplicationMessage.deltasVersion && otherReplicas.count > peers.count ? common : nil
+        return common.version >= ReplicationMessage.deltasVersion && ledger.replicas.count > peers.count ? common : nil
     }
 
     /// What `GCState.versions` should be. The word of a peer counts for replicas whose tags this node lacks.
@@ -98,7 +98,7 @@ extension ReplicationEngine {
         let sum: UInt64 = table.versions.replicaSum
         let told: UInt8 = peers.reduce(0) { max($0, table.state($1.nodeID).report.commonVersion(ofReplicas: sum)) }
         var highest: [NodeID: UInt8] = [own.id.origin: versions.upperBound]
-        for node in gc.others.ids {
+        for node in ledger.replicaIDs {
             highest[node] = table.versions.highest[node] ?? max(stored.version(of: node), told)
         }
         return SeenVersions(highest)

@@ -1,22 +1,25 @@
 internal import Transport
 
-/// The phases of a start.
+/// The phases of a start. See DESIGN.md, "The life cycle".
 struct Readiness: Sendable {
-    enum BulkLoad: Sendable {
-        /// The store may lack its indexes for lists.
-        case loading
-        /// The store builds them. Then the node opens.
-        case ending
+    enum Phase: Sendable {
+        /// Membership has not decided yet whether other nodes are there.
+        case joining
+        case firstSync
+        /// The store builds the indexes that a bulk load has left out.
+        case indexing
+        case ready
     }
 
-    var bulkLoad: BulkLoad?
-    /// The database began empty, and has a part of a donor's rows.
-    var isHalfLoaded: Bool = false
-    /// The donor of the first rows, unless they came before this start.
-    var firstDonor: NodeID?
+    private(set) var phase: Phase = .joining
     /// The first sync, while it lasts.
     var sync: FirstSync?
-    private(set) var isReady = false
+    /// The store may lack its indexes for lists.
+    private(set) var isBulkLoading: Bool = false
+    /// The database began empty, and has a part of a donor's rows.
+    private(set) var isHalfLoaded: Bool = false
+    /// The donor of the first rows, unless they came before this start.
+    private(set) var firstDonor: NodeID?
     /// The database had no row at this start, or only those of a bulk load.
     private var beganEmpty = false
     private(set) var beganAt = EngineInstant.zero
@@ -26,15 +29,40 @@ struct Readiness: Sendable {
     var isCutShort: Bool = false
 
     /// When the first sync ends at the latest. A part of a bulk load is never served.
-    var opensBy: EngineInstant? { bulkLoad == nil ? limit.map { beganAt + $0 } : nil }
-
-    /// Neither a first sync nor an opening without one has begun.
-    var isUndecided: Bool { sync == nil && !isReady && bulkLoad != .ending }
+    var opensBy: EngineInstant? { isBulkLoading ? nil : limit.map { beganAt + $0 } }
 
     /// All data of this node came from other nodes.
-    var isBlank: Bool { beganEmpty && !isReady }
+    var isBlank: Bool { beganEmpty && phase != .ready }
 
-    mutating func noteStart(isEmpty: Bool, at now: EngineInstant) { (beganEmpty, beganAt) = (isEmpty, now) }
+    mutating func begin(isEmpty: Bool, isBulkLoading: Bool, at now: EngineInstant) {
+        (beganEmpty, beganAt) = (isEmpty || isBulkLoading, now)
+        (self.isBulkLoading, isHalfLoaded) = (isBulkLoading, isBulkLoading)
+    }
 
-    mutating func open() { (sync, isReady, isHalfLoaded) = (nil, true, false) }
+    mutating func beginFirstSync(own: TreeSummary, at now: EngineInstant) {
+        (phase, sync) = (.firstSync, FirstSync(own: own, at: now))
+    }
+
+    mutating func noteBulkLoad(from donor: NodeID) {
+        if !isHalfLoaded {
+            firstDonor = donor
+            sync?.forgetDonors()
+        }
+        (isBulkLoading, isHalfLoaded) = (true, true)
+    }
+
+    mutating func noteWholeLoad() { isHalfLoaded = false }
+
+    /// Goes to `ready`, after a bulk load by way of `indexing`.
+    mutating func open() {
+        (phase, sync) = (isBulkLoading && phase != .indexing ? .indexing : .ready, nil)
+        if phase == .ready { (isBulkLoading, isHalfLoaded) = (false, false) }
+    }
+
+    var invariants: KeyValuePairs<String, Bool> {
+        [
+            "a first sync lasts exactly for its phase": (sync != nil) == (phase == .firstSync),
+            "a half-loaded node is in a bulk load, and not ready": !isHalfLoaded || (isBulkLoading && phase != .ready),
+        ]
+    }
 }

@@ -44,7 +44,7 @@ extension ReplicationEngine {
     private func doubtsFloor(of donor: NodeID, at now: EngineInstant) -> Bool {
         let past = gc.admission.past
         guard past != .evicted else { return false }
-        if past == .evictedUnproven || proof.hasHeld || walks[donor]?.hasForked == true { return true }
+        if past == .evictedUnproven || ledger.proof != .pending || walks[donor]?.hasForked == true { return true }
         guard past == .member else { return false }
         // Either this node's file is old, or the donor's was. The other peers tell which. A node that serves
         // clients does not give way to a single one, unless only a slow link has made it open before this walk.
@@ -109,7 +109,7 @@ extension ReplicationEngine {
     mutating func reconcile(with heartbeat: ReplicationMessage.Heartbeat, at now: EngineInstant) -> [Effect] {
         let (node, mark) = (heartbeat.stream.origin, gc.state.mark)
         guard isReady, !isLeaving, heartbeat.isReady, !walks.isWalking(node), let peer = table[node] else { return [] }
-        let staysOut = gc.retirement?.isConfirmed == true || surroundings.hasLostName
+        let staysOut = hasHeir || surroundings.hasLostName
         let differs = heartbeat.mark ?? mark != mark
         guard differs || (gc.admission.outSince != nil && !staysOut) else {
             walks.resetBackoff(of: .mark, with: node)
@@ -130,8 +130,7 @@ extension ReplicationEngine {
     ) -> [Effect] {
         var effects: [Effect] = []
         gc.admission.walkEnded(with: node)
-        if let outcome, let outSince = gc.admission.outSince {
-            if outSince <= walk.began { gc.retirement?.note(outcome, of: walk) }
+        if let outcome, gc.admission.outSince != nil {
             // The mark of an unproven eviction stays in the roster as long as a peer may have a doubtful floor.
             let mayReturn = !outcome.isBehind && (gc.admission.isShutOut || peersAgree(at: now))
             if mayReturn, gc.retirement == nil, !surroundings.hasLostName, let local = gc.keeper.local {
@@ -140,7 +139,7 @@ extension ReplicationEngine {
                 effects.append(.collect(.amend(roster)))
             }
         }
-        gc.collector.walkEnded(with: node, isProof: outcome?.isProof == true, at: now)
+        gc.collector.walkEnded(with: node, step: walk.step, isProof: outcome?.isProof == true, at: now)
         return effects + advanceRound(at: now)
     }
 }

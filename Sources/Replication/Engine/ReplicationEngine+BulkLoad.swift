@@ -6,11 +6,7 @@ extension ReplicationEngine {
     package mutating func admitBulkLoad(_ question: WalkQuestion, of peer: NodeID) -> WalkQuestion {
         guard case .bulkLoad(let rows, let floor) = question else { return question }
         guard readiness.sync?.isAsking(peer) == true, uses(.bulkLoad) else { return .merge(rows, from: floor) }
-        if !readiness.isHalfLoaded {
-            readiness.firstDonor = peer
-            readiness.sync?.forgetDonors()
-        }
-        (readiness.bulkLoad, readiness.isHalfLoaded) = (.loading, true)
+        readiness.noteBulkLoad(from: peer)
         return question
     }
 
@@ -19,7 +15,7 @@ extension ReplicationEngine {
     var awaitsRestOfLoad: Bool {
         guard readiness.isHalfLoaded, uses(.wholeLoad) else { return false }
         let missesSeeds: Bool = surroundings.seeds != .met && !gc.state.roster.hasFormerReplicas
-        return missesSeeds || !missingReplicas.isEmpty || surroundings.isAsking
+        return missesSeeds || !ledger.absent.isEmpty || surroundings.isAsking
             || readiness.sync?.hasDonor(table) ?? !table.isEmpty
     }
 
@@ -33,9 +29,7 @@ extension ReplicationEngine {
 
     /// The store has answered `.endBulkLoad`. The node opens after a failure too, since its lists are then only slow.
     package mutating func bulkLoadEnded(summary: TreeSummary, at now: EngineInstant) -> [Effect] {
-        guard readiness.bulkLoad == .ending, !isLeaving else { return [] }
-        readiness.bulkLoad = nil
-        return becomeReady(summary, at: now)
+        readiness.phase == .indexing && !isLeaving ? becomeReady(summary, at: now) : []
     }
 
     /// Whether a peer is getting all of its data now. A walk that this node led would send it the same rows again, in the

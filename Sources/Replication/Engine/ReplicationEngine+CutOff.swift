@@ -9,10 +9,10 @@ extension ReplicationEngine {
     }
 
     /// Whether other nodes should get this node's writes.
-    package var hasOtherReplicas: Bool { !table.isEmpty || !knowsCluster || !otherReplicas.isEmpty }
+    package var hasOtherReplicas: Bool { !table.isEmpty || !knowsCluster || !ledger.replicas.isEmpty }
 
     /// The names of the other replicas, present or not.
-    package var otherReplicaNames: [String] { otherReplicas.map(\.name) }
+    package var otherReplicaNames: [String] { ledger.replicas.map(\.name) }
 
     /// The peers whose heartbeats have been missing for long. There are none in a large cluster, where that is usual.
     package func silentPeers(at now: EngineInstant) -> Set<NodeID> {

@@ -14,8 +14,6 @@ extension ReplicationEngine {
         var admission = Admission()
         var retirement: Retirement?
         var reportedHoldups: Set<NodeID> = []
-        /// See `listReplicas`.
-        var others: (replicas: [Roster.Replica], ids: [NodeID]) = ([], [])
     }
 
     /// Call this before each input. `wallMilliseconds`: the reading of this node's wall clock.
@@ -29,10 +27,7 @@ extension ReplicationEngine {
         if hasNewRoster { noteUnseenExits(in: state.roster, at: now) }
         defer {
             gc.state = state
-            if hasNewRoster {
-                listReplicas()
-                trackReplicas(at: now)
-            }
+            if hasNewRoster { listReplicas(at: now) }
         }
         if state.isFull, !gc.state.isFull { return [.emit(.rosterFull)] + noteChange(to: state, at: now) }
         return noteChange(to: state, at: now)
@@ -50,9 +45,9 @@ extension ReplicationEngine {
     }
 
     /// Sets this node, and the members that may hold data: living ones, failed ones, and those of earlier runs.
-    package mutating func setMembers(_ members: [Roster.Replica], local: Roster.Replica) {
+    package mutating func setMembers(_ members: [Roster.Replica], local: Roster.Replica, at now: EngineInstant) {
         gc.keeper.setMembers(members, local: local)
-        listReplicas()
+        listReplicas(at: now)
     }
 
     /// Whether the store has this node, all members and their versions, so that a restart knows them.
@@ -75,7 +70,7 @@ extension ReplicationEngine {
     /// The replicas that a garbage collection would have to wait for now, sorted by id.
     package func holdups(at now: EngineInstant) -> [Holdup] {
         let wall = gc.wallMilliseconds
-        return otherReplicas.compactMap { replica in
+        return ledger.replicas.compactMap { replica in
             guard table.has(replica.nodeID) else { return gc.state.holdup(by: replica, missedSince: wall) }
             return gc.collector.failing[replica.nodeID].map {
                 Holdup(
@@ -106,23 +101,20 @@ extension ReplicationEngine {
     }
 
     mutating func advanceRound(at now: EngineInstant) -> [Effect] {
-        guard gc.tombstoneCount > 0, versions.hasGC, mayLead, !gc.state.isFull,
-            case let replicas = gc.others.ids, replicas.allSatisfy(table.has)
+        guard gc.tombstoneCount > 0, versions.hasGC, mayLead, !gc.state.isFull, ledger.replicaIDs.allSatisfy(table.has)
         else {
             gc.collector.rest(at: now)
             guard gc.tombstoneCount > 0, versions.hasGC, !isLeaving else { return [] }
             return gc.collector.survey(age: dueAge, at: now).map { [.collect($0)] } ?? []
         }
-        switch gc.collector.advance(replicas, gc.state, age: dueAge, at: now) {
+        switch gc.collector.advance(ledger, gc.state, age: dueAge, isWalking: walks.count(of: .round) > 0, at: now) {
         case .wait: return []
         case .ask(let request): return [.collect(request)]
-        case .walk(let nodes, let purpose):
+        case .walk(let nodes, let purpose, let step):
             // The next heartbeat, or the end of a walk, asks again.
             var request = request(.round, with: nodes.compactMap { table[$0] }, until: now)
-            request.purpose = purpose
-            let begun = begin(request, at: now)
-            gc.collector.walksBegan(with: begun.map(\.nodeID))
-            return begun.map(Effect.walk)
+            (request.purpose, request.step) = (purpose, step)
+            return begin(request, at: now).map(Effect.walk)
         }
     }
 
@@ -135,28 +127,13 @@ extension ReplicationEngine {
 
     /// A node that may lack rows of a replica must not raise the floor over them.
     private var mayLead: Bool {
-        gc.admission.outSince == nil && (isSynced || (lacksOnlyAbsent && missingReplicas.isEmpty))
+        gc.admission.outSince == nil && (isSynced || (lacksOnlyAbsent && ledger.absent.isEmpty))
     }
 
     /// Whether the proof waits only for absent replicas, of this node or of its peers.
     private var lacksOnlyAbsent: Bool {
-        !proof.holds && knowsCluster && isReady && closure == nil && !isLeaving && !surroundings.isAsking
+        !ledger.isProved && knowsCluster && isReady && closure == nil && !isLeaving && !surroundings.isAsking
             && hasComparedWithPeers
-    }
-
-    /// A peer of version 1 counts even if it was evicted. It cannot return to the roster, and takes writes all the same.
-    var otherReplicas: [Roster.Replica] { gc.others.replicas }
-
-    /// Call this when the roster, the members or the peers have changed. Waits read the list after each input.
-    mutating func listReplicas() {
-        var roster = gc.keeper.complete(gc.state.roster)
-        for member in gc.keeper.members where table[member.nodeID]?.versions.hasGC == false {
-            roster.admit(member)
-        }
-        let local: NodeID = own.id.origin
-        let replicas: [Roster.Replica] = roster.replicas.filter { $0.nodeID != local }
-        gc.others = (replicas, replicas.map(\.nodeID))
-        table.versions.replicaSum = replicas.reduce(local.rawValue) { $0 ^ $1.nodeID.rawValue }
     }
 
     /// Reports a replica once, when overdue tombstones wait for it and it has missed three rounds.

@@ -33,7 +33,8 @@ extension ReplicationEngine {
     /// Where no node is synced, one must hear from all others. In a large cluster that would take many rounds of random
     /// heartbeats. So each open node that is not synced also sends its heartbeat to the node with the lowest id.
     mutating func tellFirstPeer(_ summary: TreeSummary, at now: EngineInstant) -> [Effect] {
-        guard isLarge, isReady, !proof.holds, let first = peers.first, first.nodeID < own.id.origin, uses(.firstPeer)
+        guard isLarge, isReady, !ledger.isProved, let first = peers.first, first.nodeID < own.id.origin,
+            uses(.firstPeer)
         else { return [] }
         return [heartbeat(for: first, summary, at: now)]
     }
@@ -53,7 +54,7 @@ extension ReplicationEngine {
         return .init(
             stream: own.id, head: own.head, summary: summary, isReady: isReady && !isLeaving,
             isSynced: isSynced, isBlank: readiness.isBlank,
-            missesNodes: !proof.holds && versions.hasGC && missesNodes,
+            missesNodes: !ledger.isProved && versions.hasGC && missesNodes,
             isLivesVersionCommon: gc.state.commonVersion >= ReplicationMessage.livesVersion, versionClaim: versionClaim,
             witness: hearsAll(at: now) ? membersSum : nil, cluster: own.unfounded,
             others: others.filter { !mayLackRows(of: $0.stream.origin) },
@@ -107,9 +108,11 @@ extension ReplicationEngine {
         table.update(node) {
             if isInStep { $0.report.noteInStep() }
             $0.report.note(heartbeat, own: summary, isUpToDate: isUpToDate, at: now)
-            if isEqualNow { $0.standing.noteCovered(until: now) }
         }
-        if isEqualNow { effects += confirm(heartbeat.others, through: node, at: now) }
+        if isEqualNow {
+            noteCovered(node, until: now)
+            effects += confirm(heartbeat.others, through: node, at: now)
+        }
         if isOfMembers(heartbeat.witness) { hear(witness: node) }
         let state = table.state(node)
         // When two nodes differ, the one with the lower id walks first. The other one

@@ -18,11 +18,13 @@ extension ReplicationEngine {
     /// Walks that began before the hand-over do not count, since they may lack the last writes.
     mutating func advanceHandOver(_ summary: TreeSummary, at now: EngineInstant) -> [Effect] {
         guard let handOver, handOver.end == nil else { return [] }
-        let mark = gc.state.mark
-        if let end = handOver.verdict(table, own: summary, mark: mark, edits, isAlone: otherReplicas.isEmpty, at: now) {
-            if end == .safe { unshared.noteCompared(asOf: now, at: now) }
-            return endHandOver(end)
+        for peer in peers {
+            let report: PeerReport = table.state(peer.nodeID).report
+            guard report.isReady, report.summary == summary, report.mark == gc.state.mark else { continue }
+            ledger.note(.receipt(since: now, edits: edits, mayInherit: false), from: peer.nodeID)
+            if edits.covers(handOver.began) { unshared.noteCompared(asOf: now, at: now) }
         }
+        if let end = judgeHandOver(handOver, at: now) { return endHandOver(end) }
         let heirs = ranked(peers, at: now)
         var request: WalkRequest = request(.handOver, with: heirs, until: handOver.deadline)
         if !edits.covers(handOver.began) {
@@ -32,8 +34,16 @@ extension ReplicationEngine {
         return begin(request, at: now).map(Effect.walk)
     }
 
-    mutating func endHandOver(_ end: HandOver.End) -> [Effect] {
-        guard handOver?.end == nil else { return [] }
+    private func judgeHandOver(_ handOver: HandOver, at now: EngineInstant) -> HandOver.End? {
+        // Other programs may write on, and a walk may lack what the store has taken over since its beginning.
+        let isShared: Bool = unshared.isComplete && unshared.count == 0
+        let need: Need = .receipt(since: handOver.began, editsUpTo: handOver.began, mayInherit: false)
+        if isShared, ledger.hasAny(need) { return .safe }
+        if table.isEmpty { return ledger.replicas.isEmpty ? .alone : .unsure }
+        return now < handOver.deadline ? nil : .unsure
+    }
+
+    private mutating func endHandOver(_ end: HandOver.End) -> [Effect] {
         handOver?.end = end
         return [.emit(.handedOver(end))]
     }

@@ -27,9 +27,11 @@ extension ReplicationEngine {
             let isSilent = isSilent(peer.nodeID, at: now)
             if isSilent, isDeaf { noteObstacle(.store, with: peer.nodeID, at: now) }
             let patience = configuration.obstaclePatience
+            let knownUntil: EngineInstant = ledger[peer.nodeID]?.stay?.knownUntil ?? now
             let isNews = table.update(peer.nodeID) {
                 $0.standing.look(
-                    gapSince: gapSince, isSilent: isSilent, isStoreFailing: isStoreFailing, patience: patience, at: now)
+                    knownUntil: knownUntil, gapSince: gapSince, isSilent: isSilent, isStoreFailing: isStoreFailing,
+                    patience: patience, at: now)
             }
             guard isNews == true else { continue }
             let obstacle = table.state(peer.nodeID).standing.obstacle
@@ -55,14 +57,19 @@ extension ReplicationEngine {
         table.update(node) { $0.standing.noteFailure(Obstacle(error), at: now) }
     }
 
+    /// All data that the peer had at `instant` is here.
+    mutating func noteCovered(_ node: NodeID, until instant: EngineInstant) {
+        ledger.note(.coverage(until: instant), from: node)
+        table.update(node) { $0.standing.noteCovered() }
+    }
+
     /// A walk with a peer has ended well. `began`: when it began.
     mutating func noteCompared(
         _ outcome: WalkOutcome, with node: NodeID, since began: EngineInstant, at now: EngineInstant
     ) {
+        guard !outcome.isComplete else { return noteCovered(node, until: began) }
         table.update(node) {
-            if outcome.isComplete {
-                $0.standing.noteCovered(until: began)
-            } else if outcome.isWhole {
+            if outcome.isWhole {
                 if outcome.keptCount + outcome.refusedCount > 0 { $0.standing.noteFailure(.disputedFloor, at: now) }
             } else {
                 $0.standing.noteFailure(outcome.failedMergeCount > 0 ? .store : .passedOver, at: now)

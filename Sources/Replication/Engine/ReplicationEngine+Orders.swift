@@ -9,7 +9,7 @@ extension ReplicationEngine {
         }
         guard !table.isEmpty else { return [.emit(.retirementEnded(.noHeir))] }
         guard gc.rescuedCount == 0 else { return [.emit(.retirementEnded(.hasRescued))] }
-        gc.retirement = Retirement(at: now, limit: configuration.retirementLimit)
+        gc.retirement = Retirement(deadline: now + configuration.retirementLimit, began: now)
         edits.want(at: now)
         return amendOwnEntry(isIn: false)
     }
@@ -25,15 +25,21 @@ extension ReplicationEngine {
         return Result { () throws(EvictionRefusal) in
             try known.evicting(
                 name, isForced: isForced, on: own.id.origin, running: gc.keeper.running(table),
-                isProven: proof.holds)
+                isProven: ledger.isProved)
         }
+    }
+
+    /// Whether this node retires, and a synced peer has all its data and knows that it is out.
+    var hasHeir: Bool {
+        guard let began = gc.retirement?.began, let outSince = gc.admission.outSince else { return false }
+        return ledger.hasAny(.receipt(since: outSince, editsUpTo: began, mayInherit: true))
     }
 
     /// Ends a retirement that is confirmed, or whose time is over.
     mutating func judgeRetirement(at now: EngineInstant) -> [Effect] {
         guard let retirement = gc.retirement, let deadline = retirement.deadline else { return [] }
         // A walk of the retirement may have rescued todos, and those are not handed over.
-        if retirement.isConfirmed, gc.rescuedCount == 0 {
+        if hasHeir, gc.rescuedCount == 0 {
             gc.retirement?.deadline = nil
             return [.emit(.retirementEnded(.done))]
         }

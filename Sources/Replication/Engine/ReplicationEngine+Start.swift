@@ -5,8 +5,7 @@ extension ReplicationEngine {
     /// `own`: what the database held at this start, before any data came from other nodes. `isBulkLoading`: the last
     /// process has ended during a bulk load.
     package mutating func begin(_ own: TreeSummary, isBulkLoading: Bool = false, at now: EngineInstant) {
-        if isBulkLoading { (readiness.bulkLoad, readiness.isHalfLoaded) = (.loading, true) }
-        readiness.noteStart(isEmpty: isEmpty(own) || isBulkLoading, at: now)
+        readiness.begin(isEmpty: isEmpty(own), isBulkLoading: isBulkLoading, at: now)
         gc.admission.begin(isNewcomer: !isEmpty(own) && !gc.state.roster.knows(self.own.id.origin))
         // A restored or evicted database may have values that the cluster has deleted.
         if !readiness.isBlank, gc.admission.past == .member, uses(.startLimit) {
@@ -19,26 +18,25 @@ extension ReplicationEngine {
 
     /// Whether this node may open without the data of its peers, and has not got that of any yet.
     package var isCatchingUp: Bool {
-        readiness.limit != nil && !proof.hasHeld && !table.isEmpty
-            && !peers.contains { proof.covers(table.state($0.nodeID).standing) }
+        readiness.limit != nil && ledger.proof == .pending && !table.isEmpty && !ledger.hasAny(.coverage)
     }
 
     /// Opens without a first sync, since no other node is there. Only the first call of this or `beginFirstSync` counts.
     package mutating func open(summary: TreeSummary, at now: EngineInstant) -> [Effect] {
         if awaitsRestOfLoad { return beginFirstSync(summary: summary, at: now) }
-        return readiness.isUndecided ? becomeReady(summary, at: now) : []
+        return readiness.phase == .joining ? becomeReady(summary, at: now) : []
     }
 
     /// Members are known: syncs from one of them, then opens. Only the first call of this or `open` counts.
     package mutating func beginFirstSync(summary: TreeSummary, at now: EngineInstant) -> [Effect] {
-        guard readiness.isUndecided else { return [] }
-        readiness.sync = FirstSync(own: summary, at: now)
+        guard readiness.phase == .joining else { return [] }
+        readiness.beginFirstSync(own: summary, at: now)
         return advanceSync(summary, at: now)
     }
 
     /// Why the node has not opened yet.
     package func startClosure(_ summary: TreeSummary) -> Closure {
-        if readiness.sync?.isIdle(table, configuration) == false || readiness.bulkLoad == .ending { return .syncing }
+        if readiness.sync?.isIdle(table, configuration) == false || readiness.phase == .indexing { return .syncing }
         return mismatch(summary) ?? (awaitsRestOfLoad ? .halfLoaded : .awaitingSeeds)
     }
 
@@ -82,7 +80,7 @@ extension ReplicationEngine {
         if outcome.isComplete { readiness.isCutShort = false }
         let isDonorSynced = outcome.isPeerSynced && trustsWord(summary)
         if readiness.sync?.isAsking(node) == true, outcome.isWhole, endsLoad(node, isSynced: isDonorSynced) {
-            readiness.isHalfLoaded = false
+            readiness.noteWholeLoad()
         }
         let end = readiness.sync?.walkFinished(with: node, outcome, isDonorSynced: isDonorSynced, at: now)
         let counts = isDonorSynced && outcome.isComplete && (end == nil || end == .open)
@@ -106,20 +104,17 @@ extension ReplicationEngine {
         if mismatch(summary) != nil || awaitsRestOfLoad { return now + configuration.heartbeatInterval * 2 }
         let end = surroundings.isAsking ? table.since.map { $0 + configuration.hearsayWait } ?? .zero : .zero
         // In a large cluster the last heartbeat of a peer may be old.
-        guard isEmpty(summary) || readiness.bulkLoad != nil,
+        guard isEmpty(summary) || readiness.isBulkLoading,
             surroundings.isAsking || missesNodes || (!isLarge && peersMissNodes)
         else { return end }
         return max(end, readiness.beganAt + configuration.emptyWait)
     }
 
     mutating func becomeReady(_ summary: TreeSummary, at now: EngineInstant) -> [Effect] {
-        guard readiness.bulkLoad == nil else {
-            (readiness.sync, readiness.bulkLoad) = (nil, .ending)
-            return [.endBulkLoad]
-        }
         readiness.open()
+        guard isReady else { return [.endBulkLoad] }
         _ = judgeProof()
-        if !proof.holds { streams.expectNothing() }
+        if !ledger.isProved { streams.expectNothing() }
         // Holes may have opened while no walk could begin.
         for peer in peers { noteGap(peer.nodeID, at: now) }
         // The heartbeat tells the peers at once that this node can be a donor.

@@ -3,37 +3,34 @@ package import Transport
 /// The one rule for "synced". See DESIGN.md, "Synced".
 extension ReplicationEngine {
     /// Whether this node has the cluster's data: a comparison has proved it, and the data of all peers keeps coming.
-    package var isSynced: Bool { isReady && proof.holds && !hasObstacle && closure == nil && !isLeaving }
+    package var isSynced: Bool { isReady && ledger.isProved && !hasObstacle && closure == nil && !isLeaving }
 
     /// Whether the roster names the cluster's replicas. If not, this node confirms no majority and evicts nobody, since the
     /// nodes that it knows may be a few of many.
     package var knowsCluster: Bool {
-        proof.holds || !surroundings.mayLackReplicas || !uses(.knownCluster)
+        ledger.isProved || !surroundings.mayLackReplicas || !uses(.knownCluster)
     }
 
     /// What the proof waits for, besides seeds; empty while it holds.
     package var awaited: [Awaited] {
-        guard !proof.holds else { return [] }
-        let lacking: Set<NodeID> = comparisons.lacking(\.namesAll)
-        func isAwaited(_ node: NodeID) -> Bool {
-            guard missesOnlyReplicas, !comparisons.isEmpty else { return true }
-            return lacking.contains(node)
-        }
-        let running = peers.filter { isAwaited($0.nodeID) }.compactMap { peer -> Awaited? in
+        guard !ledger.isProved else { return [] }
+        let uncovered: [NodeID] = ledger.lacking(.coverage)
+        let open: [NodeID] = missesOnlyReplicas ? ledger.lacking(.wholeRoster) : peers.map(\.nodeID) + uncovered
+        let running = peers.filter { open.contains($0.nodeID) }.compactMap { peer -> Awaited? in
             let state = table.state(peer.nodeID)
             let isCompared: Bool =
-                proof.covers(state.standing) && (!missesOnlyReplicas || comparisons.until(peer.nodeID) != nil)
+                !uncovered.contains(peer.nodeID) && (!missesOnlyReplicas || ledger[peer.nodeID]?.comparison != nil)
             guard !isCompared || state.report.missesNodes else { return nil }
             let name = gc.keeper.name(of: peer.nodeID) ?? "\(peer.address)"
             return isCompared ? .nodesKnown(to: name) : .comparison(with: name)
         }
         let old = awaitedOldMembers.map { gc.keeper.name(of: $0) ?? "\($0)" }.sorted()
-        return missingReplicas.filter { isAwaited($0.nodeID) }.map { .replica($0.name) } + running
+        return ledger.absent.filter { open.contains($0.nodeID) }.map { .replica($0.name) } + running
             + old.map { .comparison(with: $0) }
     }
 
     /// Whether a proof is still to be given, for which `setSurroundings` has to tell the state of the seeds.
-    package var needsProof: Bool { !proof.holds }
+    package var needsProof: Bool { !ledger.isProved }
 
     /// Call this whenever the surroundings may have changed, and after the peers are set.
     package mutating func setSurroundings(_ new: Surroundings, summary: TreeSummary, at now: EngineInstant) -> [Effect]
@@ -49,20 +46,19 @@ extension ReplicationEngine {
 
     /// This node may lack rows: its store has found damage, or has joined a cluster with a history of its own.
     package mutating func voidProof(at now: EngineInstant) {
-        proof.void(at: now)
-        comparisons.void(at: now)
+        ledger.voidProof(at: now)
         heldHeads = HeldHeads(since: now)
     }
 
     /// Gives the proof if this node has compared itself with every node that it can know of.
     mutating func judgeProof() -> [Effect] {
-        guard isReady, !proof.holds, !surroundings.isAsking else { return [] }
+        guard isReady, !ledger.isProved, !surroundings.isAsking else { return [] }
         return (hasComparedWithPeers && !missesNodes && !peersMissNodes) || hasComparedInTurns ? giveProof() : []
     }
 
     private var hasComparedInTurns: Bool {
-        missesOnlyReplicas && !comparisons.isEmpty && uses(.comparedUntil) && uses(.sweepProof)
-            && comparisons.lacking(\.namesAll).isEmpty
+        missesOnlyReplicas && !ledger.isEmpty && uses(.comparedUntil) && uses(.sweepProof)
+            && ledger.lacking(.wholeRoster).isEmpty
     }
 
     /// Whether every node that this one waits for is a known replica.
@@ -70,7 +66,7 @@ extension ReplicationEngine {
 
     /// All data that a peer had at `began` is here, and the peer has said that it is synced.
     mutating func takeWord(since began: EngineInstant, _ summary: TreeSummary) -> [Effect] {
-        !proof.holds && began >= proof.since && trustsWord(summary) ? giveProof() : []
+        !ledger.isProved && began >= ledger.provedSince && trustsWord(summary) ? giveProof() : []
     }
 
     /// A peer without any data says nothing about a seed behind which a node may run.
@@ -78,10 +74,10 @@ extension ReplicationEngine {
 
     func isEmpty(_ summary: TreeSummary) -> Bool { summary.count == 0 && gc.state.floor.isEmpty }
 
-    var hasComparedWithPeers: Bool { peers.allSatisfy { proof.covers(table.state($0.nodeID).standing) } }
+    var hasComparedWithPeers: Bool { !ledger.lacking(.coverage).contains(where: table.has) }
 
     /// Whether this node knows of a node that is no peer.
-    var missesNodes: Bool { surroundings.seeds != .met || !missingReplicas.isEmpty || !awaitedOldMembers.isEmpty }
+    var missesNodes: Bool { surroundings.seeds != .met || !ledger.absent.isEmpty || !awaitedOldMembers.isEmpty }
 
     /// A node that has taken a record alone may be the late one: the old members may have the cluster's data.
     private var awaitedOldMembers: Set<NodeID> { own.unfounded == nil ? [] : table.versions.tooOld }
@@ -92,27 +88,22 @@ extension ReplicationEngine {
 
     /// Why a node without data must not serve, however long it has waited.
     func mismatch(_ summary: TreeSummary) -> Closure? {
-        guard !proof.holds, surroundings.seeds >= .otherTransport, isEmpty(summary) else { return nil }
+        guard !ledger.isProved, surroundings.seeds >= .otherTransport, isEmpty(summary) else { return nil }
         return surroundings.seeds == .otherKey ? .otherKey : .otherTransport
     }
 
     /// Asks for the next walk that the proof needs, since roots are seldom equal under steady writes. A large cluster
     /// that starts as a whole gets by with heartbeats.
     mutating func seekProof(at now: EngineInstant) {
-        guard !proof.holds, !isLarge || proof.hasHeld else { return }
+        guard !ledger.isProved, !isLarge || ledger.proof == .lost else { return }
         let synced = peers.map(\.nodeID).filter { table.state($0).report.isSynced }
-        let uncompared = peers.map(\.nodeID).filter { !proof.covers(table.state($0).standing) }
+        let uncompared = ledger.lacking(.coverage).filter(table.has)
         let next = (synced.isEmpty ? uncompared : synced).min { walks.lastEnd(with: $0) < walks.lastEnd(with: $1) }
         if let next { wantWalk(.comparison, with: next, at: now) }
     }
 
-    /// A member that cannot carry the records here is not waited for.
-    var missingReplicas: [Roster.Replica] {
-        gc.keeper.missing(in: gc.state.roster, table).filter { !table.versions.tooOld.contains($0.nodeID) }
-    }
-
     private mutating func giveProof() -> [Effect] {
-        proof.give()
+        ledger.giveProof()
         guard isReady else { return [] }
         // The news may end the wait of other nodes. In a large cluster it takes several steps to reach all.
         own.hastenHeartbeat(to: .zero)

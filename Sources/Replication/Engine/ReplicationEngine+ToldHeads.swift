@@ -54,7 +54,7 @@ extension ReplicationEngine {
     private func isMissing(_ told: ReplicationMessage.StreamHead) -> Bool {
         guard heldHeads[told.stream] < told.head else { return false }
         guard let followed = streams[told.stream.origin] else {
-            return table.has(told.stream.origin) || (!isLarge && gc.others.ids.contains(told.stream.origin))
+            return table.has(told.stream.origin) || (!isLarge && ledger.replicaIDs.contains(told.stream.origin))
         }
         return followed.start < told.stream.start
             || (followed.start == told.stream.start && max(followed.window.head, followed.coveredEnd) < told.head)

@@ -74,17 +74,13 @@ extension ReplicationEngine {
             effects.append(.emit(.clockAhead(count: outcome.aheadCount, furthest: furthest)))
         }
         effects += syncWalkFinished(with: node, outcome, since: walk.began, summary, at: now)
-        if outcome.isHandedOver { unshared.noteCompared(asOf: walk.began, at: now) }
-        if walk.reason == .handOver, outcome.isHandedOver, let handOver, walk.carriesEdits(upTo: handOver.began) {
-            // Other programs may write on, and the walk may lack what the store has taken over since its beginning.
-            if unshared.isComplete, unshared.count == 0 { effects += endHandOver(.safe) }
-        }
+        noteEvidence(of: walk, outcome, with: node, isOfPeer: start?.origin == node, at: now)
+        if outcome.isHandedOver { effects += advanceHandOver(summary, at: now) }
         noteGap(node, at: now)
         if let start, start.origin == node { effects += confirm(by: walk, outcome, with: start, at: now) }
         if outcome.isComplete, let start, start.origin == node {
             heldHeads.noteWalk(with: start, since: walk.began)
             if uses(.earlierStarts) { heldHeads.holdStarts(before: start) }
-            noteComparison(with: node, by: walk, outcome, at: now)
             effects += judgeProof()
         }
         return effects + gcWalkEnded(with: node, outcome, of: walk, at: now) + advanceComparisons(at: now)
@@ -166,8 +162,8 @@ extension ReplicationEngine {
         let begun = walks.begin(request, streams, at: now)
         for peer in begun {
             let isWanted: Bool =
-                wantedComparisons.contains(peer.nodeID) || waits.entries.contains { $0.wait.isCatchUp }
-            let offered: Int64 = isWanted ? comparisons.wallMilliseconds(besides: peer.nodeID) : .min
+                walks.wantedComparisons.contains(peer.nodeID) || waits.entries.contains { $0.wait.isCatchUp }
+            let offered: Int64 = isWanted ? ledger.least(\.wallMilliseconds) { $0 != peer.nodeID } : .min
             walks.update(peer.nodeID) {
                 $0.isComparison = isWanted
                 $0.offeredMilliseconds = offered

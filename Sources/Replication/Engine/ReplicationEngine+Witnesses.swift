@@ -37,15 +37,15 @@ extension ReplicationEngine {
             return state.report.isHeard && state.report.silence(at: now) <= freshness
                 && !state.standing.isFailing && (gapSince.map { now - $0 <= freshness } ?? true)
                 // Rows that a peer had before it joined do not come by its stream, but by a walk, which may take long.
-                && state.standing.coveredUntil != nil
+                && ledger[peer.nodeID]?.stay?.coveredUntil != nil
                 && (state.report.differsSince.map { now - $0 <= usualDifference } ?? true)
         }
     }
 
     /// This node has all writes of all replicas that are at least this old; `nil`: that is not known.
     package func ageOfCompleteData(at now: EngineInstant) -> Duration? {
-        guard isSynced, missingReplicas.isEmpty else { return nil }
-        let compared: [EngineInstant] = peers.compactMap { table.state($0.nodeID).standing.coveredUntil }
+        guard isSynced, ledger.absent.isEmpty else { return nil }
+        let compared: [EngineInstant] = peers.compactMap { ledger[$0.nodeID]?.stay?.coveredUntil }
         guard compared.count == peers.count else { return nil }
         // A heartbeat tells the data that its sender had a moment before.
         let age: Duration = now - (compared.min() ?? now) + .seconds(1)
@@ -55,13 +55,11 @@ extension ReplicationEngine {
     /// Everything that this witness had at some time is here. If it was a witness by then, this node also has what the
     /// other peers had a little earlier.
     mutating func hear(witness: NodeID) {
-        let state = table.state(witness)
-        guard let covered = state.standing.coveredUntil, let since = state.report.witnessSince, covered >= since
+        guard let covered = ledger[witness]?.stay?.coveredUntil, let since = table.state(witness).report.witnessSince,
+            covered >= since
         else { return }
         let until = covered + (Duration.zero - delay)
-        for peer in peers where peer.nodeID != witness {
-            table.update(peer.nodeID) { $0.standing.noteWitnessed(until: until) }
-        }
+        for peer in peers where peer.nodeID != witness { ledger.note(.witness(until: until), from: peer.nodeID) }
     }
 
     /// If a peer is silent, asks for a walk with a witness, unless equal roots or a walk have lately compared with one.
@@ -69,7 +67,7 @@ extension ReplicationEngine {
         guard peers.contains(where: { isQuiet($0.nodeID, at: now) }) else { return }
         let witnesses = peers.filter { isOfMembers(table.state($0.nodeID).report.witness) }
         let isRecent = witnesses.contains { witness in
-            table.state(witness.nodeID).standing.coveredUntil.map { now - $0 < recent } ?? false
+            ledger[witness.nodeID]?.stay?.coveredUntil.map { now - $0 < recent } ?? false
         }
         guard !isRecent, let witness = witnesses.randomElement(using: &generator) else { return }
         wantWalk(.witness, with: witness.nodeID, at: now)

@@ -64,7 +64,7 @@ package struct ReplicationEngine: Sendable {
     var inbox = DeltaInbox()
     var roots = RecentRoots()
     var readiness = Readiness()
-    var proof = SyncProof()
+    var ledger = Ledger()
     var surroundings = Surroundings()
     var clocks = PeerClocks()
     var handOver: HandOver?
@@ -75,9 +75,6 @@ package struct ReplicationEngine: Sendable {
     var waits = Waits()
     var heldHeads = HeldHeads()
     var sweep = Sweep()
-    var comparisons = Comparisons()
-    /// A walk with one of these peers is to count as a comparison, whatever its reason.
-    var wantedComparisons: Set<NodeID> = []
     var stalled: [Stall.Work: (since: EngineInstant, isReported: Bool)] = [:]
 
     /// `start` must be greater at each start of this node; the store gives it. `seed`: for all random choices.
@@ -98,7 +95,7 @@ package struct ReplicationEngine: Sendable {
     package var peers: [ReplicationPeer] { table.peers }
 
     /// Whether clients may be answered.
-    package var isReady: Bool { readiness.isReady }
+    package var isReady: Bool { readiness.phase == .ready }
 
     /// Number of peers whose streams have a hole now. The hole of a node that has left stays open, and counts again
     /// when the node is back.
@@ -115,7 +112,7 @@ package struct ReplicationEngine: Sendable {
             Occupancy("clocks of others", clocks.count, limit: PeerClocks.limit),
             Occupancy("tellers of hearsay", toldHeads.count, limit: ToldHeads.maxTellers),
             Occupancy("waiting requests", waits.entries.count, limit: Wait.maxCount),
-            Occupancy("exits of replicas", comparisons.exitCount, limit: Comparisons.maxExits),
+            Occupancy("exits of replicas", ledger.exitCount, limit: Ledger.maxExits),
             Occupancy("held heads", heldHeads.count, limit: HeldHeads.limit),
             Occupancy("incomplete messages", reassembly.count, limit: Reassembly.limit),
             Occupancy("bytes of parked deltas", inbox.parkedBytes, limit: DeltaInbox.maxParkedBytes),
@@ -124,6 +121,16 @@ package struct ReplicationEngine: Sendable {
             Occupancy("histories of walks", walks.historyCount, limit: table.count + 1),
             Occupancy("bytes of recent changes", own.recentBytes, limit: configuration.maxRecentBytes),
         ]
+    }
+
+    /// The invariants of the parts that do not hold. The simulator expects none between two inputs.
+    package var brokenInvariants: [String] {
+        let nodes: [NodeID] = peers.map(\.nodeID)
+        let parts: [KeyValuePairs<String, Bool>] = [
+            ledger.invariants(peers: nodes), readiness.invariants, walks.invariants(peers: nodes),
+            waits.invariants(peers: nodes, ownHead: own.head),
+        ]
+        return parts.joined().filter { !$0.value }.map(\.key)
     }
 
     /// The earliest instant at which `advance(to:)` has work.
@@ -169,13 +176,11 @@ package struct ReplicationEngine: Sendable {
         at now: EngineInstant
     ) -> [Effect] {
         if heardAt == .zero, !newPeers.isEmpty { heardAt = now }
-        let uncompared = proof.holds ? [] : peers.filter { !proof.covers(table.state($0.nodeID).standing) }
         let confirming: [ReplicationPeer] = peers.filter {
             waits.confirmed[$0.nodeID] != nil || walks.isWalking($0.nodeID)
         }
         let change = table.replace(with: newPeers, own: own.id.origin, at: now)
-        listReplicas()
-        trackReplicas(at: now)
+        listReplicas(at: now)
         // Another disk may have that id at the new address, if a database was copied.
         for peer in confirming where table[peer.nodeID]?.address != peer.address {
             waits.confirmed[peer.nodeID] = nil
@@ -185,18 +190,13 @@ package struct ReplicationEngine: Sendable {
         var effects: [Effect] = change.copies.map { .emit(.sameNode($0)) }
         for copy in change.copies where copy.nodeID == own.id.origin { copies.suspect(copy.address) }
         effects += change.leftOut.map { .emit(.versionLeftOut($0)) }
-        // Such a peer may have handed its rows to one that this node had compared itself with before.
-        if uncompared.contains(where: { change.gone.contains($0.nodeID) }) { proof.void(at: now) }
         for node in change.gone {
             walks.forget(node)
             waits.forget(node)
             heldHeads.forget(node)
         }
         for node in change.newcomers {
-            table.update(node) {
-                $0.report.began(at: now)
-                $0.standing.began(at: now)
-            }
+            table.update(node) { $0.report.began(at: now) }
             waits.askedHead = 0
         }
         if !change.gone.isEmpty { effects += lookForObstacles(at: now) }
@@ -309,19 +309,20 @@ package struct ReplicationEngine: Sendable {
 
     private func lag(of node: NodeID, at now: EngineInstant) -> Duration? {
         let report = table.state(node).report
+        let stay: Account.Stay? = ledger[node]?.stay
         // A witness has shown that nothing older than this is missing.
-        let witnessed = table.state(node).standing.witnessedUntil
+        let witnessed = stay?.witnessedUntil
         func missing(since instant: EngineInstant) -> Duration { now - max(instant, witnessed ?? instant) }
         let silence = report.silence(at: now)
         // A walk with a silent peer shows the same.
-        let proved: EngineInstant? = [witnessed, table.state(node).standing.coveredUntil].compactMap { $0 }.max()
+        let proved: EngineInstant? = [witnessed, stay?.coveredUntil].compactMap { $0 }.max()
         var lag = isSilent(node, at: now) ? min(silence, proved.map { now - $0 } ?? silence) : .zero
         if lag <= usualDifference { lag = .zero }
         if let since = streams[node]?.gapSince { lag = max(lag, missing(since: since)) }
         if let since = report.differsSince, missing(since: since) > usualDifference {
             lag = max(lag, missing(since: since))
         }
-        if let since = table.state(node).standing.missingSince { lag = max(lag, now - since) }
+        if let stay, table.state(node).standing.obstacle != nil { lag = max(lag, now - stay.knownUntil) }
         return report.isHeard || lag > .zero ? lag : nil
     }
 }

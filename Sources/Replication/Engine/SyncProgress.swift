@@ -9,7 +9,7 @@ package struct SyncProgress: Hashable, Sendable {
 extension ReplicationEngine {
     /// `nil`: the node is not loading a donor's rows. A node with data compares, and cannot tell how much differs.
     package func syncProgress(_ summary: TreeSummary) -> SyncProgress? {
-        guard readiness.bulkLoad != nil else { return nil }
+        guard readiness.isBulkLoading else { return nil }
         let total: UInt64 = peers.reduce(summary.count) { max($0, table.state($1.nodeID).report.summary?.count ?? 0) }
         return peers.isEmpty ? nil : SyncProgress(rowCount: summary.count, totalCount: total)
     }

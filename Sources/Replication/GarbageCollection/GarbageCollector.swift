@@ -16,7 +16,7 @@ struct GarbageCollector: Sendable {
     enum Step {
         case wait
         case ask(GCRequest)
-        case walk(with: [NodeID], WalkPurpose)
+        case walk(with: [NodeID], WalkPurpose, step: Int)
     }
 
     private let node: NodeID
@@ -24,6 +24,7 @@ struct GarbageCollector: Sendable {
     private var phase = Phase.waiting(since: .zero)
     /// Own rounds that were stuck since the floor last rose.
     private var stuckCount = 0
+    private var roundCount: Int = 0
     private var lastSurvey = EngineInstant.zero
     /// Running replicas whose walks prove nothing, and since when.
     private(set) var failing: [NodeID: EngineInstant] = [:]
@@ -33,22 +34,24 @@ struct GarbageCollector: Sendable {
         self.interval = interval
     }
 
-    /// `replicas`: all but this node. All of them must be peers. `age`: that of a tombstone which is due.
-    mutating func advance(_ replicas: [NodeID], _ state: GCState, age: Duration, at now: EngineInstant) -> Step {
+    /// All replicas must be peers. `age`: that of a tombstone which is due. `isWalking`: a round's walk is under way.
+    mutating func advance(_ ledger: Ledger, _ state: GCState, age: Duration, isWalking: Bool, at now: EngineInstant)
+        -> Step
+    {
         switch phase {
         case .selecting, .collecting: return .wait
         case .waiting(let since):
-            let rank = replicas.count { $0 < node } + 3 * stuckCount
+            let rank = ledger.replicaIDs.count { $0 < node } + 3 * stuckCount
             // Only its own rounds take young tombstones, so a node with a nearly full disk goes before all others.
             let isUrgent: Bool = state.isDiskNearlyFull && stuckCount == 0
             guard now - since >= interval * (isUrgent ? 0.5 : 1 + 1.7 * Double(rank)) else { return .wait }
             phase = .selecting
             return .ask(.select(age: age))
         case .walking(var round):
-            switch round.advance(replicas, state, leader: node, at: now) {
+            switch round.advance(ledger, state, leader: node, isWalking: isWalking, at: now) {
             case .walk(let nodes, let purpose):
                 phase = .walking(round)
-                return .walk(with: nodes, purpose)
+                return .walk(with: nodes, purpose, step: round.step)
             case .collect(let proposal, let ticket):
                 phase = .collecting(hasMore: round.selection.isFull)
                 return .ask(.collect(proposal, ticket))
@@ -68,7 +71,8 @@ struct GarbageCollector: Sendable {
     mutating func answered(_ answer: GCAnswer?, age: Duration, at now: EngineInstant) -> GCRequest? {
         switch (phase, answer) {
         case (.selecting, .selected(let selection)) where !selection.tombstones.isEmpty:
-            phase = .walking(Round(selection, at: now))
+            roundCount += 1
+            phase = .walking(Round(selection, step: 2 * roundCount, at: now))
         case (.collecting(hasMore: true), .done):
             phase = .selecting
             return .select(age: age)
@@ -104,16 +108,11 @@ struct GarbageCollector: Sendable {
         rest(at: now)
     }
 
-    mutating func walksBegan(with peers: [NodeID]) {
-        guard case .walking(var round) = phase else { return }
-        round.walksBegan(with: peers)
-        phase = .walking(round)
-    }
-
-    mutating func walkEnded(with peer: NodeID, isProof: Bool, at now: EngineInstant) {
+    /// `step`: that of a round's walk. `isProof`: both sides have all that the other one had.
+    mutating func walkEnded(with peer: NodeID, step: Int?, isProof: Bool, at now: EngineInstant) {
         if isProof { failing[peer] = nil }
-        guard case .walking(var round) = phase, round.walkEnded(with: peer, isProof: isProof, at: now) else { return }
+        guard case .walking(var round) = phase, round.step == step else { return }
+        if isProof { round.lastProgress = now } else { failing[peer] = failing[peer] ?? now }
         phase = .walking(round)
-        if !isProof { failing[peer] = failing[peer] ?? now }
     }
 }

@@ -16,18 +16,5 @@ package enum RetirementEnd: Hashable, Sendable {
 struct Retirement: Sendable {
     /// When the node gives up; `nil`: it has reported success.
     var deadline: EngineInstant?
-    /// A synced peer has all data of this node, and knows that it is out.
-    private(set) var isConfirmed = false
-    private let began: EngineInstant
-
-    init(at now: EngineInstant, limit: Duration) {
-        began = now
-        deadline = now + limit
-    }
-
-    /// A walk has ended well that began when this node was out of the roster.
-    mutating func note(_ outcome: WalkOutcome, of walk: WalkUnderWay) {
-        guard walk.carriesEdits(upTo: began) else { return }
-        if outcome.isPeerSynced, outcome.isHandedOver, outcome.hasPeerRoster { isConfirmed = true }
-    }
+    let began: EngineInstant
 }

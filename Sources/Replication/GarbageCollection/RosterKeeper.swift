@@ -37,13 +37,6 @@ struct RosterKeeper: Sendable {
     /// The members that are peers.
     func running(_ table: PeerTable) -> [Roster.Replica] { members.filter { table.has($0.nodeID) } }
 
-    /// The other replicas that are no peers and may come back.
-    func missing(in roster: Roster, _ table: PeerTable) -> [Roster.Replica] {
-        complete(roster).replicas.filter {
-            $0.nodeID != local?.nodeID && !table.has($0.nodeID) && !$0.isNameless && !isRunning($0.name, table)
-        }
-    }
-
     /// What the store should note, at most once a second; `nil`: nothing. Only a synced node renames, or evicts a replaced
     /// replica. `hasCompared`: the node knows its cluster, and the data of all peers is here.
     mutating func amendment(

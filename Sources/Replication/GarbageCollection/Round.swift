@@ -17,41 +17,29 @@ struct Round: Sendable {
     }
 
     let selection: Selection
+    /// Numbers the two steps, across rounds. A walk of an earlier step proves nothing for a later one.
+    private(set) var step: Int
     private var purpose = WalkPurpose.gather
-    private var gathered: Set<NodeID> = []
-    private var finished: Set<NodeID> = []
-    /// The walks of this step. One of an earlier step or round proves nothing for it.
-    private var walking: Set<NodeID> = []
-    private var lastProgress: EngineInstant
+    var lastProgress: EngineInstant
 
-    init(_ selection: Selection, at now: EngineInstant) {
+    init(_ selection: Selection, step: Int, at now: EngineInstant) {
         self.selection = selection
+        self.step = step
         lastProgress = now
     }
 
-    /// `replicas`: all but the leader.
-    mutating func advance(_ replicas: [NodeID], _ state: GCState, leader: NodeID, at now: EngineInstant) -> Step {
+    mutating func advance(_ ledger: Ledger, _ state: GCState, leader: NodeID, isWalking: Bool, at now: EngineInstant)
+        -> Step
+    {
+        let open: [NodeID] = ledger.lacking(.step(step))
         if case .propose(let proposal) = purpose {
-            guard gathered.isSuperset(of: replicas) else { return .giveUp }
-            if finished.isSuperset(of: replicas) { return .collect(proposal, selection.ticket) }
-        } else if finished.isSuperset(of: replicas) {
+            guard ledger.lacking(.step(step - 1)).isEmpty else { return .giveUp }
+            if open.isEmpty { return .collect(proposal, selection.ticket) }
+        } else if open.isEmpty {
             guard let proposal = selection.proposal(after: state, by: leader) else { return .giveUp }
-            (purpose, gathered, finished, walking) = (.propose(proposal), finished, [], [])
-            return advance(replicas, state, leader: leader, at: now)
+            (purpose, step) = (.propose(proposal), step + 1)
+            return advance(ledger, state, leader: leader, isWalking: false, at: now)
         }
-        guard !walking.isEmpty || now - lastProgress < Self.patience else { return .stuck }
-        return .walk(with: replicas.filter { !finished.contains($0) }, purpose)
-    }
-
-    mutating func walksBegan(with nodes: [NodeID]) { walking.formUnion(nodes) }
-
-    /// `isProof`: both sides have all that the other one had. Returns whether the walk belonged to this round.
-    mutating func walkEnded(with node: NodeID, isProof: Bool, at now: EngineInstant) -> Bool {
-        guard walking.remove(node) != nil else { return false }
-        if isProof {
-            finished.insert(node)
-            lastProgress = now
-        }
-        return true
+        return isWalking || now - lastProgress < Self.patience ? .walk(with: open, purpose) : .stuck
     }
 }

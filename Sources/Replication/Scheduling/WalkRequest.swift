@@ -113,4 +113,6 @@ struct WalkRequest: Sendable {
     var deadline: EngineInstant?
     var rule: WalkRule
     var purpose: WalkPurpose = .repair
+    /// See `Round.step`.
+    var step: Int?
 }

@@ -16,6 +16,8 @@ struct WalkScheduler: Sendable {
     private(set) var wakeTime: EngineInstant?
     /// Oldest first. A request goes when a walk with its peer begins, for whatever reason.
     private(set) var queue: [WalkRequest] = []
+    /// A walk with one of these peers is to count as a comparison, whatever its reason.
+    var wantedComparisons: Set<NodeID> = []
     /// A request waits for the end of a walk.
     private var isBlocked: Bool = false
     private var walks: [NodeID: WalkUnderWay] = [:]
@@ -32,6 +34,16 @@ struct WalkScheduler: Sendable {
     subscript(node: NodeID) -> WalkUnderWay? { walks[node] }
 
     func isWalking(_ node: NodeID) -> Bool { walks[node] != nil }
+
+    func count(of reason: WalkReason) -> Int { walks.values.count { $0.reason == reason } }
+
+    func invariants(peers: [NodeID]) -> KeyValuePairs<String, Bool> {
+        [
+            "only walks with peers are queued": queue.allSatisfy {
+                $0.candidates.allSatisfy { peers.contains($0.nodeID) }
+            }
+        ]
+    }
 
     /// When the last walk with this node ended; zero before the first.
     func lastEnd(with node: NodeID) -> EngineInstant { histories[node]?.endedAt ?? .zero }
@@ -62,7 +74,7 @@ struct WalkScheduler: Sendable {
                 wake(at: due)
                 continue
             }
-            let running = request.rule.isBackground ? count : walks.values.count { $0.reason == request.reason }
+            let running = request.rule.isBackground ? count : count(of: request.reason)
             let turn = staggeredAt[request.reason].map { $0 + request.rule.stagger } ?? now
             guard running < request.rule.maxWalks, !isWalking(peer.nodeID), turn <= now else {
                 isBlocked = true

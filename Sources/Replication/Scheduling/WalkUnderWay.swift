@@ -13,6 +13,8 @@ struct WalkUnderWay: Hashable, Sendable {
     let reason: WalkReason
     let rule: WalkRule
     let purpose: WalkPurpose
+    /// See `Round.step`.
+    let step: Int?
     /// The heads of all streams that the peer's answer covers.
     var heads: [ReplicationMessage.StreamHead] = []
     /// The peer's floor lacks a round that this node has: it comes from another history.
@@ -21,7 +23,7 @@ struct WalkUnderWay: Hashable, Sendable {
     var edits: EditBarrier?
     /// This node's head at the beginning; `nil`: the peer has gone or moved, so its confirmation has lapsed.
     var ownHead: UInt64?
-    /// The walk asks for the peer's edits, and so counts for `Comparisons`.
+    /// The walk asks for the peer's edits, and so gives a `PeerComparison`.
     var isComparison: Bool = false
     /// What the peer's wall clock showed at the engines' zero, at least.
     var donorEpoch: Int64?
@@ -29,15 +31,12 @@ struct WalkUnderWay: Hashable, Sendable {
     var offeredMilliseconds: Int64 = .min
 
     init(of followed: FollowedStream?, for request: WalkRequest, at now: EngineInstant) {
-        (reason, rule, purpose) = (request.reason, request.rule, request.purpose)
+        (reason, rule, purpose, step) = (request.reason, request.rule, request.purpose, request.step)
         began = now
         start = followed?.start
         end = followed?.window.end
         lossCount = followed?.window.lossCount ?? 0
     }
-
-    /// Whether the walk offers the peer all of this node's edits from before this time.
-    func carriesEdits(upTo instant: EngineInstant) -> Bool { edits?.covers(instant) == true }
 
     /// The time up to which a complete walk has brought the peer's writes, its edits included; `nil`: there is none.
     func reach(of outcome: WalkOutcome) -> EngineInstant? {

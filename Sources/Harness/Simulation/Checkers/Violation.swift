@@ -66,6 +66,8 @@ package struct Violation: Hashable, Sendable, CustomStringConvertible {
         case queueBound = "queue bound"
         /// A table of a core holds more than its limit.
         case memoryBound = "memory bound"
+        /// See `ReplicationEngine.brokenInvariants`.
+        case invariant
         /// A stamp or the number of a start is not later than an earlier one of the same node, or a stamp is not later
         /// than the one that it replaces. Or a stamp is far from the true time although its node hears enough right
         /// clocks.

@@ -325,12 +325,15 @@ extension World {
 
     // MARK: Bounds
 
-    /// Everything that cores and queues hold is within its declared limit.
+    /// Everything that cores and queues hold is within its declared limit, and the invariants of the engine hold.
     func checkBounds() {
         for node in nodes {
             guard let process = node.process else { continue }
             for occupancy in process.core.occupancy {
                 check(occupancy, .memoryBound, of: node)
+            }
+            for invariant in process.core.replication.brokenInvariants {
+                violate(.invariant, "in \(node.name) it is not true that \(invariant)")
             }
             let inbox = Occupancy(
                 "bytes of changes waiting", process.inbox.waiting.bytes, limit: SimulatedProcess.maxInboxBytes)

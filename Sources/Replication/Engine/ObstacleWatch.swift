@@ -1,23 +1,14 @@
 internal import Transport
 
-/// Whether all data that a peer had a while ago is known to be here.
+/// Finds out what keeps a peer's data from this node.
 ///
-/// Different roots prove nothing, since every write makes them differ for a moment. Equal roots prove that all data of
-/// the peer is here. A whole walk proves it for the data that the peer had when the walk began. Without such a proof
-/// for 10 s, the peer counts as obstructed if for as long it was silent, its stream had a
-/// hole, or walks with it failed. If this node's store makes walks fail, two of them are enough.
-///
-/// For a peer that this node does not hear, a witness gives the proof: a peer that hears all
-/// others, and whose data is all here.
-struct PeerStanding: Hashable, Sendable {
+/// Different roots prove nothing, since every write makes them differ for a moment. Without coverage or a witness in the
+/// `Ledger` for 10 s, the peer counts as obstructed if for as long it was silent, its stream had a hole, or walks with it
+/// failed. If this node's store makes walks fail, two of them are enough.
+struct ObstacleWatch: Hashable, Sendable {
     /// Failed walks in a row that count. A single one may have come at a bad moment.
     private static let failuresThatCount = 2
 
-    private var beganAt: EngineInstant?
-    /// All data that the peer had at this time is here, as equal roots or a walk have shown.
-    private(set) var coveredUntil: EngineInstant?
-    /// All data that the peer had at this time is here, as a witness has shown.
-    private(set) var witnessedUntil: EngineInstant?
     /// Failed walks since the last proof.
     private var failures = 0
     private var failingSince = EngineInstant.zero
@@ -38,22 +29,8 @@ struct PeerStanding: Hashable, Sendable {
     /// A walk is needed to show whether a failure or an obstacle is over.
     var needsProof: Bool { isFailing || obstacle != nil }
 
-    /// The node has become a peer.
-    mutating func began(at now: EngineInstant) { beganAt = now }
-
-    /// All data that the peer had at `instant` is here.
-    mutating func noteCovered(until instant: EngineInstant) {
-        coveredUntil = max(coveredUntil ?? instant, instant)
-        (failures, hasStoreFailed, keepsTodos) = (0, false, false)
-    }
-
-    /// A witness had all data that this peer had at `instant`, and it is here.
-    mutating func noteWitnessed(until instant: EngineInstant) {
-        witnessedUntil = max(witnessedUntil ?? instant, instant)
-    }
-
-    /// No data from before this time is missing, as far as this node can know.
-    private var knownUntil: EngineInstant? { [beganAt, coveredUntil, witnessedUntil].compactMap { $0 }.max() }
+    /// An equal root or a complete walk has covered the peer.
+    mutating func noteCovered() { (failures, hasStoreFailed, keepsTodos) = (0, false, false) }
 
     /// A walk with the peer has failed, or has left rows out.
     mutating func noteFailure(_ obstacle: Obstacle, at now: EngineInstant) {
@@ -65,7 +42,7 @@ struct PeerStanding: Hashable, Sendable {
 
     /// Takes over the failures of a peer that has left, if this node's store caused them: the store keeps out the data
     /// of the remaining peers too. So its obstacle lasts until a later proof.
-    mutating func inherit(_ gone: PeerStanding, at now: EngineInstant) {
+    mutating func inherit(_ gone: ObstacleWatch, at now: EngineInstant) {
         if gone.obstacle == .store || (gone.obstacle != nil && gone.blamesStore) { inheritedAt = now }
         guard gone.blamesStore else { return }
         failingSince = failures == 0 ? gone.failingSince : min(failingSince, gone.failingSince)
@@ -73,26 +50,22 @@ struct PeerStanding: Hashable, Sendable {
         (lastFailure, hasStoreFailed) = (.store, true)
     }
 
-    /// Since when data may be missing because of the obstacle; `nil`: there is none.
-    var missingSince: EngineInstant? { obstacle == nil ? nil : knownUntil }
-
     /// Looks for an obstacle; `true`: one has appeared or ended. `gapSince`: since when the peer's stream has had a
     /// hole. `isSilent`: the last heartbeat is so old that it matters. `patience`: how long data may be missing.
-    /// `isStoreFailing`: some peer's standing blames the store, so one failed walk is enough.
+    /// `isStoreFailing`: some peer's watch blames the store, so one failed walk is enough.
     mutating func look(
-        gapSince: EngineInstant?, isSilent: Bool, isStoreFailing: Bool = false, patience: Duration,
-        at now: EngineInstant
+        knownUntil: EngineInstant, gapSince: EngineInstant?, isSilent: Bool, isStoreFailing: Bool = false,
+        patience: Duration, at now: EngineInstant
     ) -> Bool {
         let before = obstacle
-        obstacle = current(gapSince, isSilent, isStoreFailing, patience, at: now)
+        obstacle = current(knownUntil, gapSince, isSilent, isStoreFailing, patience, at: now)
         return (before == nil) != (obstacle == nil)
     }
 
     private func current(
-        _ gapSince: EngineInstant?, _ isSilent: Bool, _ isStoreFailing: Bool, _ patience: Duration,
-        at now: EngineInstant
+        _ knownUntil: EngineInstant, _ gapSince: EngineInstant?, _ isSilent: Bool, _ isStoreFailing: Bool,
+        _ patience: Duration, at now: EngineInstant
     ) -> Obstacle? {
-        guard let knownUntil else { return nil }
         if let inheritedAt, knownUntil <= inheritedAt { return isFailing ? lastFailure : .store }
         guard now - knownUntil > patience else { return nil }
         if failures >= Self.failuresThatCount, now - failingSince > patience { return lastFailure }

@@ -1,0 +1,88 @@
+internal import Transport
+
+/// What the `Ledger` knows of one replica or peer.
+struct Account: Sendable {
+    enum Presence: Sendable {
+        case peer, absent
+        /// Another database has run under its name. A synced node takes it out of the roster.
+        case replaced
+        /// It cannot replicate with this node, or is known only from a file of release 0.1.0.
+        case excluded
+
+        /// Whether the node's data is expected here.
+        var delivers: Bool { self == .peer || self == .absent }
+    }
+
+    /// The time for which a node is a peer, and the evidence that ends with it.
+    struct Stay: Sendable {
+        let since: EngineInstant
+        /// The replica seems to take turns with others, so it may soon be gone.
+        let isVisit: Bool
+        var coveredUntil: EngineInstant?
+        var witnessedUntil: EngineInstant?
+
+        /// No data from before this time is missing, as far as this node can know.
+        var knownUntil: EngineInstant { max(since, coveredUntil ?? since, witnessedUntil ?? since) }
+    }
+
+    private typealias Receipt = (since: EngineInstant, edits: EditBarrier)
+
+    private(set) var presence: Presence = .excluded
+    /// `false` for a peer that has left or was evicted. It may still be handing its rows over.
+    var isReplica: Bool = false
+    private(set) var stay: Stay?
+    var comparison: PeerComparison?
+    private var hasGone: Bool = false
+    private var receipt: Receipt?
+    private var heirsReceipt: Receipt?
+    private var step: Int = 0
+
+    /// `isVisit`: whether a new peer is on a visit even if this node has never seen it go.
+    mutating func move(to new: Presence, isVisit: Bool, at now: EngineInstant) {
+        hasGone = hasGone || (stay != nil && new != .peer)
+        stay = new == .peer ? stay ?? Stay(since: now, isVisit: isVisit || hasGone) : nil
+        if new != .peer { comparison?.noteAbsence() }
+        if !new.delivers { comparison = nil }
+        presence = new
+    }
+
+    mutating func note(_ evidence: Evidence) {
+        let old: Stay? = stay
+        switch evidence {
+        case .witness(let until): stay?.witnessedUntil = max(old?.witnessedUntil ?? until, until)
+        case .coverage(let until): stay?.coveredUntil = max(old?.coveredUntil ?? until, until)
+        case .comparison(let new):
+            guard presence.delivers, new.until >= comparison?.until ?? .zero else { return }
+            comparison = new
+            if presence != .peer { comparison?.noteAbsence() }
+        case .receipt(let since, let edits, let mayInherit):
+            if since >= receipt?.since ?? .zero { receipt = (since, edits) }
+            if mayInherit { heirsReceipt = (since, edits) }
+        case .step(let number): step = max(step, number)
+        }
+    }
+
+    /// Whether the work waits for this node at all. Any peer may take this node's data.
+    func counts(for need: Need) -> Bool {
+        switch need {
+        case .coverage, .wholeRoster: presence.delivers
+        case .comparison: isReplica && presence != .replaced
+        case .step: isReplica
+        case .writes, .noRenewals, .receipt: true
+        }
+    }
+
+    /// `provedSince`: earlier coverage does not count.
+    func meets(_ need: Need, provedSince: EngineInstant) -> Bool {
+        switch need {
+        case .coverage: stay?.coveredUntil.map { $0 >= provedSince } ?? false
+        case .wholeRoster: comparison?.namesAll == true
+        case .comparison(let since): comparison.map { $0.until >= since } ?? false
+        case .writes(let time): comparison?.wallMilliseconds ?? .min >= time
+        case .noRenewals(let time): comparison?.settledMilliseconds ?? .min >= time
+        case .receipt(let since, let editsUpTo, let mayInherit):
+            (mayInherit ? heirsReceipt : receipt).map { $0.since >= since && $0.edits.covers(editsUpTo) } ?? false
+        case .step(let number): step >= number
+        }
+    }
+}

@@ -1,0 +1,52 @@
+internal import Transport
+
+/// What this node has learned of one replica's data, or of its own data there.
+enum Evidence: Sendable {
+    /// A witness had all that the peer had at this time, and that is here.
+    case witness(until: EngineInstant)
+    /// An equal root or a complete walk has shown that all which the peer had at this time is here.
+    case coverage(until: EngineInstant)
+    case comparison(PeerComparison)
+    /// The replica has all that this node had at `since`, and the edits that `edits` covers. `mayInherit`: it is also
+    /// synced, and has stored this node's roster.
+    case receipt(since: EngineInstant, edits: EditBarrier, mayInherit: Bool)
+    /// Each side has all that the other one had, by a walk for this step of a `Round`.
+    case step(Int)
+}
+
+/// What some work needs of a replica.
+enum Need: Sendable {
+    /// Coverage since the proof was last void. Only a peer has coverage.
+    case coverage
+    /// A comparison of this process, after which this node's roster has every node that the replica waited for.
+    case wholeRoster
+    case comparison(since: EngineInstant)
+    /// Its writes up to this wall time are here.
+    case writes(upTo: Int64)
+    /// It renews no record that expired before this wall time.
+    case noRenewals(upTo: Int64)
+    case receipt(since: EngineInstant, editsUpTo: EngineInstant, mayInherit: Bool)
+    case step(Int)
+}
+
+/// What a complete walk has proved that this node has led, and that has asked for the replica's edits.
+struct PeerComparison: Sendable {
+    /// All that the replica had at this instant is here, its edits included.
+    let until: EngineInstant
+    /// The earliest wall time by which the replica may have written since; `.min`: it is unknown.
+    var wallMilliseconds: Int64
+    /// The same by the replica's own clock. That counts once the replica is away, since no majority holds it then.
+    let loneMilliseconds: Int64
+    /// This node's roster has every node that the replica waited for.
+    let namesAll: Bool
+    /// The replica has the writes of all others up to this wall time, and so knows the expiries that they have set.
+    var informedMilliseconds: Int64 = .max
+    /// All replicas were peers, and this one still is, so it learns of expiries by itself.
+    var isTogether: Bool = false
+
+    /// The replica renews no record that expired before this wall time.
+    var settledMilliseconds: Int64 { isTogether ? wallMilliseconds : min(wallMilliseconds, informedMilliseconds) }
+
+    /// The replica is no peer.
+    mutating func noteAbsence() { (wallMilliseconds, isTogether) = (min(wallMilliseconds, loneMilliseconds), false) }
+}

@@ -1,0 +1,116 @@
+internal import Transport
+
+/// Keeps the `Ledger`, and leads the walks that it lacks. See DESIGN.md, "The ledger".
+extension ReplicationEngine {
+    /// The least time between two comparisons during one visit.
+    private static let visitInterval: Duration = .seconds(3)
+
+    /// Whether the stored roster has every node that this one waits for. A donor tells this at the end of a walk.
+    package var rosterNamesAll: Bool {
+        let roster: Roster = gc.state.roster
+        return missesOnlyReplicas && gc.keeper.members.allSatisfy { roster.knows($0.nodeID) }
+    }
+
+    /// Call this when the roster, the members or the peers have changed.
+    mutating func listReplicas(at now: EngineInstant) {
+        var roster: Roster = gc.keeper.complete(gc.state.roster)
+        for member in gc.keeper.members where table[member.nodeID]?.versions.hasGC == false { roster.admit(member) }
+        let local: NodeID = own.id.origin
+        let replicas: [Roster.Replica] = roster.replicas.filter { $0.nodeID != local }
+        table.versions.replicaSum = replicas.reduce(local.rawValue) { $0 ^ $1.nodeID.rawValue }
+        ledger.list(replicas, peers: peers.map(\.nodeID), hasVisits: !isLarge, at: now) { [keeper = gc.keeper, table] in
+            if $0.isNameless || table.versions.tooOld.contains($0.nodeID) { return .excluded }
+            return keeper.isRunning($0.name, table) ? .replaced : .absent
+        }
+        for replica in ledger.absent where !uses(.comparedUntil) { ledger.forgetComparison(with: replica.nodeID) }
+    }
+
+    /// The store has a new roster. A replica may have come and gone that only other nodes have met.
+    mutating func noteUnseenExits(in roster: Roster, at now: EngineInstant) {
+        let hasUnseen: Bool = roster.formerIDs.contains {
+            $0 != own.id.origin && !gc.state.roster.isOut($0) && ledger[$0] == nil
+        }
+        if hasUnseen { ledger.noteExit(of: nil, at: now) }
+    }
+
+    /// Notes what a walk of this node has proved beyond coverage. `isOfPeer`: the node itself has answered, and no other
+    /// database at its address.
+    mutating func noteEvidence(
+        of walk: WalkUnderWay, _ outcome: WalkOutcome, with node: NodeID, isOfPeer: Bool, at now: EngineInstant
+    ) {
+        if outcome.isHandedOver, let edits = walk.edits {
+            unshared.noteCompared(asOf: walk.began, at: now)
+            let mayInherit: Bool = outcome.isPeerSynced && outcome.hasPeerRoster
+            ledger.note(.receipt(since: walk.began, edits: edits, mayInherit: mayInherit), from: node)
+        }
+        if outcome.isProof, let step = walk.step { ledger.note(.step(step), from: node) }
+        guard isOfPeer, outcome.isComplete, let until = walk.reach(of: outcome) else { return }
+        let age: Int64 = now.wholeMilliseconds - until.wholeMilliseconds
+        let agreed: Int64? = agreedTime(at: now)
+        let time: Int64 = (agreed ?? slowestTime(at: now)) - age
+        let lone: Int64 = walk.donorEpoch.map { $0 + until.wholeMilliseconds } ?? .min
+        let wall: Int64 = agreed == nil ? min(time, lone) : time
+        let comparison = PeerComparison(
+            until: until, wallMilliseconds: outcome.lacksRoster ? .min : wall, loneMilliseconds: lone,
+            namesAll: outcome.namesAll, informedMilliseconds: outcome.isHandedOver ? walk.offeredMilliseconds : .min,
+            isTogether: ledger.absent.isEmpty || !uses(.sweepProof))
+        ledger.note(.comparison(comparison), from: node)
+    }
+
+    /// Runs with each regular heartbeat, after each walk, and when a peer has become ready.
+    mutating func advanceComparisons(at now: EngineInstant) -> [Effect] {
+        let (upTo, unswept): (Int64?, [ReplicationPeer]) = advanceSweep(at: now)
+        let visitors: [ReplicationPeer] = visitorsToCompare(at: now)
+        walks.wantedComparisons = Set((visitors + unswept).map(\.nodeID))
+        var effects: [Effect] = upTo.map { [.sweep(upTo: $0)] } ?? []
+        guard !walks.wantedComparisons.isEmpty else { return effects }
+        effects += begin(request(.visit, with: visitors, until: now), at: now).map(Effect.walk)
+        return effects + begin(request(.sweep, with: unswept, until: now), at: now).map(Effect.walk)
+    }
+
+    /// The peers that may be gone by the time that the proof or a sweep needs a comparison with them.
+    private func visitorsToCompare(at now: EngineInstant) -> [ReplicationPeer] {
+        guard isReady, !isLeaving, closure == nil, uses(.comparedUntil) else { return [] }
+        let hasAbsent: Bool = !ledger.absent.isEmpty
+        guard !isLarge || hasAbsent || sweep.nextExpiry != nil else { return [] }
+        let provesInTurns: Bool =
+            !ledger.isProved && (hasAbsent || peersMissNodes) && missesOnlyReplicas
+            && !peers.contains { table.state($0.nodeID).report.isSynced }
+        let unproved: Set<NodeID> = provesInTurns ? Set(ledger.lacking(.wholeRoster)) : []
+        // A donor serves few walks at a time. A large cluster that starts as a whole gets by with heartbeats.
+        let rank: Int = peers.count { $0.nodeID < own.id.origin }
+        let delay: Duration = .seconds(isLarge ? 10 + 2 * rank : rank / 6)
+        return peers.filter { peer in
+            let node: NodeID = peer.nodeID
+            guard let account = ledger[node], let stay = account.stay, stay.isVisit || unproved.contains(node),
+                now - stay.since >= delay, isLarge || (table.state(node).report.isReady && !isOverdue(node, at: now))
+            else { return false }
+            guard let until = account.comparison?.until, until >= stay.since, !unproved.contains(node) else {
+                return true
+            }
+            // The pauses grow, since the absent replica may stay away for good.
+            return hasAbsent && sweep.isDue && !isLarge && now - until >= max(Self.visitInterval, until - stay.since)
+        }
+    }
+
+    /// The end of a wait for all that the replicas have; `nil`: it goes on. See DESIGN.md, "Catching up".
+    func endOfCatchUp(since began: EngineInstant, hasEdits: Bool, isOverdue: Bool) -> Wait.End? {
+        let lacking: [NodeID] = ledger.lacking(.comparison(since: began))
+        guard isOverdue || (hasEdits && !lacking.contains(where: table.has)) else { return nil }
+        var known: Set<String> = Set(ledger.replicas.filter { lacking.contains($0.nodeID) }.map(\.name))
+        if !hasEdits { known.insert(gc.keeper.local?.name ?? "\(own.id.origin)") }
+        let names: [String] = known.sorted() + (knowsCluster ? [] : [Wait.unknownMembers])
+        var end: Wait.End = Wait.End(names.isEmpty ? .met : .timedOut)
+        end.notAsked = names
+        return end
+    }
+
+    /// Begins the walks that those waits lack. One walk serves all earlier waits. The peer with the oldest walk comes
+    /// first, so new waits do not starve an old one.
+    mutating func catchUp(at now: EngineInstant) -> [Effect] {
+        guard let last = waits.entries.last(where: { $0.wait.isCatchUp }), uses(.catchUp) else { return [] }
+        let open: [ReplicationPeer] = ledger.lacking(.comparison(since: last.began))
+            .sorted { walks.lastEnd(with: $0) < walks.lastEnd(with: $1) }.compactMap { table[$0] }
+        return begin(request(.catchUp, with: open), at: now).map(Effect.walk)
+    }
+}
