@@ -80,7 +80,7 @@ package struct NodeCore: Sendable {
 
     private func dependsOnSeeds(at moment: Moment) -> Bool {
         replication.needsProof && !membership.configuration.joining.isBootstrap
-            && founding.dependsOnSeeds(moment.gc.roster, exchangesRosters: replication.exchangesRosters)
+            && founding.dependsOnSeeds(moment.gc.roster, hasPeers: !replication.peers.isEmpty)
     }
 
     /// Most messages of a channel that the core takes now. On replication there are none while the last batch is being

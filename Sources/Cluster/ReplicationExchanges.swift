@@ -203,7 +203,7 @@ struct ReplicationExchanges: Sendable {
             case (.serving, .open(let open)):
                 if isFresh { engine.noteClock(of: open.node, open.wallMilliseconds, at: moment.time) }
                 if !open.cluster.isForeign(to: moment.cluster) { engine.noteOpened(open, at: moment.time) }
-                guard open.terms?.asksForEdits == true else { return try serve(message, id, &engine, moment, &out) }
+                guard open.terms.asksForEdits else { return try serve(message, id, &engine, moment, &out) }
                 engine.edits.want(at: moment.time)
                 talks.put(.serving, id)
                 held.append((id, message, moment.time))
@@ -312,10 +312,8 @@ struct ReplicationExchanges: Sendable {
                 editLagMilliseconds: heldSince.map { engine.edits.lagMilliseconds(at: $0) } ?? 0, limit: walkLimit))
         let turn = try walking.received(open)
         servedWalks.insert(id)
-        let version: UInt8 =
-            if case .open(let open) = open { min(open.highestVersion, engine.versions.upperBound) } else { 0 }
         // Within one machine, bytes travel faster than zlib compresses them.
-        let mayCompress: Bool = version >= WalkMessage.compressionVersion && talks[id]?.peer.isLoopback == false
+        let mayCompress: Bool = talks[id]?.peer.isLoopback == false
         let role: Role = .following(since: heldSince ?? moment.time, mayCompress: mayCompress)
         return follow(turn, id, walking, with: leader, role, &engine, moment, &out)
     }

@@ -58,7 +58,7 @@ extension Node {
     /// that takes over the edits of its own records.
     package func catchUp(on collection: String?) async throws(NodeError) -> [String] {
         let store: Store = try servingStore
-        var hasEdits: Bool = !store.hasUnadmittedEdits
+        var hasEdits: Bool = true
         if let collection {
             hasEdits = try await awaitEdits(of: store) { () throws(StoreError) in
                 try await store.takeWaitingEdits(of: collection)

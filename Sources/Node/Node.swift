@@ -49,8 +49,6 @@ public final class Node: Sendable {
     private let clock = HeldClock()
     private let scrubPasses = AtomicCount()
     private let isOpening = AtomicFlag()
-    /// The version, 4 at most, that `replicas(before:)` has last found on all replicas.
-    private let checkedVersion: LockedBox<UInt8> = LockedBox(0)
     /// Written once, before `hasParts` is set, and read only after that. Each request reads it several times.
     nonisolated(unsafe) private var publishedParts: Parts?
     private let hasParts: AtomicFlag = AtomicFlag()
@@ -92,26 +90,7 @@ public final class Node: Sendable {
     /// See `StoreConfiguration.commonVersion`.
     private var commonVersion: UInt8 {
         let hasDeltas: Bool = parts?.member?.gate.isDeltasVersionCommon.isSet == true && isServing
-        return hasDeltas ? ReplicationMessage.deltasVersion : checkedVersion.value
-    }
-
-    /// The names of the replicas that the cluster's first record of `wireVersion` 3 or 4 has to wait for. No client's write
-    /// needs a later one. Call this before a write of records: the store goes by the last answer.
-    func replicas(before version: UInt8) async -> [String] {
-        let (first, lives): (UInt8, UInt8) = (ReplicationMessage.recordsVersion, ReplicationMessage.livesVersion)
-        guard let store, store.recordVersion < lives, let driver else { return [] }
-        let names: (first: [String], lives: [String]) = await driver.look { core, _ in
-            (core.replication.replicas(before: first), core.replication.replicas(before: lives))
-        }
-        checkedVersion.value = !isServing || !names.first.isEmpty ? 0 : names.lives.isEmpty ? lives : first
-        return version == lives ? names.lives : names.first
-    }
-
-    /// Asks each second until there is a record with lives, since another program may write the first one.
-    private func awaitFirstRecord(in store: Store) async {
-        while store.recordVersion < ReplicationMessage.livesVersion, await SecondTick.next() {
-            if !declarations.collections.isEmpty { _ = await replicas(before: ReplicationMessage.livesVersion) }
-        }
+        return hasDeltas ? ReplicationMessage.deltasVersion : ReplicationMessage.livesVersion
     }
 
     /// Starts the node, and runs it until the graceful shutdown of its `ServiceGroup`. Call this once, and `close`
@@ -154,7 +133,6 @@ public final class Node: Sendable {
                 settings, cluster, network: network, keys: keys, store: store, clock: clock, hooks: hooks,
                 logger: logger)
             publish(Parts(store, member))
-            async let _ = awaitFirstRecord(in: store)
             try await member.run()
         } else {
             // Nobody broadcasts these rows, so they would only fill the queue.

@@ -103,7 +103,7 @@ public struct NodeError: LocalizedError, Sendable, CustomStringConvertible {
         let code: Code =
             switch error {
             case .closed: .notReady
-            case .overloaded, .busy, .recordsNotAdmitted, .tableChanges: .unavailable
+            case .overloaded, .busy, .tableChanges: .unavailable
             case .beyondHistory: .beyondHistory
             default: .storage
             }

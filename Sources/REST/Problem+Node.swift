@@ -78,7 +78,7 @@ extension Problem {
         case .tableChanges:
             self = Problem(status: .serviceUnavailable, detail: error.description, headers: [.retryAfter: "1"])
         case .diskFull: self = .storageFull
-        case .overloaded, .closed, .cancelled, .busy, .recordsNotAdmitted: self = .unavailable
+        case .overloaded, .closed, .cancelled, .busy: self = .unavailable
         case .cannotOpen, .notADatabase, .inUse, .ioError, .diskHangs, .corrupt, .rowChanged: self = .storageFailed
         case .foreign, .newerVersion, .invalidRow, .tooLarge, .failed, .stampsUsedUp, .nameTaken: self = .unexpected
         }

@@ -233,7 +233,7 @@ package final class SteppedStore {
     package func takeWaitingEdits(before mark: inout Int?) throws(StoreError) -> Bool? {
         let end: Int = if let mark { mark } else { try opened.core.markEdits() }
         mark = end
-        return try opened.core.takeEdits(before: end) ? nil : !opened.core.state.tableWork.hasUnadmittedEdits
+        return try opened.core.takeEdits(before: end) ? nil : true
     }
 
     /// Makes a whole pass of the scrub, with its repairs: see `Store.repair`.

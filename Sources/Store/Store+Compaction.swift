@@ -5,7 +5,7 @@ extension Store {
     /// not enter the `CompactionQueue`. Returns `false` if the replicas do not admit compaction yet.
     package func findCrowdedRecords() async throws(StoreError) -> Bool {
         guard recordVersion >= ReplicationMessage.livesVersion else { return true }
-        guard try await chore({ $0.state.admits(ReplicationMessage.deltasVersion, $0.context) }) else { return false }
+        guard try await chore({ $0.state.admitsDeltasVersion($0.context) }) else { return false }
         var pass = RecordTable.SizePass(sizes: [:])
         while !pass.isDone, !Task.isCancelled {
             let began: ContinuousClock.Instant = .now

@@ -18,7 +18,7 @@ extension Reader {
 extension Transaction {
     func maySendDelta(of row: EncodedRow) -> Bool {
         ReplacedRegisters.concerns(row) && context.configuration.place != nil
-            && admits(ReplicationMessage.deltasVersion)
+            && state.admitsDeltasVersion(context)
     }
 }
 

@@ -6,24 +6,17 @@ extension Store {
     /// About the number of such writes that the store has noticed, and no record has yet. Read from memory.
     package var waitingEditCount: Int { rows.shared.tableWork.value.editCount }
 
-    /// Whether such writes wait until all replicas can carry records. Read from memory.
-    package var hasUnadmittedEdits: Bool { rows.shared.tableWork.value.hasUnadmittedEdits }
-
     /// Returns when the records have the writes that other programs have committed before this call.
-    /// `false`: they have to wait until all replicas can carry records.
-    @discardableResult
-    package func takeWaitingEdits() async throws(StoreError) -> Bool {
+    package func takeWaitingEdits() async throws(StoreError) {
         let (mark, work): (Int, TableWork) = try await chore { (core) throws(StoreError) in
             (try core.markEdits(), core.state.tableWork)
         }
         if work.hasEdits(before: mark) {
             try await inParts { (core) throws(StoreError) in try core.takeEdits(before: mark) }
         }
-        return !work.hasUnadmittedEdits
     }
 
-    /// The same for one collection, however many edits of others wait. The result is also `false` if the disk takes no
-    /// writes.
+    /// The same for one collection, however many edits of others wait. Returns `false` if the disk takes no writes.
     @discardableResult
     package func takeWaitingEdits(of collection: String) async throws(StoreError) -> Bool {
         let length: Int = try await readers.read(.list) { (reader) throws(StoreError) in
@@ -41,7 +34,7 @@ extension Store {
         } catch  where DiskFault(error) != nil {
             return false
         }
-        return !hasUnadmittedEdits
+        return true
     }
 
     /// Makes one record agree with its row, so that a read by id shows what lists show. Returns `false` if the edit has to

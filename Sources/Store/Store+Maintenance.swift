@@ -71,7 +71,7 @@ extension Store {
                 fingerprint: summary.fingerprint, madeAtMilliseconds: core.context.wallReading.shownMilliseconds,
                 doubt: doubt, declarations: declarations)
             return try Snapshot(
-                of: core.database.files, label: label, keepsEdits: core.state.tableWork.hasUnadmittedEdits)
+                of: core.database.files, label: label)
         }
     }
 }

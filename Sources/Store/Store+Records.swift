@@ -76,7 +76,7 @@ extension Store {
         return try result.get()
     }
 
-    /// Carries out the writes in order, in one transaction. Throws `recordsNotAdmitted`: see `StoreConfiguration.commonVersion`.
+    /// Carries out the writes in order, in one transaction.
     package func write(_ writes: [RecordWrite], mode: RecordWrite.Mode = .atomic) async throws(StoreError)
         -> [RecordOutcome]
     {

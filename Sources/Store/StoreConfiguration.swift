@@ -22,8 +22,8 @@ package struct StoreConfiguration: Sendable {
     package var collections: [CollectionLayout] = []
     /// Whether `Store.declare` may add the first ones.
     package var expectsCollections: Bool = false
-    /// A version of replication that all replicas speak. Records are written in no later form than this one, or than one
-    /// that the file has held. Must return at once.
+    /// A version of replication that all replicas speak. Records get the form of version 5 only once this or the file
+    /// has it. Must return at once.
     package var commonVersion: @Sendable () -> UInt8 = { ReplicationMessage.versions.upperBound }
     /// When a sweep compacts a record. Must return at once.
     package var compaction: @Sendable () -> Compaction = { .standard }

@@ -40,8 +40,6 @@ package enum StoreError: Error, Hashable, Sendable {
     case nameTaken(path: String, name: String)
     /// The collection has no table, as when a reload has just removed it.
     case tableChanges(name: String)
-    /// Some replica may not be able to carry records. Nothing has changed. A retry helps once all replicas can.
-    case recordsNotAdmitted
     /// The history of a collection is complete only from this later wall time on.
     case beyondHistory(reachesTo: Int64)
     /// Too many requests wait. This one was not queued, or has waited too long for a reader. Try again later.
@@ -66,7 +64,7 @@ package enum StoreError: Error, Hashable, Sendable {
     var concernsAllRequests: Bool {
         switch self {
         case .tooLarge, .failed, .stampsUsedUp, .invalidRow, .rowChanged, .corrupt,
-            .recordsNotAdmitted, .beyondHistory, .tableChanges:
+            .beyondHistory, .tableChanges:
             false
         case .cannotOpen, .notADatabase, .foreign, .newerVersion, .inUse, .busy, .diskFull, .ioError, .overloaded,
             .closed, .cancelled, .diskHangs, .nameTaken:
@@ -108,7 +106,6 @@ extension StoreError: CustomStringConvertible {
         case .nameTaken(let path, let name):
             "\(path) already has a table, view or index '\(name)' that is no collection; rename it or the collection"
         case .tableChanges(let name): "the collection \(name) has no table at present"
-        case .recordsNotAdmitted: "records cannot be written until every replica can carry them"
         case .beyondHistory(let time): "the history of this node reaches back only to \(Timestamp.format(time))"
         case .overloaded: "too many requests wait for the database"
         case .closed: "the database is closed"

@@ -32,11 +32,10 @@ struct GuestTests {
         #expect(guest.fence.state.floor == donor.fence.state.floor)
     }
 
-    @Test("the side with the floor refuses old rows when it leads, and from a node of version 1")
+    @Test("the side with the floor refuses old rows when it leads")
     mutating func refuses() throws {
         donor.collectAll()
         #expect(try WalkPair.run(&donor, &guest).initiator.isPeerBehind)
-        #expect(try !WalkPair.run(&guest, &donor, errand: nil).initiator.isProof)
         #expect(donor.sortedRows.map(\.key.text) == ["kept"] && guest.fence.state.floor.isEmpty)
     }
 

@@ -100,7 +100,7 @@ struct ReplicationExchangeTests {
         var node = try open { $0.maxServedWalks = 2 }
         let question = WalkMessage.open(
             WalkMessage.Open(
-                lowestVersion: 1, highestVersion: 1, node: NodeID(2), cluster: .tested, summary: .empty, topSums: [])
+                node: NodeID(2), cluster: .tested, summary: .empty, topSums: [])
         ).encoded()
         func ask(_ number: UInt64, _ node: inout TestedCore) -> ExchangeStep? {
             let id = ExchangeID.accepted(number, on: .replication)
@@ -119,7 +119,7 @@ struct ReplicationExchangeTests {
     func failingDonor() throws {
         var node = try open()
         let question = WalkMessage.Open(
-            lowestVersion: 1, highestVersion: 1, node: NodeID(2), cluster: .tested, summary: .empty, topSums: [])
+            node: NodeID(2), cluster: .tested, summary: .empty, topSums: [])
         let id = ExchangeID.accepted(1, on: .replication)
         node.feed(.accepted(id, from: peerAddress))
         node.feed(.exchange(id, .received(WalkMessage.open(question).encoded())))
@@ -197,14 +197,14 @@ struct ReplicationExchangeTests {
         #expect(node.core.replication.stats.malformedMessages == 1)
     }
 
-    @Test("A refused walk does not count as served", arguments: [(6, NodeID(2)), (1, NodeID(1))] as [(UInt8, NodeID)])
+    @Test("A refused walk does not count as served", arguments: [(3, NodeID(2)), (5, NodeID(1))] as [(UInt8, NodeID)])
     func refusedWalk(version: UInt8, sender: NodeID) throws {
         var node = try open()
         let id = ExchangeID.accepted(1, on: .replication)
         node.feed(.accepted(id, from: peerAddress))
         let open = WalkMessage.Open(
-            lowestVersion: version, highestVersion: 6, node: sender, cluster: .tested, summary: .empty, topSums: [])
-        let refusal = version == 6 ? WalkMessage.Refusal.otherVersion : .sameNode
+            highestVersion: version, node: sender, cluster: .tested, summary: .empty, topSums: [])
+        let refusal = version == 3 ? WalkMessage.Refusal.otherVersion : .sameNode
         let effects = node.feed(.exchange(id, .received(WalkMessage.open(open).encoded())))
         let step = effects.steps.first?.1
         #expect(step?.messages == [WalkMessage.refusal(refusal).encoded()] && step?.next == .close)
@@ -213,12 +213,12 @@ struct ReplicationExchangeTests {
     }
 
     @Test(
-        "A donor compresses only for a peer of version 4 on another machine",
-        arguments: [(4, "10.0.0.2:1", true), (3, "10.0.0.2:1", false), (4, "127.0.0.1:1", false)])
-    func compression(version: UInt8, address: String, mayCompress: Bool) throws {
+        "A donor compresses only for a peer on another machine",
+        arguments: [("10.0.0.2:1", true), ("127.0.0.1:1", false)])
+    func compression(address: String, mayCompress: Bool) throws {
         var node = try open()
         let question = WalkMessage.Open(
-            lowestVersion: 1, highestVersion: version, node: NodeID(2), cluster: .tested, summary: .empty, topSums: [])
+            node: NodeID(2), cluster: .tested, summary: .empty, topSums: [])
         let id = ExchangeID.accepted(1, on: .replication)
         node.feed(.accepted(id, from: try #require(PeerAddress(address))))
         let step = node.feed(.exchange(id, .received(WalkMessage.open(question).encoded()))).steps.first?.1

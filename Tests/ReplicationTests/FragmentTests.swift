@@ -57,12 +57,9 @@ struct FragmentTests {
         #expect(merged([messages[0]], by: &receiver).count == 1)
     }
 
-    @Test("beside a node of version 3, and in a large cluster, the change needs an exchange", arguments: [true, false])
-    func exchange(isLarge: Bool) {
+    @Test("in a large cluster the change needs an exchange")
+    func exchange() {
         var engine = readyEngine(peers: Array(2...32))
-        if !isLarge {
-            _ = engine.setPeers([ReplicationPeer(nodeID: NodeID(2), address: address(2), versions: 1...3)], at: .zero)
-        }
         #expect(broadcasts(of: String(repeating: "x", count: 4_000), by: &engine) == [])
         #expect(engine.stats.pushedMessages == 1)
     }

@@ -81,13 +81,13 @@ struct ObstacleTests {
 
     @Test("a store that fails is an obstacle to the data of all peers, even after the peer that showed it has left")
     func goneWhileStoreFails() {
-        func look(_ standing: inout PeerStanding) -> Obstacle? {
-            _ = standing.look(gapSince: nil, isSilent: false, patience: .seconds(10), at: milliseconds(12_000))
+        func look(_ standing: inout ObstacleWatch, known: Int = 0) -> Obstacle? {
+            _ = standing.look(
+                knownUntil: milliseconds(known), gapSince: nil, isSilent: false, patience: .seconds(10),
+                at: milliseconds(12_000))
             return standing.obstacle
         }
-        var (gone, other) = (PeerStanding(), PeerStanding())
-        gone.began(at: .zero)
-        other.began(at: .zero)
+        var (gone, other) = (ObstacleWatch(), ObstacleWatch())
         gone.noteFailure(.store, at: milliseconds(1_000))
         // The peer dies, and leaves the table later.
         gone.noteFailure(.noAnswer, at: milliseconds(2_000))
@@ -95,28 +95,28 @@ struct ObstacleTests {
         #expect(look(&gone) == .noAnswer && look(&other) == nil)
         other.inherit(gone, at: milliseconds(11_200))
         #expect(look(&other) == .store)
-        other.noteCovered(until: milliseconds(11_500))
-        #expect(look(&other) == nil)
+        other.noteCovered()
+        #expect(look(&other, known: 11_500) == nil)
     }
 
     @Test(
         "An obstacle of the store outlasts its peer, although another peer was compared lately",
         arguments: [false, true])
     func obstacleOutlastsPeer(crashes: Bool) {
-        func look(_ standing: inout PeerStanding, at instant: Int) -> Obstacle? {
-            _ = standing.look(gapSince: nil, isSilent: false, patience: .seconds(10), at: milliseconds(instant))
+        func look(_ standing: inout ObstacleWatch, known: Int = 5_000, at instant: Int) -> Obstacle? {
+            _ = standing.look(
+                knownUntil: milliseconds(known), gapSince: nil, isSilent: false, patience: .seconds(10),
+                at: milliseconds(instant))
             return standing.obstacle
         }
-        var (gone, other) = (PeerStanding(), PeerStanding())
-        gone.began(at: .zero)
-        other.noteCovered(until: milliseconds(5_000))
+        var (gone, other) = (ObstacleWatch(), ObstacleWatch())
         for instant in [6_000, 8_000] { gone.noteFailure(.store, at: milliseconds(instant)) }
         if crashes { gone.noteFailure(.noAnswer, at: milliseconds(9_000)) }
-        #expect(look(&gone, at: 11_000) != nil && look(&other, at: 11_000) == nil)
+        #expect(look(&gone, known: 0, at: 11_000) != nil && look(&other, at: 11_000) == nil)
         other.inherit(gone, at: milliseconds(11_000))
         #expect(look(&other, at: 11_000) == .store && look(&other, at: 12_000) == .store)
-        other.noteCovered(until: milliseconds(12_500))
-        #expect(look(&other, at: 13_000) == nil)
+        other.noteCovered()
+        #expect(look(&other, known: 12_500, at: 13_000) == nil)
     }
 
     /// Node 1 with the peers 2 and 3. Peer 3 always has the same data as node 1.

@@ -102,52 +102,37 @@ struct RecordTests {
         #expect(pair.toInitiator.allSatisfy { $0.count < EncodedRow.maxPartBytes + 2_000 })
     }
 
-    @Test("todos and records share no message, and a node of version 2 still reads those with todos")
+    @Test("todos and records share no message, so that listeners of any release read those with todos")
     func messages() throws {
         var own = OwnStream(StreamID(origin: NodeID(1), start: 1), ReplicationConfiguration())
         let messages = own.number([EncodedRow(row("a")), EncodedRow(record(.deleted, 1)), EncodedRow(row("b"))]).map(
             \.whole)
         #expect(messages.map(\.first) == [1, 3, 1])
-        #expect(
-            messages.map { (try? ReplicationMessage.decode($0[...], speaking: 1...2)) != nil } == [true, false, true])
         #expect(throws: ReplicationMessage.Failure.unknownRecord) {
             try ReplicationMessage.decode([1] + messages[1].dropFirst())
         }
     }
 
-    @Test("records of the two forms share no message, and a node of version 3 reads only the old form")
+    @Test("records of the two forms share no message")
     func messagesWithLives() throws {
         let old = record(.created(atMilliseconds: 1), 1)
         let new = UserRecord(key: old.key, presence: old.presence, since: .least)
         var own = OwnStream(StreamID(origin: NodeID(1), start: 1), ReplicationConfiguration())
         let messages = own.number([old, new, new, old].map { EncodedRow($0) }).map(\.whole)
         #expect(messages.map(\.first) == [3, 4, 3])
-        let areRead = messages.map { (try? ReplicationMessage.decode($0[...], speaking: 1...3)) != nil }
-        #expect(areRead == [true, false, true])
         #expect(throws: ReplicationMessage.Failure.unknownRecord) {
             try ReplicationMessage.decode([3] + messages[1].dropFirst())
         }
     }
 
-    @Test(
-        "an old peer holds up the first record; after it, that peer is left out and is no obstacle",
-        arguments: [3, 4] as [UInt8])
-    func oldPeer(version: UInt8) {
+    @Test("after a record of version 5, a peer of version 4 is left out and is no obstacle")
+    func oldPeer() {
         var versions = PeerVersions()
-        let peers = [peer(2), ReplicationPeer(nodeID: NodeID(3), address: address(3), versions: 1...(version - 1))]
-        #expect(versions.choose(among: peers).peers == peers && versions.spoken == version - 1)
-        let isNews = versions.noteRecords(of: version)
+        let peers = [peer(2), ReplicationPeer(nodeID: NodeID(3), address: address(3), versions: 1...4)]
+        #expect(versions.choose(among: peers).peers == peers && versions.spoken == 4)
+        let isNews = versions.noteRecords(of: 5)
         let choice = versions.choose(among: peers)
-        #expect(
-            isNews && versions.own == version...5 && choice.peers == [peers[0]] && choice.newlyLeftOut == [peers[1]])
+        #expect(isNews && versions.own == 5...5 && choice.peers == [peers[0]] && choice.newlyLeftOut == [peers[1]])
         #expect(versions.leftOutCount == 0 && versions.choose(among: peers).newlyLeftOut == [])
-
-        var engine = ReplicationEngine(configuration: .init(), nodeID: NodeID(1), start: 1, seed: 1)
-        let replicas = (1...3).map { Roster.Replica(nodeID: NodeID($0), name: "node-\($0)") }
-        engine.setMembers(Array(replicas[1...]), local: replicas[0])
-        engine.setVersions(of: [ReplicationPeer(nodeID: NodeID(2), address: address(2))])
-        #expect(engine.replicas(before: version) == ["node-3"])
-        _ = engine.noteRecords(of: version)
-        #expect(engine.replicas(before: version) == [])
     }
 }

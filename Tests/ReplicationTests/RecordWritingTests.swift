@@ -41,16 +41,6 @@ struct RecordWritingTests {
         #expect(both.name == "first" && both.merged(with: Writer(3, at: 2).delete(first)).name == "second")
     }
 
-    @Test("without lives each write has the form of version 3, and a create replaces the record")
-    func oldForm() throws {
-        var writers = [Writer(1, at: 1), Writer(1, at: 2), Writer(2, at: 3), Writer(2, at: 4)]
-        for index in writers.indices { writers[index].terms.hasLives = false }
-        let first = try writers[1].write(.tags(["a"]), to: writers[0].create(.name("first")))
-        let second = try writers[2].create(.stock(1))
-        #expect([first, second, writers[3].delete(second)].map(\.wireVersion) == [3, 3, 3])
-        #expect(first.tags == StringSet(["a"]) && first.merged(with: second) == second)
-    }
-
     @Test("increments add up, and count on top of an assignment that has not seen them")
     func counter() throws {
         let start = try Writer(1, at: 1).create(.stock(100))

@@ -105,7 +105,11 @@ struct RetentionTests {
         _ = fence.carryOut(.survey(age: .seconds(3_600)), on: &rows, at: WallReading(milliseconds: 20_000))
         #expect(fence.state.hasOverdueTombstones == isNearlyFull)
         var collector = GarbageCollector(node: NodeID(2), interval: .seconds(10))
-        let step = collector.advance([NodeID(1)], fence.state, age: .seconds(3_600), at: .zero + .seconds(9))
+        var ledger = Ledger()
+        ledger.list([Roster.Replica(nodeID: NodeID(1), name: "first")], peers: [NodeID(1)], hasVisits: false, at: .zero)
+        { _ in .absent }
+        let step = collector.advance(
+            ledger, fence.state, age: .seconds(3_600), isWalking: false, at: .zero + .seconds(9))
         #expect({ if case .ask = step { true } else { false } }() == isNearlyFull)
     }
 

@@ -29,13 +29,13 @@ struct SeenVersionsTests {
         let summary = TreeSummary(root: 0, count: 0)
         let sent = ReplicationMessage.Heartbeat(
             stream: StreamID(origin: NodeID(2), start: 1), head: 0, summary: summary, isReady: true, isSynced: true,
-            isLivesVersionCommon: true, versionClaim: seen.common)
+            versionClaim: seen.common)
         let bytes: [UInt8] = ReplicationMessage.encode(sent, version: spoken)
         var report = PeerReport()
         if case .heartbeat(let heartbeat) = try ReplicationMessage.decode(bytes[...], speaking: 1...spoken) {
             report.note(heartbeat, own: summary, isUpToDate: true, at: .zero)
         }
-        #expect(report.commonVersion(ofReplicas: seen.common.replicaSum) == spoken)
-        #expect(report.commonVersion(ofReplicas: 7) == 4)
+        #expect(report.commonVersion(ofReplicas: seen.common.replicaSum) == (spoken == 5 ? 5 : 0))
+        #expect(report.commonVersion(ofReplicas: 7) == 0)
     }
 }

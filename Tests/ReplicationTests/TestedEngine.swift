@@ -17,14 +17,14 @@ struct TestedEngine {
     subscript<Value>(dynamicMember path: KeyPath<ReplicationEngine, Value>) -> Value { engine[keyPath: path] }
 
     mutating func open(isSynced: Bool, at now: EngineInstant) -> [Effect] {
-        if isSynced { engine.proof.give() } else { engine.surroundings.seeds = .refusing }
+        if isSynced { engine.ledger.giveProof() } else { engine.surroundings.seeds = .refusing }
         return engine.open(summary: summary, at: now)
     }
 
     /// These nodes are replicas, whether they run or not.
     mutating func knows(_ nodes: [UInt64]) {
         let members = nodes.map { Roster.Replica(nodeID: NodeID($0), name: "node-\($0)") }
-        engine.setMembers(members, local: Roster.Replica(nodeID: engine.own.id.origin, name: "own"))
+        engine.setMembers(members, local: Roster.Replica(nodeID: engine.own.id.origin, name: "own"), at: .zero)
     }
 
     mutating func beginFirstSync(at now: EngineInstant) -> [Effect] {

@@ -59,12 +59,12 @@ struct VersionTests {
         let walk: [WalkMessage] = [
             .open(
                 .init(
-                    lowestVersion: 1, highestVersion: 1, node: NodeID(1), cluster: .tested, summary: .empty,
+                    node: NodeID(1), cluster: .tested, summary: .empty,
                     topSums: [])),
             .sums([]), .digests([]), .rows([]), .wants([]), .finish, .done(isSynced: true), .refusal(.busy),
             .push(.init(reachedEveryone: true, sender: NodeID(1), changes: [])),
         ]
-        #expect(walk.map { Array($0.encoded().prefix(2)) } == (1...9).map { [1, $0] })
+        #expect(walk.map { Array($0.encoded().prefix(2)) } == (1...9).map { [$0 == 1 ? 2 : 1, $0] })
         #expect(WalkMessage.rowMessages([EncodedRow(row("k"))]).map { Array($0.prefix(2)) } == [[1, 4]])
     }
 
@@ -84,7 +84,7 @@ struct VersionTests {
     @Test("a message of an unknown version is counted, reported once per version, and changes nothing else")
     func unknownVersion() {
         var engine = TestedEngine(nodeID: NodeID(1))
-        _ = engine.setPeers([peer(2, 1...1)], at: .zero)
+        _ = engine.setPeers([peer(2, 1...4)], at: .zero)
         var events: [ReplicationEngine.Effect] = []
         for version: UInt8 in [6, 6, 0, 6, 0] {
             var message = changes(from: 2, sequence: 1, rows: [row("k")])
@@ -104,7 +104,7 @@ struct VersionTests {
     @Test("changes with a row of an unknown kind are refused as a whole, counted, and leave a hole")
     func unknownRecord() {
         var engine = TestedEngine(nodeID: NodeID(1))
-        _ = engine.setPeers([peer(2, 1...1)], at: .zero)
+        _ = engine.setPeers([peer(2, 1...4)], at: .zero)
         _ = engine.open(isSynced: true, at: .zero)
         let message = changes(from: 2, sequence: 1, rows: [row("a")]) + [9, 1, 2, 3]
         #expect(engine.receive([Arrival(message: message, sender: address(2), delivery: .unicast)], at: .zero) == [])
@@ -114,16 +114,16 @@ struct VersionTests {
         #expect(engine.openGapCount == 1)
     }
 
-    @Test("a peer of version 1 is reported if it comes after a collection")
-    func afterGC() throws {
+    @Test(
+        "a member of 0.2.0 or 0.3.0 is named, and keeps this node from being synced", arguments: [2, 3] as [UInt8],
+        [false, true])
+    func outdated(version: UInt8, isProved: Bool) {
         var engine = TestedEngine(nodeID: NodeID(1))
-        let peers = [peer(2, 1...1), peer(3, 1...1), peer(4, 1...2)]
-        #expect(!engine.setPeers([peers[0]], at: .zero).contains(.emit(.cannotEnter(peers[0]))))
-        var state = GCState()
-        state.floor = try #require(Floor().collecting([row("a")].encoded, buried: VersionVector(), by: NodeID(1)))
-        _ = engine.engine.noteStore(state, tombstoneCount: 0, wallMilliseconds: 0, at: .zero)
-        let effects = engine.setPeers(peers, at: .zero)
-        #expect(peers.filter { effects.contains(.emit(.cannotEnter($0))) } == [peers[1]])
+        _ = engine.engine.noteRecords(of: 5)
+        engine.knows([2])
+        _ = engine.setPeers([peer(2, 1...version)], at: .zero) + engine.open(isSynced: isProved, at: .zero)
+        #expect(engine.peers == [] && !engine.isSynced && engine.awaited == [.replica("node-2")])
+        #expect(engine.engine.absence(of: "node-2").remedy(for: "it").hasPrefix("upgrade it to 0.6.0, and then"))
     }
 
     @Test("a peer without a common version is left out, and reported once while it is there")
@@ -133,14 +133,14 @@ struct VersionTests {
         func told(_ effects: [ReplicationEngine.Effect]) -> Int {
             effects.count { $0 == .emit(.versionLeftOut(stranger)) }
         }
-        #expect(told(engine.setPeers([peer(2, 1...1), stranger], at: .zero)) == 1)
-        #expect(engine.peers == [peer(2, 1...1)])
-        #expect(told(engine.setPeers([peer(2, 1...1), stranger, peer(4, 1...2)], at: .zero)) == 0)
+        #expect(told(engine.setPeers([peer(2, 1...4), stranger], at: .zero)) == 1)
+        #expect(engine.peers == [peer(2, 1...4)])
+        #expect(told(engine.setPeers([peer(2, 1...4), stranger, peer(4, 3...5)], at: .zero)) == 0)
         #expect(engine.peers.map(\.nodeID) == [NodeID(2), NodeID(4)])
-        _ = engine.setPeers([peer(2, 1...1)], at: .zero)
-        #expect(told(engine.setPeers([peer(2, 1...1), stranger], at: .zero)) == 1)
+        _ = engine.setPeers([peer(2, 1...4)], at: .zero)
+        #expect(told(engine.setPeers([peer(2, 1...4), stranger], at: .zero)) == 1)
         let upgraded = peer(3, 1...4)
-        #expect(told(engine.setPeers([peer(2, 1...1), upgraded], at: .zero)) == 0)
-        #expect(engine.peers == [peer(2, 1...1), upgraded])
+        #expect(told(engine.setPeers([peer(2, 1...4), upgraded], at: .zero)) == 0)
+        #expect(engine.peers == [peer(2, 1...4), upgraded])
     }
 }

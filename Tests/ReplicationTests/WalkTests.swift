@@ -10,7 +10,7 @@ struct WalkTests {
         var responder = WalkResponder(node: NodeID(1), isSynced: true)
         _ = responder.begin()
         let open = WalkMessage.Open(
-            lowestVersion: 1, highestVersion: 1, node: NodeID(1), cluster: .tested, summary: .empty, topSums: [])
+            node: NodeID(1), cluster: .tested, summary: .empty, topSums: [])
         let same = try responder.received(.open(open))
         #expect(same.messages == [WalkMessage.refusal(.sameNode).encoded()])
         var other = WalkResponder(node: NodeID(1), isSynced: true)
@@ -50,16 +50,16 @@ enum WalkMessageSamples {
         return [
             .open(
                 .init(
-                    lowestVersion: 1, highestVersion: 3, node: NodeID(7), wallMilliseconds: 1_234,
+                    node: NodeID(7), wallMilliseconds: 1_234,
                     cluster: .tested.founded, summary: TreeSummary(root: 99, count: 3),
                     topSums: sums)),
             .open(
                 .init(
-                    lowestVersion: 1, highestVersion: 1, node: NodeID(7), cluster: .tested, summary: .empty, topSums: []
+                    node: NodeID(7), cluster: .tested, summary: .empty, topSums: []
                 )),
             .open(
                 .init(
-                    lowestVersion: 3, highestVersion: 3, node: NodeID(7), cluster: .tested,
+                    node: NodeID(7), cluster: .tested,
                     summary: TreeSummary(root: 99, count: 3), topSums: sums,
                     terms: WalkTerms(WalkErrand(), digest: 5, isGuest: false), resumeKey: RowKey(.record, "notes/é"))),
             .foreignOpen(6...9),

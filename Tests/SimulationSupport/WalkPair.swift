@@ -25,7 +25,7 @@ package struct WalkPair {
     /// replica.
     package static func run(
         _ left: inout MemoryReplica, _ right: inout MemoryReplica, responderNode: NodeID? = nil,
-        at wall: WallReading = reading(.max), errand: WalkErrand? = WalkErrand(), limit: WalkLimit = WalkLimit()
+        at wall: WallReading = reading(.max), errand: WalkErrand = WalkErrand(), limit: WalkLimit = WalkLimit()
     ) throws -> WalkPair {
         var pair = WalkPair()
         var leading = Walking(WalkInitiator(node: left.nodeID, errand: errand, limit: limit))

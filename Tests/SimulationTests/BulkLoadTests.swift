@@ -109,18 +109,6 @@ struct BulkLoadTests {
         #expect(world.reach(within: .seconds(20)) { $0.areSynced && $0.areEqual } && world.violations == [])
     }
 
-    @Test("a load goes on by buckets with donors of version 2")
-    func oldDonors() {
-        let world = world(.memory)
-        for index in 0..<2 { world.restart(index, speaking: 1...2) }
-        world.run(seconds: 3)
-        world.start(2)
-        world.awaitLoad(of: 100)
-        world.crash(2, downTime: .zero)
-        #expect(world.reach(within: .seconds(5)) { $0.isSynced(2) && $0.areEqual })
-        #expect(world.nodes[2].process?.core.replication.stats.failedWalks == 0 && world.violations == [])
-    }
-
     @Test("a node whose disk is too full for the indexes opens, and builds them when there is room")
     func fullDisk() {
         let world = world(.sqlite)

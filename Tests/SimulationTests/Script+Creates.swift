@@ -9,23 +9,6 @@ extension Script {
             world.createBesideEvicted(restarts: false)
             return world.ends(counting: 1 + 2, rescued: [])
         },
-        Script(.collectedKeys, nodes: 3, "an edit of the old form outlives a later delete of another key") { world in
-            world.nodes[2].versions = 1...3
-            world.found(0..<3)
-            world.cut([2])
-            world.create(on: 2)
-            world.create(on: 0)
-            world.run(seconds: 10)
-            world.evict(world.nodes[2].nodeID, on: 0)
-            world.collectDelete(of: World.recordKey)
-            world.write(.update(text: nil, completed: true), key: World.recordKey, on: 2)
-            world.run(seconds: 3)
-            world.collectDelete(of: "todo")
-            world.create(on: 0)
-            world.restart(2, speaking: ReplicationMessage.versions)
-            return world.ends(counting: 1, rescued: [0])
-                && world.nodes[0].replica.visible(ByteString(World.recordKey))?.completed?.value == true
-        },
         Script(.presumedEnds, nodes: 3, "a record that may have been deleted is rescued") { world in
             world.createBesideEvicted(restarts: true)
             return world.ends(counting: 2, rescued: [1])

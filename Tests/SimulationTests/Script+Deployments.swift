@@ -83,21 +83,6 @@ extension Script {
             world.kill(0)
             return [1, 2].allSatisfy { world.end(of: .token(token), on: $0)?.cause == .met }
         },
-        Script(.commonVersion, nodes: 4, store: .sqlite, "a stopped replica does not hold up the first record") {
-            world in
-            world.found(0..<3)
-            world.leave(2)
-            world.run(seconds: 3)
-            for index in 0..<2 { world.crash(index, downTime: .zero) }
-            world.start(3)
-            return world.reach(within: .seconds(30), every: .milliseconds(100)) { world in
-                [0, 1, 3].allSatisfy {
-                    world.isServing($0)
-                        && world.nodes[$0].process?.core.replication.replicas(before: ReplicationMessage.livesVersion)
-                            == []
-                }
-            }
-        },
     ]
 }
 

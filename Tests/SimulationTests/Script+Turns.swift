@@ -112,7 +112,7 @@ extension Script {
 }
 
 extension ReplicationEngine {
-    fileprivate var hasComparisons: Bool { peers.allSatisfy { comparisons.until($0.nodeID) != nil } }
+    fileprivate var hasComparisons: Bool { peers.allSatisfy { ledger[$0.nodeID]?.comparison != nil } }
 }
 
 extension World {

@@ -7,7 +7,7 @@ extension Script {
     static let versions: [Script] = [
         Script(.commonVersion, nodes: 3, store: .sqlite, "members that take turns begin version 5 after the last one") {
             world in
-            for node in world.nodes { node.versions = 1...4 }
+            for node in world.nodes { node.versions = 4...4 }
             world.found(0..<3)
             for index in 0..<3 { world.kill(index) }
             for index in [0, 1] { world.restart(index, speaking: ReplicationMessage.versions) }
@@ -24,7 +24,7 @@ extension Script {
         },
         Script(.commonVersion, nodes: 5, "new nodes of both releases use version 4 beside a stopped replica of it") {
             world in
-            for index in [2, 4] { world.nodes[index].versions = 1...4 }
+            for index in [2, 4] { world.nodes[index].versions = 4...4 }
             world.found(0..<3)
             world.leave(2)
             world.run(seconds: 3)
@@ -32,7 +32,7 @@ extension Script {
             for index in [3, 4] {
                 world.start(index)
                 guard world.holds(seconds: 20, { world in !(0..<5).contains { world.hasDeltasVersion($0) } }),
-                    world.nodes[index].process?.core.replication.replicas(before: ReplicationMessage.livesVersion) == []
+                    world.isServing(index)
                 else { return false }
             }
             return true
@@ -43,7 +43,7 @@ extension Script {
             world.found(0..<2)
             let hasBegun: Bool = world.reach(within: .seconds(20)) { $0.hasDeltasVersion(0) }
             guard hasBegun else { return false }
-            world.restart(2, speaking: 1...4)
+            world.restart(2, speaking: 4...4)
             world.run(seconds: 15)
             guard world.isSynced(2) else { return false }
             world.leave(2)

@@ -41,15 +41,6 @@ struct Script: Sendable, CustomStringConvertible {
         + halfOpenLinks + compactions + deltas + deletes + turns + versions
 
     private static let records: [Script] = [
-        Script(.recordGate, nodes: 3, "a replica of an old release stays synced until its upgrade") { world in
-            world.nodes[2].versions = 1...2
-            world.found(0..<3)
-            world.write(.create(text: "x"), key: "things/early", on: 0)
-            guard world.holds(seconds: 15, { $0.areSynced && $0.areEqual }) else { return false }
-            world.restart(2, speaking: ReplicationMessage.versions)
-            return world.reach(within: .seconds(10)) { $0.write(.create(text: "x"), key: "things/late", on: 0) }
-                && world.reach(within: .seconds(5)) { $0.haveAll("things/late") }
-        },
         Script(.fieldDrop, nodes: 2, "a node that has missed a delete and a create brings no old field back") { world in
             world.found(0..<2)
             for kind in [WriteKind.create(text: "old"), .update(text: nil, completed: true)] {
@@ -66,38 +57,6 @@ struct Script: Sendable, CustomStringConvertible {
             world.run(seconds: 10)
             world.checkData()
             return world.violations.isEmpty && world.nodes[0].replica.visible("things/one")?.completed?.value == false
-        },
-        Script(.lives, nodes: 2, "an update of a deleted record stays out of the record that follows it") { world in
-            world.found(0..<2)
-            world.require("the create") { $0.write(.create(text: "old"), key: "things/one", on: 0) }
-            world.run(seconds: 1)
-            world.cut([1])
-            for kind in [WriteKind.delete, .create(text: "new")] {
-                world.write(kind, key: "things/one", on: 0)
-                world.run(seconds: 1)
-            }
-            world.write(.update(text: nil, completed: true), key: "things/one", on: 1)
-            world.run(seconds: 1)
-            world.require("the update") { $0.nodes[1].replica.visible("things/one")?.completed?.value == true }
-            world.mend([1])
-            world.require("equal replicas") { $0.isWhole && $0.areEqual }
-            return world.nodes[1].replica.visible("things/one")?.completed?.value == false
-        },
-        Script(.lives, nodes: 2, "two creates behind a cut merge by field") { world in
-            world.found(0..<2)
-            world.require("a first record") { $0.write(.create(text: "x"), key: "things/first", on: 0) }
-            world.run(seconds: 1)
-            world.cut([1])
-            for kind in [WriteKind.create(text: "earlier"), .update(text: nil, completed: true)] {
-                world.write(kind, key: "things/one", on: 0)
-                world.run(seconds: 1)
-            }
-            world.write(.create(text: "later"), key: "things/one", on: 1)
-            world.run(seconds: 1)
-            world.mend([1])
-            world.require("equal replicas") { $0.isWhole && $0.areEqual }
-            let merged = world.nodes[1].replica.visible("things/one")
-            return merged?.text?.value == ByteString("later") && merged?.completed?.value == true
         },
         Script(.shareWriter, nodes: 3, "a node on an old file overwrites none of its increments behind a cut") {
             world in

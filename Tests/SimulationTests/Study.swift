@@ -47,12 +47,14 @@ struct Study: Sendable, CustomStringConvertible {
             _ = world.reach(within: .seconds(30)) { $0.isWhole }
             return (world.now - start) / .seconds(1)
         },
-        Study(mechanism: .recordVersion, cost: "failed walks in 30 s with an old node beside records", nodes: 4) {
+        Study(
+            mechanism: .recordVersion, cost: "failed walks in 30 s with an old node beside a set of version 5", nodes: 4
+        ) {
             world in
+            world.removedSeeds = [3]
             world.found(0..<3)
-            world.write(.create(text: "x"), key: "things/one", on: 0)
-            world.run(seconds: 3)
-            world.restart(3, speaking: 1...2)
+            world.writeSet(on: 0)
+            world.restart(3, speaking: 4...4)
             world.run(seconds: 30)
             return Double(world.stats.failedWalks)
         },

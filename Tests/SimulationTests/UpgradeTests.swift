@@ -8,7 +8,7 @@ import Transport
 struct UpgradeTests {
     private let present = ReplicationMessage.versions
 
-    /// Three synced nodes of version 1 with a round of GC each second, and the todos `kept` and `deleted`.
+    /// Three synced nodes of version 4 with a round of GC each second, and the todos `kept` and `deleted`.
     private func oldCluster(_ transport: TransportKind) throws -> World {
         var options = WorldOptions()
         options.transport = transport
@@ -16,7 +16,7 @@ struct UpgradeTests {
         // Otherwise the checkers would expect every write everywhere within 2 s.
         options.faults.duplication = 0.01
         let world = World(options, seed: 1)
-        for index in 0..<3 { world.restart(index, speaking: 1...1) }
+        for index in 0..<3 { world.restart(index, speaking: 4...4) }
         try #require(world.reach(within: .seconds(40)) { $0.isWhole && $0.areSynced })
         for key in ["kept", "deleted"] { try write(.create(text: "x"), key, on: 0, in: world) }
         try settle(world)
@@ -38,17 +38,13 @@ struct UpgradeTests {
         world.nodes[index].replica.sortedRows.map(\.key.text.string)
     }
 
-    @Test(
-        "each mixed cluster replicates, and collection begins with the last upgrade", arguments: TransportKind.allCases)
+    @Test("each mixed cluster replicates and collects", arguments: TransportKind.allCases)
     func nodeByNode(transport: TransportKind) throws {
         let world = try oldCluster(transport)
         try write(.delete, "deleted", on: 0, in: world)
         for upgraded in 0..<3 {
             world.run(until: world.now + .seconds(15))
-            #expect(world.stats.rounds == 0)
             world.checkVersions()
-            let holdups = world.nodes[0].process?.core.replication.holdups(at: world.now) ?? []
-            if upgraded > 0 { #expect(holdups.map(\.replica.name).contains("node-2")) }
             world.restart(upgraded, speaking: present)
             for index in 0..<3 { try write(.create(text: "x"), "\(upgraded)-\(index)", on: index, in: world) }
             try settle(world)
@@ -61,47 +57,16 @@ struct UpgradeTests {
     }
 
     @Test(
-        "an evicted node of version 1 brings no todo back, and holds collection up until its upgrade",
-        arguments: TransportKind.allCases)
-    func oldNodeReturns(transport: TransportKind) throws {
-        let world = try oldCluster(transport)
-        world.kill(2)
-        for index in 0..<2 { world.restart(index, speaking: present) }
-        try write(.delete, "deleted", on: 0, in: world)
-        world.run(until: world.now + .seconds(15))
-        world.evict(world.nodes[2].nodeID, on: 0)
-        world.run(until: world.now + .seconds(2))
-        // The cluster was never founded, so its nodes wait for the dead seed until their next start.
-        for index in 0..<2 { world.restart(index, speaking: present) }
-        try #require(
-            world.reach(within: .seconds(60)) { world in (0..<2).allSatisfy { keys($0, in: world) == ["kept"] } })
-
-        world.start(2)
-        try write(.create(text: "x"), "late", on: 2, in: world)
-        try #require(world.reach(within: .seconds(60)) { $0.isWhole && keys(0, in: $0).contains("late") })
-        let rounds = world.stats.rounds
-        try write(.delete, "kept", on: 0, in: world)
-        world.run(until: world.now + .seconds(30))
-        #expect(world.stats.rounds == rounds)
-        #expect(world.nodes[0].process?.core.replication.holdups(at: world.now).map(\.replica.name) == ["node-2"])
-        #expect(keys(0, in: world) == ["kept", "late"])
-
-        world.restart(2, speaking: present)
-        #expect(world.reach(within: .seconds(60)) { $0.areEqual && $0.areSynced && keys(2, in: $0) == ["late"] })
-        world.checkData()
-        #expect(world.violations == [])
-    }
-
-    @Test(
-        "an old node that comes after the first record is the only unsynced one, and loses no write",
+        "an old node that comes after a record of version 5 is the only unsynced one, and loses no write",
         arguments: TransportKind.allCases)
     func lateOldNode(transport: TransportKind) throws {
         var options = WorldOptions()
         (options.transport, options.nodeCount, options.faults.duplication) = (transport, 4, 0.01)
         let world = World(options, seed: 1)
+        world.removedSeeds = [3]
         world.found(0..<3)
-        try write(.create(text: "x"), "things/one", on: 0, in: world)
-        world.restart(3, speaking: 1...2)
+        world.writeSet(on: 0)
+        world.restart(3, speaking: 4...4)
         try write(.create(text: "x"), "of the old node", on: 3, in: world)
         for restarts in [0..<0, 1..<2, 0..<3] {
             for index in restarts { world.crash(index, downTime: .seconds(1)) }
@@ -114,53 +79,20 @@ struct UpgradeTests {
         #expect(world.violations == [] && keys(0, in: world).count == 3)
     }
 
-    @Test(
-        "records keep the form of version 3 until the last upgrade, and increments add up after it",
-        arguments: TransportKind.allCases)
-    func fromVersionThree(transport: TransportKind) throws {
-        var options = WorldOptions()
-        (options.transport, options.faults.duplication) = (transport, 0.01)
-        let world = World(options, seed: 1)
-        for node in world.nodes { node.versions = 1...3 }
-        world.found(0..<3)
-        try write(.create(text: "x"), "things/one", on: 0, in: world)
-        for upgraded in 0..<3 {
-            try settle(world)
-            for index in 0..<3 {
-                try write(.create(text: "x"), "things/\(upgraded)-\(index)", on: index, in: world)
-                try write(.update(text: "\(upgraded)-\(index)", completed: nil), "things/one", on: index, in: world)
-            }
-            world.kill(upgraded)
-            try write(.update(text: nil, completed: upgraded != 1), "things/one", on: (upgraded + 1) % 3, in: world)
-            #expect(world.nodes.map(\.replica.recordVersion) == [3, 3, 3])
-            world.restart(upgraded, speaking: present)
-        }
-        try settle(world)
-        world.run(seconds: 3)
-        for index in 0..<3 {
-            try #require(world.write(.update(text: "new \(index)", completed: nil), key: "things/one", on: index))
-        }
-        world.run(seconds: 3)
-        try settle(world)
-        #expect(world.nodes.map(\.replica.recordVersion) == [4, 4, 4])
-        #expect(world.counts(increments: 3, of: "things/one"))
-        #expect(world.nodes[0].replica.visible("things/one")?.completed?.value == true)
-        let records = keys(0, in: world).filter { $0.hasPrefix("things/") }
-        world.checkData()
-        #expect(records.count == 10 && world.violations == [])
-    }
-
     @Test("a new node that has taken a record alone is not synced beside an old cluster")
     func loneRecord() throws {
         var options = WorldOptions()
         options.faults.duplication = 0.01
         let world = World(options, seed: 1)
-        for index in 0..<2 { world.nodes[index].versions = 1...2 }
+        for index in 0..<2 { world.nodes[index].versions = 4...4 }
         world.removedSeeds = [2]
         world.found(0..<2)
         world.cut([2])
+        world.removedSeeds = [0, 1]
         world.start(2)
-        try write(.create(text: "x"), "things/one", on: 2, in: world)
+        world.writeSet(on: 2)
+        world.removedSeeds = []
+        world.crash(2, downTime: .zero)
         world.mend([2])
         #expect(!world.reach(within: .seconds(60)) { $0.isSynced(2) })
         world.upgradeAll()
@@ -190,5 +122,19 @@ struct UpgradeTests {
         #expect(keys(2, in: world).count == 8)
         world.checkData()
         #expect(world.violations == [])
+    }
+}
+
+extension World {
+    /// Writes `things/one` in the form of version 5.
+    func writeSet(on index: Int) {
+        require("version 5") { $0.nodes[index].process?.core.replication.isCommon(5) == true && $0.isServing(index) }
+        write(.create(text: "x"), key: "things/one", on: index)
+        run(seconds: 1)
+        var edit = ClientWrite(
+            key: "things/one", kind: .update(text: "a", completed: nil), isConditional: false, askedAt: now)
+        edit.tally = Tally(amount: 0, tag: ("a", true))
+        commit(.write(edit), on: index)
+        require("a record of version 5") { $0.nodes[index].replica.recordVersion == 5 }
     }
 }

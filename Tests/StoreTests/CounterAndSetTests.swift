@@ -59,45 +59,29 @@ struct CounterAndSetTests {
         #expect(try await shop.row("tea").record?[ArraySlice("tags".utf8)].bytes.count == 1_024 + 4)
     }
 
-    @Test("an integer becomes a counter and JSON a set, and back", arguments: [3, 4] as [UInt8])
-    func declarations(version: UInt8) async throws {
+    @Test("an integer becomes a counter and JSON a set, and back")
+    func declarations() async throws {
         let plain = try Shop.layout(["stock": .integer, "tags": .json])
         let shop = try Shop(plain)
-        shop.commonVersion.value = version
         try await shop.write(.create, "tea", tea)
         try await shop.write(.create, "water", ["tags": .json("{}")])
         let summary = shop.store.summary
         try await shop.restart([Shop.mergingLayout()])
         #expect(try shop.rows(shown) == [#"100|["new","old"]"#, "0|[]"])
         #expect(shop.store.summary == summary && shop.store.mistypedCounts == ["products": 1])
-        shop.commonVersion.value = 4
         try await shop.add(1, ["a"], to: "tea")
         try await shop.restart([plain])
         #expect(try shop.rows(shown) == [#"101|["a","new","old"]"#, "NULL|{}"])
     }
 
-    @Test("writes keep the old form until all replicas know the new one, and never return to it")
-    func oldForm() async throws {
-        let shop = try Shop(Shop.mergingLayout(history: HistoryLimits(milliseconds: 60_000)))
-        shop.commonVersion.value = 3
-        try await shop.write(.create, "tea", tea)
-        try await shop.edit(#"UPDATE products SET stock = stock - 1, tags = '["a"]'"#)
-        #expect(await failure { try await shop.add(1, to: "tea") } == .recordsNotAdmitted)
-        #expect(try await shop.row("tea").wireVersion == 3)
-        #expect(try shop.rows(shown) == [#"99|["a"]"#] && shop.rows("PRAGMA user_version") == ["7"])
-        shop.commonVersion.value = 4
-        try await shop.add(1, to: "tea")
-        shop.commonVersion.value = 3
-        try await shop.restart()
-        try await shop.add(1, to: "tea")
-        #expect(try shop.rows(shown) == [#"101|["a"]"#] && shop.rows("PRAGMA user_version") == ["8"])
-    }
-
     @Test("the records tell the format of a file that has lost its header", arguments: [3, 4] as [UInt8])
     func dumped(version: UInt8) async throws {
         let shop = try Shop()
-        shop.commonVersion.value = version
-        try await shop.write(.create, "tea")
+        let created = Register<Presence>(
+            .created(atMilliseconds: 1), Stamp(time: HybridTime(milliseconds: 1), origin: NodeID(9)))
+        let record = UserRecord(
+            key: RowKey(.record, "products/tea"), presence: created, since: version == 3 ? created.stamp : .least)
+        _ = try await shop.store.merge([EncodedRow(record)])
         await shop.store.close()
         try OtherProgram(shop.directory.file()).run("PRAGMA user_version = 0; PRAGMA application_id = 0")
         let found = try Schema.version(of: Connection(path: shop.directory.file(), mode: .readOnly), path: "")

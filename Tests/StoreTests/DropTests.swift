@@ -88,13 +88,4 @@ struct DropTests {
             #expect(shop.store.undeclaredCollections == ["ol", "old0", "old_a", "products"])
         }
     }
-
-    @Test("a drop beside a node of 0.3.0 writes nothing that this node could not read")
-    func released() async throws {
-        let shop = try shop()
-        shop.commonVersion.value = ReplicationMessage.recordsVersion
-        try await rename("first", in: shop)
-        #expect(try await drop(in: shop) == [1, 0])
-        #expect(try shop.rows("PRAGMA user_version") == ["7"] && shop.rows(Self.traces) == ["0", "0", "0"])
-    }
 }

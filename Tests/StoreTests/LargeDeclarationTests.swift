@@ -69,22 +69,4 @@ struct LargeDeclarationTests {
             #expect(shop.store.outsideChanges == OutsideChanges(edited: 1))
         }
     }
-
-    @Test("a file with only records of 0.3.0 is left with the triggers of that release")
-    func released() async throws {
-        let shop = try Shop()
-        shop.commonVersion.value = ReplicationMessage.recordsVersion
-        let layouts = try large(with: shop.layout)
-        try await shop.restart(layouts)
-        try await shop.write(.create, "a")
-        await shop.store.close()
-        let triggers = try shop.rows("SELECT sql FROM sqlite_schema WHERE name GLOB 'acs:products:after *'")
-        #expect(Set(triggers) == Set(shop.layout.createTriggers(withView: false).values))
-        shop.commonVersion.value = ReplicationMessage.livesVersion
-        try await shop.restart(layouts)
-        #expect(try shop.rows(Self.views) == ["0"])
-        try await shop.write(.create, "b")
-        try await shop.restart(layouts)
-        #expect(try shop.rows(Self.views) == ["9"] && shop.store.asideTables.isEmpty)
-    }
 }

@@ -44,37 +44,14 @@ struct RecordStoreTests {
         #expect(try await shop.values("a") == ["name": .string("A"), "order": .integer(1)])
     }
 
-    @Test("an insert that has waited for the cluster merges with the first record of a peer")
-    func waitingInsert() async throws {
-        let (shop, peer) = (try Shop(Shop.mergingLayout()), try Shop(Shop.mergingLayout()))
-        shop.commonVersion.value = 0
-        try await peer.write(.create, "a", ["name": .string("kept")])
-        try await peer.add(3, to: "a")
-        try await shop.edit("INSERT INTO products (id) VALUES ('a'); UPDATE products SET stock = stock + 4")
-        try await peer.send("a", to: shop)
-        #expect(try shop.rows("SELECT name, stock FROM products") == ["kept|7"])
-    }
-
-    @Test(
-        "the first record waits for the cluster, and only then the file gets a later version",
-        arguments: [3, 4] as [UInt8])
-    func firstRecord(version: UInt8) async throws {
+    @Test("only the first record gives the file a later version")
+    func firstRecord() async throws {
         let shop = try Shop()
-        shop.commonVersion.value = 2
-        #expect(await failure { try await shop.write(.create, "a") } == .recordsNotAdmitted)
+        #expect(try shop.rows("PRAGMA user_version") == ["6"] && shop.store.recordVersion == 0)
         try await shop.edit("INSERT INTO products (id, name) VALUES ('early', 'E')")
-        try await shop.restart()
-        #expect(
-            try shop.rows("PRAGMA user_version") == ["6"] && shop.store.recordVersion == 0
-                && shop.store.recordCount == 0)
-        shop.commonVersion.value = version
-        try await shop.store.repair(after: nil)
         #expect(try await shop.values("early") == ["name": .string("E")])
-        shop.commonVersion.value = 2
         try await shop.restart()
-        #expect(
-            try shop.rows("PRAGMA user_version") == [version == 3 ? "7" : "8"] && shop.store.recordVersion == version)
-        #expect(try await !shop.write(.create, "a").isFailure)
+        #expect(try shop.rows("PRAGMA user_version") == ["8"] && shop.store.recordVersion == 4)
     }
 
     @Test(

@@ -36,7 +36,10 @@ extension Node {
     /// - Throws: ``NodeError/Code/refused`` if no node has taken the data. This one stays a member then.
     public func leave() async throws(NodeError) {
         let store: Store = try servingStore
-        try await awaitEdits(of: store) { () throws(StoreError) in try await store.takeWaitingEdits() }
+        try await awaitEdits(of: store) { () throws(StoreError) in
+            try await store.takeWaitingEdits()
+            return true
+        }
         guard let driver else { throw .noHeir }
         switch await driver.retire() {
         case nil: throw interruption

@@ -92,7 +92,6 @@ extension Node {
     ) async throws(NodeError) -> (outcomes: [RecordOutcome], confirmation: Confirmation?) {
         guard !writes.isEmpty else { return ([], nil) }
         let store: Store = try servingStore
-        if store.recordVersion < ReplicationMessage.livesVersion { try await checkReplicas(speak: writes.wireVersion) }
         let (result, confirmation): (Result<[RecordOutcome], StoreError>, Confirmation?) = await withUnsafeContinuation
         { task in
             store.submit(writes, mode: mode, for: user) { [self] result in
@@ -112,15 +111,6 @@ extension Node {
         }
         noteCrowding(in: outcomes)
         return (outcomes, confirmation)
-    }
-
-    private func checkReplicas(speak version: UInt8) async throws(NodeError) {
-        let names: [String] = await replicasAfterJoins(before: version)
-        guard !names.isEmpty else { return }
-        let need: String =
-            version == ReplicationMessage.recordsVersion
-            ? "records need every replica" : "$add and $remove need release 0.4.0 on every replica"
-        throw NodeError(.unavailable, "\(need); upgrade, start or evict \(names.prefix(10).joined(separator: ", "))")
     }
 
     /// Carries out any number of writes to one collection, each by itself. Throws at the first that a record rejects.

@@ -422,7 +422,7 @@ package actor NodeDriver {
         case .takeEdits:
             let isForHandOver: Bool = handOver.hasBegun && handOver.editedRowCount == nil
             // The upkeep meets the same failure, and reports it.
-            let isDone: Bool = (try? await store.takeWaitingEdits()) == true
+            let isDone: Bool = (try? await store.takeWaitingEdits()) != nil
             if isForHandOver, isDone { handOver.editedRowCount = editedRowCount }
             await feed(.editsTaken(isDone: isDone))
         case .collect(let request):

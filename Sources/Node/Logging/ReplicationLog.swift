@@ -103,11 +103,6 @@ struct ReplicationLog {
         case .stalled(let stall): logger.note(stall)
         case .resumed(.majority): logger.info("A majority of the replicas is in reach again")
         case .resumed(.sweep): logger.info("Expired records are removed again")
-        case .cannotEnter(let peer):
-            logger.log(
-                .error,
-                "A peer is too old to learn of collected deletes, and may serve deleted records and todos: upgrade it",
-                [.peerAddress: peer.address, .peerID: peer.nodeID])
         case .rosterFull:
             logger.error(
                 "This cluster has had too many nodes to collect tombstones: stop all nodes while they are synced, run 'auto-cluster-sync detach' on each database, and start them again. They keep all records and todos"
@@ -126,6 +121,11 @@ struct ReplicationLog {
             logger.log(
                 .warning, "Changes come in a version that this node does not know; a later program understands them",
                 [.peerAddress: peer.map { "\($0)" } ?? "unknown", .reason: "version \(version)"])
+        case .versionLeftOut(let peer) where peer.isOutdated:
+            logger.log(
+                .error,
+                "A peer of a release before 0.4.0 exchanges no data with this node: upgrade it to 0.6.0, and then to this release",
+                [.peerAddress: peer.address, .peerID: peer.nodeID])
         case .versionLeftOut(let peer):
             logger.log(
                 .warning,

@@ -53,6 +53,7 @@ extension Awaited {
             case .oneWay: "the member \(name), which is out of reach"
             case .otherTransport: "the member \(name), which seems to have another transport"
             case .replaced: "the old database of \(name)"
+            case .outdated: "the member \(name), whose release is before 0.4.0: \(Absence.outdated.remedy(for: "it"))"
             }
         case .comparison(let name): "a comparison with \(name)"
         case .nodesKnown(let name): "a seed or member that \(name) waits for"

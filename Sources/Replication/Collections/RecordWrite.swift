@@ -104,15 +104,6 @@ package struct RecordWrite: Sendable {
     }
 }
 
-extension [RecordWrite] {
-    /// The version of replication that every replica has to speak before these writes.
-    package var wireVersion: UInt8 {
-        // The compiler would evaluate a key path at run time.
-        allSatisfy { $0.changes.operations.isEmpty }
-            ? ReplicationMessage.recordsVersion : ReplicationMessage.livesVersion
-    }
-}
-
 /// The result of a `RecordWrite`.
 package enum RecordOutcome: Hashable, Sendable {
     case created(EncodedRow)

@@ -188,16 +188,10 @@ extension RecordWriter {
             changes.values.append((UserRecord.expiryPinName, .null))
         }
         let terms: WriteTerms = terms(for: write.key)
-        // A create of version 3 ends all older fields, and a field that a record lacks is null.
-        var defaults: [RecordWrite.Value] = write.defaults
-        if !terms.hasLives {
-            defaults.removeAll { name, _ in changes.values.contains { $0.name == name } }
-            changes.values.removeAll { $0.value == .null }
-        }
         let (shown, stamp): (Int64, Stamp) = try creation(after: old?.timeBeforeCreate, atMilliseconds: time)
         var empty = UserRecord(
-            creating: write.key, atMilliseconds: shown, defaults: defaults, over: old, at: stamp, terms)
-        if terms.hasLives, !write.inherited.isEmpty {
+            creating: write.key, atMilliseconds: shown, defaults: write.defaults, over: old, at: stamp, terms)
+        if !write.inherited.isEmpty {
             empty = empty.writing(
                 write.inherited.map {
                     UserRecord.Field(name: $0.name, value: $0.value, stamp: min($0.stamp, stamp), life: stamp)

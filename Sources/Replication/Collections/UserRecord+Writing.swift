@@ -2,8 +2,6 @@ internal import Transport
 
 /// What a node's writes of records depend on, besides the record.
 package struct WriteTerms: Sendable {
-    /// Whether every replica can carry lives, entries and marks. Otherwise a write keeps the form of version 3.
-    package var hasLives: Bool
     /// The share that this node's increments go to. The node must have the latest version of each such share.
     package var writer: UInt64
     /// See `Fence.collectedUpTo`.
@@ -15,10 +13,10 @@ package struct WriteTerms: Sendable {
 
     /// See the properties.
     package init(
-        hasLives: Bool = true, writer: UInt64, collectedUpTo: HybridTime = .zero, keepsHistory: Bool = false,
+        writer: UInt64, collectedUpTo: HybridTime = .zero, keepsHistory: Bool = false,
         compaction: Compaction = .off
     ) {
-        (self.hasLives, self.writer) = (hasLives, writer)
+        self.writer = writer
         (self.collectedUpTo, self.keepsHistory) = (collectedUpTo, keepsHistory)
         self.compaction = compaction
     }
@@ -57,9 +55,9 @@ extension UserRecord {
         let ended: Stamp = Self.end(of: old, collectedUpTo: terms.collectedUpTo, before: stamp)
         self.init(
             key: key, presence: Register(.created(atMilliseconds: atMilliseconds), stamp),
-            since: terms.hasLives ? ended : stamp,
+            since: ended,
             fields: defaults.map {
-                Field(name: $0.name, value: $0.value, stamp: terms.hasLives ? .least : stamp, life: stamp)
+                Field(name: $0.name, value: $0.value, stamp: .least, life: stamp)
             },
             marks: Self.marks(after: old, replacing: { old.map { $0.fields + $0.entries } ?? [] }, by: stamp, terms))
     }
@@ -71,12 +69,12 @@ extension UserRecord {
             marks: Self.marks(after: self, replacing: { fields + entries }, by: stamp, terms))
     }
 
-    /// `nil`: there is no register to write. Operations need `terms.hasLives`.
+    /// `nil`: there is no register to write.
     package func applying(_ changes: FieldChanges, at stamp: Stamp, _ terms: WriteTerms) throws(FieldRejection)
         -> UserRecord?
     {
         // A damaged record has lost its stamps, and any sound copy ends its life.
-        let life: Stamp = terms.hasLives && self.life != .least ? self.life : stamp
+        let life: Stamp = self.life != .least ? self.life : stamp
         var (plain, new): ([Field], [Field]) = ([], [])
         plain.reserveCapacity(changes.values.count)
         func edit(_ name: ArraySlice<UInt8>, _ adding: Set<ArraySlice<UInt8>>, _ removing: Set<ArraySlice<UInt8>>)
@@ -93,7 +91,7 @@ extension UserRecord {
             }
         }
         for (name, value) in changes.values {
-            if terms.hasLives, changes.sets.contains(name), let (adding, removing) = difference(of: name, to: value) {
+            if changes.sets.contains(name), let (adding, removing) = difference(of: name, to: value) {
                 try edit(name, adding, removing)
                 continue
             }
@@ -177,7 +175,7 @@ extension UserRecord {
     static func marks(after old: UserRecord?, replacing replaced: () -> [Field], by stamp: Stamp, _ terms: WriteTerms)
         -> [Stamp]
     {
-        guard terms.hasLives, terms.keepsHistory || old?.marks.isEmpty == false else { return [] }
+        guard terms.keepsHistory || old?.marks.isEmpty == false else { return [] }
         let all: [Stamp] = (old?.marks ?? []) + replaced().map(\.stamp).filter { $0 != .least }
         return all.isEmpty ? [Stamp(time: .zero, origin: stamp.origin)] : all
     }

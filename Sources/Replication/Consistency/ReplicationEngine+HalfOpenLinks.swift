@@ -42,7 +42,7 @@ extension ReplicationEngine {
 
     /// This node has all data of the peer that told these heads. That peer is to tell the writers that are not heard here.
     func confirm(_ heads: [ReplicationMessage.StreamHead], through node: NodeID, at now: EngineInstant) -> [Effect] {
-        guard isReady, !isLarge, let relay = table[node], relay.versions.carriesRecords else { return [] }
+        guard isReady, !isLarge, let relay = table[node] else { return [] }
         return heads.filter { told in
             let writer: NodeID = told.stream.origin
             return told.head > 0 && writer != node && writer != own.id.origin
@@ -53,7 +53,7 @@ extension ReplicationEngine {
     /// A writer repeats a question that this node has answered, so the way back may be cut.
     func confirmAgain(_ head: ReplicationMessage.StreamHead) -> [Effect] {
         let witness: ReplicationPeer? = peers.first {
-            $0.nodeID != head.stream.origin && $0.versions.carriesRecords
+            $0.nodeID != head.stream.origin
                 && table.state($0.nodeID).report.witness != nil
         }
         return witness.map { [tell($0, [head])] } ?? []
@@ -62,7 +62,7 @@ extension ReplicationEngine {
     /// Passes a peer's confirmation on to the writer. One that has been passed on goes no further.
     func relay(_ answer: ReplicationMessage.Heads, from sender: PeerAddress) -> [Effect] {
         guard answer.heads.count == 1, let told = answer.heads.first, let writer = table[told.stream.origin],
-            writer.nodeID != answer.sender.origin, writer.versions.carriesRecords,
+            writer.nodeID != answer.sender.origin,
             table[answer.sender.origin]?.address == sender, streams.has(told.head, of: told.stream),
             uses(.relayedConfirmations)
         else { return [] }

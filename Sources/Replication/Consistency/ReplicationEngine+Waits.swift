@@ -238,7 +238,7 @@ extension ReplicationEngine {
 
     private func ask(_ nodes: [NodeID], for heads: [Head]) -> [Effect] {
         let message = ReplicationMessage.encode(.init(sender: own.id, heads: heads), as: .question)
-        return nodes.compactMap { table[$0] }.filter(\.versions.carriesRecords).map { .send(message, to: $0.address) }
+        return nodes.compactMap { table[$0] }.map { .send(message, to: $0.address) }
     }
 
     func tell(_ peer: ReplicationPeer, _ heads: [ReplicationMessage.StreamHead]) -> Effect {

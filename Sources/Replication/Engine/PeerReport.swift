@@ -18,10 +18,9 @@ struct PeerReport: Hashable, Sendable {
     private(set) var isBlank = false
     /// It is not synced, and knows of a node that it has not met.
     private(set) var missesNodes = false
-    private var isLivesVersionCommon: Bool = false
     private var versionClaim: SeenVersions.Claim?
     /// For which members the peer is a witness, as in `ReplicationMessage.Heartbeat`; `nil`: it is none.
-    private(set) var witness: UInt64?
+    private(set) var witness: UInt32?
     /// Since when `witness` has had this value.
     private(set) var witnessSince: EngineInstant?
     /// Since when the peer's root has differed from this node's although all its changes are here; `nil`: it does not.
@@ -43,10 +42,9 @@ struct PeerReport: Hashable, Sendable {
     ) {
         isHeard = true
         lastSign = now
-        (summary, mark) = (heartbeat.summary, heartbeat.mark ?? 0)
+        (summary, mark) = (heartbeat.summary, heartbeat.mark)
         (isReady, isSynced, isBlank) = (heartbeat.isReady, heartbeat.isSynced, heartbeat.isBlank)
         missesNodes = heartbeat.missesNodes
-        isLivesVersionCommon = heartbeat.isLivesVersionCommon
         versionClaim = heartbeat.versionClaim
         if witness != heartbeat.witness { witnessSince = now }
         witness = heartbeat.witness
@@ -61,8 +59,7 @@ struct PeerReport: Hashable, Sendable {
 
     /// The version that the replicas with this sum of ids speak, by the peer's word; 0: it names none.
     func commonVersion(ofReplicas sum: UInt64) -> UInt8 {
-        if let versionClaim, versionClaim.replicaSum == sum { return versionClaim.version }
-        return isLivesVersionCommon ? ReplicationMessage.livesVersion : 0
+        versionClaim.flatMap { $0.replicaSum == sum ? $0.version : nil } ?? 0
     }
 
     /// Whether the peer's last heartbeat has shown the same state as `own`.

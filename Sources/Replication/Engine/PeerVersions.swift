@@ -10,6 +10,8 @@ struct PeerVersions: Sendable {
     private var leftOut: Set<NodeID> = []
     /// Present peers that cannot carry the records here. They alone lack data because of it.
     private(set) var tooOld: Set<NodeID> = []
+    /// Those of `leftOut` that speak only versions which this program has given up.
+    private(set) var outdated: Set<NodeID> = []
     /// The highest version of each member that membership remembers, running or not.
     var highest: [NodeID: UInt8] = [:]
     /// The exclusive or of the ids of all replicas, this node included.
@@ -43,7 +45,8 @@ struct PeerVersions: Sendable {
         let choice = VersionChoice(among: peers, own: own)
         spoken = choice.version
         let news = choice.leftOut.filter { !leftOut.contains($0.nodeID) && !tooOld.contains($0.nodeID) }
-        tooOld = Set(choice.leftOut.filter { $0.versions.upperBound < recordVersion }.map(\.nodeID))
+        outdated = Set(choice.leftOut.filter(\.isOutdated).map(\.nodeID))
+        tooOld = Set(choice.leftOut.filter { !$0.isOutdated && $0.versions.upperBound < recordVersion }.map(\.nodeID))
         leftOut = Set(choice.leftOut.map(\.nodeID)).subtracting(tooOld)
         return (choice.peers, news)
     }
@@ -63,17 +66,6 @@ extension ReplicationEngine {
     /// Sets the members whose tags are known, also those that have failed or left.
     package mutating func setVersions(of members: [ReplicationPeer]) {
         table.versions.highest = Dictionary(members.map { ($0.nodeID, $0.versions.upperBound) }, uniquingKeysWith: min)
-    }
-
-    /// The names of the replicas that are not known to speak this version, sorted. While there is one, the node must not
-    /// write the cluster's first record of that `wireVersion`: an older node refuses each walk that has one.
-    package func replicas(before version: UInt8) -> [String] {
-        guard table.versions.recordVersion < version else { return [] }
-        let seen: SeenVersions = seenVersions
-        let old: [Roster.Replica] = ledger.replicas.filter {
-            (table.versions.highest[$0.nodeID] ?? seen.version(of: $0.nodeID)) < version
-        }
-        return old.map(\.name).sorted()
     }
 
     /// Whether the cluster uses this version, which is above 4: every replica is known to speak it, or there has been a

@@ -76,31 +76,29 @@ extension ReplicationEngine {
 
     /// A peer opens a walk.
     package mutating func noteOpened(_ open: WalkMessage.Open, at now: EngineInstant) {
-        guard let terms = open.terms else { return }
         if open.node == own.id.origin {
-            copies.heard(seniority: terms.seniority, at: now)
-        } else if terms.step != .repair {
+            copies.heard(seniority: open.terms.seniority, at: now)
+        } else if open.terms.step != .repair {
             gc.collector.follow(open.node, at: now)
         }
     }
 
-    /// What the walk that `.walk` asked for is to do; `nil`: one of the two nodes speaks only version 1.
-    package func errand(with peer: ReplicationPeer) -> WalkErrand? {
-        guard versions.hasGC, peer.versions.hasGC else { return nil }
+    /// What the walk that `.walk` asked for is to do.
+    package func errand(with peer: ReplicationPeer) -> WalkErrand {
         let purpose = walks[peer.nodeID]?.purpose ?? .repair
         // These walks prove something of one replica, and its address may have changed hands.
         let isNamed: Bool =
             purpose != .repair || [.sweep, .visit, .token, .confirmation].contains(walks[peer.nodeID]?.reason)
         var errand = WalkErrand(
             purpose: purpose, seniority: copies.seniority, donor: isNamed ? peer.nodeID : nil,
-            version: versions.upperBound, mayResume: mayResume(with: peer),
+            version: versions.upperBound, mayResume: readiness.sync?.isAsking(peer.nodeID) == true && uses(.resume),
             asksForEdits: walks[peer.nodeID]?.isComparison == true && configuration.awaitsEdits)
         errand.expectsWholeRoster = peer.versions.upperBound >= ReplicationMessage.deltasVersion
         return errand
     }
 
     mutating func askCopy(at now: EngineInstant) -> [Effect] {
-        guard isReady, !isLeaving, versions.hasGC, let address = copies.next else { return [] }
+        guard isReady, !isLeaving, let address = copies.next else { return [] }
         let copy = ReplicationPeer(nodeID: own.id.origin, address: address)
         return begin(request(.copy, with: [copy], until: now), at: now).map(Effect.walk)
     }
@@ -110,7 +108,7 @@ extension ReplicationEngine {
         let (node, mark) = (heartbeat.stream.origin, gc.state.mark)
         guard isReady, !isLeaving, heartbeat.isReady, !walks.isWalking(node), let peer = table[node] else { return [] }
         let staysOut = hasHeir || surroundings.hasLostName
-        let differs = heartbeat.mark ?? mark != mark
+        let differs = heartbeat.mark != mark
         guard differs || (gc.admission.outSince != nil && !staysOut) else {
             walks.resetBackoff(of: .mark, with: node)
             return []

@@ -37,9 +37,4 @@ extension ReplicationEngine {
     func isLoading(_ node: NodeID, at now: EngineInstant) -> Bool {
         table.state(node).report.isBlank && !isOverdue(node, at: now) && uses(.loneLoad)
     }
-
-    func mayResume(with peer: ReplicationPeer) -> Bool {
-        readiness.sync?.isAsking(peer.nodeID) == true && uses(.resume)
-            && [versions, peer.versions].allSatisfy { $0.contains(WalkMessage.resumeVersion) }
-    }
 }

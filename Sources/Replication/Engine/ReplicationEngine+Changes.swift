@@ -257,7 +257,7 @@ extension ReplicationEngine {
     /// would go to other peers, and few would get all.
     func pieces(of message: [UInt8]) -> [[UInt8]]? {
         if message.count <= own.maxMessageBytes { return [message] }
-        guard table.versions.spoken >= Fragment.version, peers.count <= ClusterSize.maxDirectPeers, uses(.fragments)
+        guard peers.count <= ClusterSize.maxDirectPeers, uses(.fragments)
         else { return nil }
         return Fragment.split(message, maxBytes: own.maxMessageBytes)?.map { $0.encoded() }
     }

@@ -19,9 +19,12 @@ extension ReplicationEngine {
         Set(peers.map(\.nodeID).filter { isSilent($0, at: now) })
     }
 
+    var outdatedNames: [String] { table.versions.outdated.compactMap(gc.keeper.name(of:)).sorted() }
+
     /// Why the replica with this name is no peer, as far as this node can tell.
     package func absence(of name: String) -> Absence {
         if gc.keeper.isRunning(name, table) { return .replaced }
+        if outdatedNames.contains(name) { return .outdated }
         if let known = knownAbsences[name] { return known }
         if dialOutOnly.contains(name) || gc.keeper.local.map({ dialOutOnly.contains($0.name) }) == true {
             return .oneWay
@@ -42,6 +45,8 @@ package enum Absence: Hashable, Sendable, CaseIterable {
     case otherTransport
     /// A node with another database runs under its name.
     case replaced
+    /// It runs a release before 0.4.0.
+    case outdated
 
     /// The advice for the operator. `names`: those of the absent replicas.
     package func remedy(for names: String) -> String {
@@ -51,6 +56,7 @@ package enum Absence: Hashable, Sendable, CaseIterable {
         case .oneWay: "let \(names) and this node reach each other"
         case .otherTransport: "run \(names) and this node with the same node.transport.kind"
         case .replaced: "the old database of \(names) counts as a replica until a node is synced"
+        case .outdated: "upgrade \(names) to 0.6.0, and then to this release: see docs/upgrading.md"
         }
     }
 }

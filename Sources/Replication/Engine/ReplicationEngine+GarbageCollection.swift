@@ -57,14 +57,11 @@ extension ReplicationEngine {
             && gc.state.versions == seenVersions
     }
 
-    /// Whether a walk can bring a roster. Version 1 has none.
-    package var exchangesRosters: Bool { versions.hasGC && peers.contains(where: \.versions.hasGC) }
-
     /// The node has taken over a founded identity, and may pass it on before its first sync ends. So the roster gets the
     /// members at once: whoever takes the identity from this node then waits for them too.
     package func joined() -> [Effect] {
         let roster = gc.keeper.complete(gc.state.roster)
-        return versions.hasGC && roster != gc.state.roster ? [.collect(.amend(roster))] : []
+        return roster != gc.state.roster ? [.collect(.amend(roster))] : []
     }
 
     /// The replicas that a garbage collection would have to wait for now, sorted by id.
@@ -90,7 +87,7 @@ extension ReplicationEngine {
 
     /// Runs with each regular heartbeat.
     mutating func advanceGC(at now: EngineInstant) -> [Effect] {
-        guard !isLeaving, versions.hasGC else { return [] }
+        guard !isLeaving else { return [] }
         if gc.admission.past != .member, isSynced, peersAgree(at: now), !missesNodes {
             gc.admission.noteAgreement()
         }
@@ -101,10 +98,10 @@ extension ReplicationEngine {
     }
 
     mutating func advanceRound(at now: EngineInstant) -> [Effect] {
-        guard gc.tombstoneCount > 0, versions.hasGC, mayLead, !gc.state.isFull, ledger.replicaIDs.allSatisfy(table.has)
+        guard gc.tombstoneCount > 0, mayLead, !gc.state.isFull, ledger.replicaIDs.allSatisfy(table.has)
         else {
             gc.collector.rest(at: now)
-            guard gc.tombstoneCount > 0, versions.hasGC, !isLeaving else { return [] }
+            guard gc.tombstoneCount > 0, !isLeaving else { return [] }
             return gc.collector.survey(age: dueAge, at: now).map { [.collect($0)] } ?? []
         }
         switch gc.collector.advance(ledger, gc.state, age: dueAge, isWalking: walks.count(of: .round) > 0, at: now) {

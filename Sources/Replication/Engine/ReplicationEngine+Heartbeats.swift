@@ -54,8 +54,8 @@ extension ReplicationEngine {
         return .init(
             stream: own.id, head: own.head, summary: summary, isReady: isReady && !isLeaving,
             isSynced: isSynced, isBlank: readiness.isBlank,
-            missesNodes: !ledger.isProved && versions.hasGC && missesNodes,
-            isLivesVersionCommon: gc.state.commonVersion >= ReplicationMessage.livesVersion, versionClaim: versionClaim,
+            missesNodes: !ledger.isProved && missesNodes,
+            versionClaim: versionClaim,
             witness: hearsAll(at: now) ? membersSum : nil, cluster: own.unfounded,
             others: others.filter { !mayLackRows(of: $0.stream.origin) },
             mark: gc.state.mark)
@@ -113,7 +113,7 @@ extension ReplicationEngine {
             noteCovered(node, until: now)
             effects += confirm(heartbeat.others, through: node, at: now)
         }
-        if isOfMembers(heartbeat.witness) { hear(witness: node) }
+        if let witness = heartbeat.witness, witness == membersSum { hear(witness: node) }
         let state = table.state(node)
         // When two nodes differ, the one with the lower id walks first. The other one
         // walks only if that does not help.

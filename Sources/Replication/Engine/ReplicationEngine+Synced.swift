@@ -11,9 +11,10 @@ extension ReplicationEngine {
         ledger.isProved || !surroundings.mayLackReplicas || !uses(.knownCluster)
     }
 
-    /// What the proof waits for, besides seeds; empty while it holds.
+    /// What the proof waits for, besides seeds, and the members that have to be upgraded.
     package var awaited: [Awaited] {
-        guard !ledger.isProved else { return [] }
+        let outdated: [String] = outdatedNames
+        guard !ledger.isProved else { return outdated.map(Awaited.replica) }
         let uncovered: [NodeID] = ledger.lacking(.coverage)
         let open: [NodeID] = missesOnlyReplicas ? ledger.lacking(.wholeRoster) : peers.map(\.nodeID) + uncovered
         let running = peers.filter { open.contains($0.nodeID) }.compactMap { peer -> Awaited? in
@@ -25,7 +26,8 @@ extension ReplicationEngine {
             return isCompared ? .nodesKnown(to: name) : .comparison(with: name)
         }
         let old = awaitedOldMembers.map { gc.keeper.name(of: $0) ?? "\($0)" }.sorted()
-        return ledger.absent.filter { open.contains($0.nodeID) }.map { .replica($0.name) } + running
+        let absent: [String] = ledger.absent.filter { open.contains($0.nodeID) }.map(\.name)
+        return (absent + outdated.filter { !absent.contains($0) }).map(Awaited.replica) + running
             + old.map { .comparison(with: $0) }
     }
 

@@ -17,12 +17,9 @@ extension ReplicationEngine {
     /// No walk is needed if the data of a witness was compared within this time.
     private var recent: Duration { .seconds(3 * configuration.silenceFactor) }
 
-    /// The exclusive or of the ids of this node and all of its peers.
-    var membersSum: UInt64 { peers.reduce(own.id.origin.rawValue) { $0 ^ $1.nodeID.rawValue } }
-
-    /// Whether a heartbeat's witness is for this node's members. Version 2 carries only the lower half of the sum.
-    func isOfMembers(_ witness: UInt64?) -> Bool {
-        witness.map { UInt32(truncatingIfNeeded: $0 ^ membersSum) == 0 } ?? false
+    /// The lower half of the exclusive or of the ids of this node and all of its peers.
+    var membersSum: UInt32 {
+        UInt32(truncatingIfNeeded: peers.reduce(own.id.origin.rawValue) { $0 ^ $1.nodeID.rawValue })
     }
 
     /// Whether this node is a witness.
@@ -65,7 +62,7 @@ extension ReplicationEngine {
     /// If a peer is silent, asks for a walk with a witness, unless equal roots or a walk have lately compared with one.
     mutating func askWitness(at now: EngineInstant) {
         guard peers.contains(where: { isQuiet($0.nodeID, at: now) }) else { return }
-        let witnesses = peers.filter { isOfMembers(table.state($0.nodeID).report.witness) }
+        let witnesses = peers.filter { [membersSum] in table.state($0.nodeID).report.witness == membersSum }
         let isRecent = witnesses.contains { witness in
             ledger[witness.nodeID]?.stay?.coveredUntil.map { now - $0 < recent } ?? false
         }

@@ -200,12 +200,7 @@ package struct ReplicationEngine: Sendable {
             waits.askedHead = 0
         }
         if !change.gone.isEmpty { effects += lookForObstacles(at: now) }
-        for node in change.newcomers {
-            noteGap(node, at: now)
-            if !gc.state.floor.isEmpty, let peer = table[node], errand(with: peer) == nil {
-                effects.append(.emit(.cannotEnter(peer)))
-            }
-        }
+        for node in change.newcomers { noteGap(node, at: now) }
         // A new peer learns this node's head and root at once, not with the next regular heartbeat.
         if !change.newcomers.isEmpty, greetsPeers { effects.append(heartbeat(summary, at: now)) }
         return effects + advanceSync(summary, at: now)

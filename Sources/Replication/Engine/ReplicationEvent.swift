@@ -32,8 +32,6 @@ package enum ReplicationEvent: Hashable, Sendable {
     case resumed(Stall.Work)
     /// The cluster has had so many node ids that tombstones are no longer collected.
     case rosterFull
-    /// This node has collected tombstones, and the program of a new peer is too old to enter as a guest.
-    case cannotEnter(ReplicationPeer)
     /// A replica has left for good, or was evicted. It may be this node.
     case leftRoster(Roster.Replica)
     /// The order to leave for good has this result.

@@ -11,6 +11,9 @@ package struct ReplicationPeer: Hashable, Sendable {
     /// Its `ReplicationConfiguration.idleHeartbeatInterval`.
     package var idleHeartbeatInterval: Duration?
 
+    /// Whether it runs a release before 0.4.0.
+    package var isOutdated: Bool { versions.upperBound < ReplicationMessage.versions.lowerBound }
+
     /// Creates a peer that speaks the same versions as this node, unless given others.
     package init(
         nodeID: NodeID, address: PeerAddress, versions: ClosedRange<UInt8> = ReplicationMessage.versions

@@ -24,8 +24,8 @@ package struct SeenVersions: Hashable, Sendable {
         common = Claim(version: highest.values.min() ?? 0, replicaSum: highest.keys.reduce(0) { $0 ^ $1.rawValue })
     }
 
-    /// Clients wait for the versions up to 4, so these are assumed of a replica that has joined since. Later ones are not.
-    func version(of node: NodeID) -> UInt8 { highest[node] ?? min(common.version, ReplicationMessage.livesVersion) }
+    /// Only the oldest version is assumed of a replica that has joined since.
+    func version(of node: NodeID) -> UInt8 { highest[node] ?? ReplicationMessage.versions.lowerBound }
 
     var encoded: [UInt8] {
         var bytes: [UInt8] = [common.version]

@@ -4,7 +4,7 @@ package struct Holdup: Hashable, Sendable {
     package enum Cause: String, Sendable, CaseIterable {
         /// It is no living member.
         case down
-        /// It runs, but its walks fail or leave rows out, or its program is too old.
+        /// It runs, but its walks fail or leave rows out.
         case behind
     }
 

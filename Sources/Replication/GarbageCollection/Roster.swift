@@ -30,9 +30,8 @@ package struct Roster: Hashable, Sendable {
         var isOut: Bool { version % 2 == 1 }
     }
 
-    /// Release 0.2.0 passes this on, and takes the entry for any other that is out.
     private static let unprovenMark = "?"
-    /// Releases up to 0.5.0 do the same with this one.
+    /// Releases up to 0.5.0 pass this on, and take the entry for any other that is out.
     private static let retiredMark: String = "."
     private static let maxNameBytes = 128
     /// With this many bytes of names, a whole `GCState` still fits into one message of an exchange.

@@ -13,10 +13,8 @@ extension ReplicationEngine {
 
     /// Call this when the roster, the members or the peers have changed.
     mutating func listReplicas(at now: EngineInstant) {
-        var roster: Roster = gc.keeper.complete(gc.state.roster)
-        for member in gc.keeper.members where table[member.nodeID]?.versions.hasGC == false { roster.admit(member) }
         let local: NodeID = own.id.origin
-        let replicas: [Roster.Replica] = roster.replicas.filter { $0.nodeID != local }
+        let replicas: [Roster.Replica] = gc.keeper.complete(gc.state.roster).replicas.filter { $0.nodeID != local }
         table.versions.replicaSum = replicas.reduce(local.rawValue) { $0 ^ $1.nodeID.rawValue }
         ledger.list(replicas, peers: peers.map(\.nodeID), hasVisits: !isLarge, at: now) { [keeper = gc.keeper, table] in
             if $0.isNameless || table.versions.tooOld.contains($0.nodeID) { return .excluded }

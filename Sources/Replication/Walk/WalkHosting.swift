@@ -21,11 +21,8 @@ struct WalkHosting: Sendable {
     /// Whether the donor lacks the initiator's floor.
     var isBehind: Bool { !own.floor.includes(peerFloor) }
 
-    /// Whether the initiator speaks a version with floors.
-    var hasTerms: Bool { terms != nil }
-
     /// Whether the donor has stored the initiator's roster.
-    var hasRoster: Bool { terms != nil && meeting != .failed }
+    var hasRoster: Bool { meeting != .failed }
 
     /// The next question that ends a whole walk. The answer to `topSums` goes to the initiator as a report.
     mutating func nextEnding() -> WalkQuestion? {
@@ -35,11 +32,11 @@ struct WalkHosting: Sendable {
     }
 
     /// Whether the donor accepts. Otherwise it tells its state, and the initiator opens again.
-    mutating func accepts(_ terms: WalkTerms?, _ top: TopSums) throws(WalkError) -> Bool {
+    mutating func accepts(_ terms: WalkTerms, _ top: TopSums) throws(WalkError) -> Bool {
         guard meeting != .told else { throw .malformed }
         (self.terms, own) = (terms, (top.gc.floor, top.ticket))
         if buried.map(top.gc.buried.includes) == true { buried = nil }
-        guard let terms, meeting == .none else { return true }
+        guard meeting == .none else { return true }
         guard terms.digest == top.gc.digest, terms.step != .propose else {
             meeting = .told
             return false
@@ -63,8 +60,7 @@ struct WalkHosting: Sendable {
 
     /// Keeps the key and the stamp of presence of each refused row, in the form of a tombstone.
     mutating func note(_ merge: MergeOutcome) {
-        guard let terms else { return }
-        guard terms.isGuest else {
+        guard terms?.isGuest == true else {
             // The floor may have risen during the walk.
             if merge.refused.contains(where: { !$0.isDeleted }) { hasUntoldRefusals = true }
             return

@@ -60,11 +60,11 @@ package struct WalkInitiator: Walk {
     private var outcome = WalkOutcome()
 
     /// `node`: this node's id, by which the donor notices a copied database. `wallMilliseconds`: the
-    /// reading of this node's wall clock. `errand`: `nil` for a walk of version 1.
+    /// reading of this node's wall clock.
     package init(
-        node: NodeID, wallMilliseconds: UInt64 = 0, errand: WalkErrand? = WalkErrand(), limit: WalkLimit = WalkLimit()
+        node: NodeID, wallMilliseconds: UInt64 = 0, errand: WalkErrand = WalkErrand(), limit: WalkLimit = WalkLimit()
     ) {
-        (visit, mayResume, pages) = (WalkVisit(errand), errand?.mayResume == true, PageBuffer(limit))
+        (visit, mayResume, pages) = (WalkVisit(errand), errand.mayResume, PageBuffer(limit))
         self.node = node
         self.wallMilliseconds = wallMilliseconds
         self.limit = limit
@@ -189,8 +189,7 @@ package struct WalkInitiator: Walk {
         state = resumeKey == nil ? .calling(isEmpty: isEmpty) : .resuming
         let (terms, messages) = visit.open(top)
         let open = WalkMessage.Open(
-            lowestVersion: resumeKey != nil ? WalkMessage.resumeVersion : terms != nil ? 2 : 1,
-            highestVersion: visit.highestVersion, node: node, wallMilliseconds: wallMilliseconds, cluster: top.cluster,
+            highestVersion: visit.errand.version, node: node, wallMilliseconds: wallMilliseconds, cluster: top.cluster,
             summary: top.summary, topSums: isEmpty ? [] : top.sums, terms: terms, resumeKey: resumeKey)
         return WalkTurn(sending: (messages + [.open(open)]).map { $0.encoded() }, then: .receive)
     }
@@ -209,12 +208,11 @@ package struct WalkInitiator: Walk {
     private mutating func end(_ done: WalkMessage.Done) -> WalkTurn {
         (outcome.isPeerSynced, outcome.hasPeerAll) = (done.isSynced, done.hasAll)
         (outcome.isPeerBehind, outcome.hasPeerRoster) = (done.isBehind, done.hasRoster)
-        if visit.expectsWholeRoster, !done.rosterNamesAll { outcome.lacksRoster = true }
-        outcome.namesAll = done.rosterNamesAll && visit.hasTerms && !outcome.lacksRoster
+        if visit.errand.expectsWholeRoster, !done.rosterNamesAll { outcome.lacksRoster = true }
+        outcome.namesAll = done.rosterNamesAll && !outcome.lacksRoster
         outcome.peerEditLagMilliseconds = done.editLagMilliseconds
         outcome.hasPeerSkipped = done.hasSkipped
         outcome.isBehind = visit.isGuest
-        if !visit.hasTerms { outcome.refusedCount = 0 }
         return enter()
     }
 

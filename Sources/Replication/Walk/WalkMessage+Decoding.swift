@@ -19,7 +19,7 @@ extension WalkMessage {
         let version = try reader.integer(UInt8.self)
         let kind = try reader.integer(UInt8.self)
         // The layout of `open` (1) and `refusal` (8) is the same in every version.
-        let isKnown = versions.contains(version) && version <= own.upperBound
+        let isKnown = ReplicationMessage.layouts.contains(version) && version <= own.upperBound
         guard isKnown || kind == 1 || kind == 8 else { throw Failure.unknownVersion(version) }
         if kind == 1 { return try readOpen(version: version, own, &reader) }
         if kind == 9 {
@@ -108,7 +108,7 @@ extension WalkMessage {
         let highest = try reader.integer(UInt8.self)
         guard lowest <= highest, version == lowest else { throw Failure.malformed }
         // Other versions may lay out the rest in another way.
-        guard own.overlaps(lowest...highest) else { return .foreignOpen(lowest...highest) }
+        guard lowest > 1, own.overlaps(lowest...highest) else { return .foreignOpen(lowest...highest) }
         let node = NodeID(try reader.integer())
         let wallMilliseconds = try reader.integer(UInt64.self)
         let cluster = try ClusterIdentity(from: &reader)
@@ -116,9 +116,9 @@ extension WalkMessage {
         let count = try reader.integer(UInt64.self)
         let sums = count > 0 ? try readSums(&reader) : []
         var open = Open(
-            lowestVersion: lowest, highestVersion: highest, node: node, wallMilliseconds: wallMilliseconds,
-            cluster: cluster, summary: TreeSummary(root: root, count: count), topSums: sums)
-        if lowest >= 2 { open.terms = try WalkTerms(from: &reader) }
+            highestVersion: highest, node: node, wallMilliseconds: wallMilliseconds,
+            cluster: cluster, summary: TreeSummary(root: root, count: count), topSums: sums,
+            terms: try WalkTerms(from: &reader))
         if lowest >= resumeVersion {
             guard let kind = RowKey.Kind(rawValue: try reader.integer()),
                 let text = ByteString(utf8: try reader.slice(reader.remaining))

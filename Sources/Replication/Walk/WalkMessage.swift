@@ -3,40 +3,37 @@ package import Transport
 /// Messages of a walk: the exchange in which two replicas find and repair their differences. Integers are big-endian.
 /// Each message begins with the version u8 and the kind u8:
 ///
-///     open      1, lowest version u8, highest version u8, node u64, wall clock u64 in ms since 1970, cluster (33
-///               bytes, see `ClusterIdentity`), root u128, count u64, 256 x u64 sums if count > 0
+///     open      1, its version again u8, highest version u8, node u64, wall clock u64 in ms since 1970, cluster (33
+///               bytes, see `ClusterIdentity`), root u128, count u64, 256 x u64 sums if count > 0, `WalkTerms`
 ///     sums      2, then per differing top: top u8, 256 x u64
 ///     digests   3, then per bucket: bucket u16, count u32, count x (key hash u64, row hash u64). With bit 31 of count
 ///               set, this is a part of the bucket, and its first and last key hash, u64 each, come before the entries
 ///     rows      4, rows to the end
 ///     wants     5, then per bucket: bucket u16, count u32, count x key hash u64
 ///     finish    6
-///     done      7, flags u8 (bit 0: the donor is synced, bit 1: it could not store all that it was sent)
+///     done      7, flags u8 (bit 0: the donor is synced, 1: it could not store all that it was sent, 2: it lacks
+///                 the initiator's floor, 3: it has stored the initiator's roster)
 ///     refusal   8, reason u8
 ///     push      9, flags u8 (bit 0: it reaches everyone), sender u64, a changes message
 ///     accepted 10, wall clock u64 in ms since 1970, then heads of streams, at most 4,097: origin u64, start u64,
 ///               head u64 each
 ///     cluster  11, cluster (33 bytes)
-///
-/// Version 2 adds `WalkTerms` at the end of `open`, two flags to `done` (bit 2: the donor lacks the initiator's floor,
-/// bit 3: it has stored the initiator's roster), and these messages:
-///
 ///     collection 12, the parts of a `GCState`
 ///     proposal   13, a `Floor`, then tombstones to the end
 ///     refused    14, tombstones to the end, each with the key and the stamp of presence of a refused row
 ///
-/// In version 3 rows may be records, and an `open` ends with the last key of an interrupted bulk load: kind u8, then the text
+/// An `open` of version 3 ends with the last key of an interrupted bulk load: kind u8, then the text
 /// to the end. In place of `accepted` the donor sends the rows after that key in key order, and an empty `rows` message.
 /// The initiator then opens again in version 2.
 ///
-/// In version 4 a donor may compress `rows`: see `WalkMessage+Compression`.
+/// A donor may compress `rows`: see `WalkMessage+Compression`.
 ///
 /// If the terms ask for edits and some still wait, `done` has bit 4, and ends with their lag: u32 in ms. Bit 5 says that
 /// the donor has left a row out, and bit 6 that its roster has every node that it waits for. Releases up to 0.5.0 neither
 /// set nor read these bits. An initiator that has left a row out sends empty `digests`, which all releases answer.
 ///
 /// Each message has the first version with its layout. `refusal`, and `open` up to its highest version, have this layout in
-/// every version. A node opens in version 2 if the peer's tags name that version.
+/// every version.
 ///
 /// If the digests in the terms differ, the donor sends `collection` in place of `accepted`. The initiator sends its own,
 /// then its proposal if it has one, and opens again.
@@ -76,8 +73,6 @@ package enum WalkMessage: Hashable, Sendable {
 
     /// Opens a walk.
     package struct Open: Hashable, Sendable {
-        /// The lowest version that the sender speaks.
-        package var lowestVersion = WalkMessage.versions.lowerBound
         /// The highest version that the sender speaks.
         package var highestVersion = WalkMessage.versions.upperBound
         /// The sender's id.
@@ -90,9 +85,9 @@ package enum WalkMessage: Hashable, Sendable {
         package var summary: TreeSummary
         /// The 256 sums below the root; empty for an empty replica.
         package var topSums: [UInt64]
-        /// Present exactly if `lowestVersion` is 2 or more.
-        package var terms: WalkTerms?
-        /// See `TopSums.resumeKey`. Present exactly if `lowestVersion` is 3.
+        /// By default those of an ordinary walk.
+        package var terms = WalkTerms(WalkErrand(), digest: 0, isGuest: false)
+        /// See `TopSums.resumeKey`.
         package var resumeKey: RowKey?
     }
 
@@ -152,7 +147,7 @@ package enum WalkMessage: Hashable, Sendable {
 
     /// The versions that this program has: those of the replication channel.
     package static let versions = ReplicationMessage.versions
-    /// The first version whose donors resume a bulk load.
+    /// The layout of an `open` with a key. That of any other is 2.
     static let resumeVersion: UInt8 = 3
     /// Heads in one `accepted`, at most: those of all followed streams, and the donor's own.
     package static let maxHeads = 4_097
@@ -264,14 +259,14 @@ package enum WalkMessage: Hashable, Sendable {
     private static func openHeader(_ lowest: UInt8, _ highest: UInt8) -> [UInt8] { [lowest, 1, lowest, highest] }
 
     private static func encode(_ open: Open) -> [UInt8] {
-        var bytes = openHeader(open.lowestVersion, open.highestVersion)
+        var bytes = openHeader(open.resumeKey == nil ? 2 : resumeVersion, open.highestVersion)
         bytes.append(bigEndian: open.node.rawValue)
         bytes.append(bigEndian: open.wallMilliseconds)
         open.cluster.append(to: &bytes)
         bytes.append(bigEndian: open.summary.root)
         bytes.append(bigEndian: open.summary.count)
         for sum in open.topSums { bytes.append(bigEndian: sum) }
-        open.terms?.append(to: &bytes)
+        open.terms.append(to: &bytes)
         if let key = open.resumeKey { bytes += [key.kind.rawValue] + key.text.utf8 }
         return bytes
     }

@@ -20,8 +20,7 @@ package struct WalkOutcome: Hashable, Sendable {
     package var rescuedCount = 0
     /// Todos that the donor refused, and that this side keeps, since it doubts the donor's floor.
     package var keptCount = 0
-    /// Todos of the other side that this side's fence has refused. A peer of version 1 cannot give them up, and is not
-    /// counted.
+    /// Todos of the other side that this side's fence has refused.
     package var refusedCount = 0
     /// See `MergeOutcome.postponedCount`. This side then stays behind.
     package var postponedCount: Int = 0

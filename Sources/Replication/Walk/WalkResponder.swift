@@ -68,7 +68,7 @@ package struct WalkResponder: Walk {
         switch (state, message) {
         case (.waiting, .open(let open)):
             guard open.node != node else { return refuse(.sameNode) }
-            guard open.terms?.donor ?? node == node else { return refuse(.busy) }
+            guard open.terms.donor ?? node == node else { return refuse(.busy) }
             state = .summing(open)
             return WalkTurn(then: .ask(.topSums))
         case (.waiting, .foreignOpen): return refuse(.otherVersion)
@@ -252,7 +252,6 @@ package struct WalkResponder: Walk {
             hasRoster: hosting.hasRoster, hasSkipped: outcome.hasSkipped, rosterNamesAll: rosterNamesAll,
             editLagMilliseconds: editLagMilliseconds)
         outcome.isBehind = hosting.isBehind
-        if !hosting.hasTerms { outcome.refusedCount = 0 }
         return WalkTurn(sending: messages + [WalkMessage.done(done).encoded()], then: .finished(outcome))
     }
 

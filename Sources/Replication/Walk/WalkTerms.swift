@@ -9,7 +9,7 @@ package enum WalkPurpose: Hashable, Sendable {
     case propose(Proposal)
 }
 
-/// What the leader of a walk of version 2 brings along.
+/// What the leader of a walk brings along.
 package struct WalkErrand: Hashable, Sendable {
     let purpose: WalkPurpose
     /// See `CopyWatch`.
@@ -37,7 +37,7 @@ package struct WalkErrand: Hashable, Sendable {
     }
 }
 
-/// The part of `open` that version 2 has added.
+/// The part of `open` for garbage collection, copies and edits.
 ///
 ///     seniority u64, digest of the GC state u64, step u8, flags u8 (1: guest, 2: donor u64 follows, 4: asks for edits)
 package struct WalkTerms: Hashable, Sendable {

@@ -1,7 +1,6 @@
 /// The initiator's part in GC during one walk: it learns the donor's floor, and enters if it lacks that floor.
 struct WalkVisit: Sendable {
-    /// `nil` in a walk of version 1.
-    private let errand: WalkErrand?
+    let errand: WalkErrand
     /// The donor's floor before it read any row.
     private(set) var donorFloor = Floor()
     /// The donor's buried creates, while this node may lack some of them.
@@ -11,16 +10,9 @@ struct WalkVisit: Sendable {
     /// The ticket at the opening, if this node is a guest.
     private var ticket: Fence.Ticket?
 
-    init(_ errand: WalkErrand?) { self.errand = errand }
+    init(_ errand: WalkErrand) { self.errand = errand }
 
     var isGuest: Bool { ticket != nil }
-
-    /// Whether the donor speaks a version with floors.
-    var hasTerms: Bool { errand != nil }
-
-    var expectsWholeRoster: Bool { errand?.expectsWholeRoster == true }
-
-    var highestVersion: UInt8 { errand?.version ?? 1 }
 
     /// The next request that ends a whole walk. `mayEnter`: the donor has judged all rows of this node, and has sent all
     /// of its own. This node would refuse a living row that comes after the floor.
@@ -34,14 +26,13 @@ struct WalkVisit: Sendable {
 
     /// The donor has told its state in place of accepting. Throws if it has done so before.
     mutating func meet(_ state: GCState) throws(WalkError) -> GCRequest {
-        guard errand != nil, !hasMet else { throw .malformed }
+        guard !hasMet else { throw .malformed }
         (hasMet, donorFloor, buried) = (true, state.floor, state.buried)
         return .meet(state)
     }
 
     /// The terms for `open`, and the messages that go before it.
-    mutating func open(_ top: TopSums) -> (terms: WalkTerms?, messages: [WalkMessage]) {
-        guard let errand else { return (nil, []) }
+    mutating func open(_ top: TopSums) -> (terms: WalkTerms, messages: [WalkMessage]) {
         // A donor that accepts without telling its state has the same digest.
         if !hasMet { donorFloor = top.gc.floor }
         ticket = top.gc.floor.includes(donorFloor) ? nil : top.ticket

@@ -1,41 +1,28 @@
 internal import Transport
 
-/// The layout of a heartbeat after its version and its kind. A number is a big-endian u64 in version 1, and a varint in
-/// version 2.
+/// The layout of a heartbeat after its version and its kind. A number without a type is a varint.
 ///
 ///     origin u64, start, head, root u128, count, wall clock in ms since 1970
-///                   In version 2 the wall clock is sent as its exclusive or with `start`, which is a time too.
-///     flags u8      bit 0: ready, bit 1: synced, bit 2: blank, bit 6: misses nodes, bit 7: version 4 is common
-///     witness       with bit 3: u64 in version 1, and its lower half in version 2
-///     cluster       with bit 4: see `ClusterIdentity`
-///     mark u32      with bit 5, from version 2 on; otherwise the mark is 0
-///     claim         in version 5: the common version u8, the sum of its replicas u64; see `SeenVersions.Claim`
-///     to the end    heads of others: origin u64, start, head
+///                     The wall clock is sent as its exclusive or with `start`, which is a time too.
+///     flags u8        bit 0: ready, bit 1: synced, bit 2: blank, bit 6: misses nodes
+///                     Bit 7 is set. Releases 0.4.0 to 0.6.0 read it as "all replicas speak version 4".
+///     witness u32     with bit 3
+///     cluster         with bit 4: see `ClusterIdentity`
+///     mark u32        with bit 5; otherwise the mark is 0
+///     claim           in version 5: the common version u8, the sum of its replicas u64; see `SeenVersions.Claim`
+///     to the end      heads of others: origin u64, start, head
 extension ReplicationMessage.Heartbeat {
     func append(to bytes: inout [UInt8], version: UInt8) {
-        func append(_ numbers: UInt64...) {
-            for number in numbers {
-                if version == 1 { bytes.append(bigEndian: number) } else { bytes.append(varint: number) }
-            }
-        }
-        let mark = version == 1 || self.mark == 0 ? nil : self.mark
+        func append(_ numbers: UInt64...) { for number in numbers { bytes.append(varint: number) } }
         bytes.append(bigEndian: stream.origin.rawValue)
         append(stream.start, head)
         bytes.append(bigEndian: summary.root)
-        append(summary.count, version == 1 ? wallMilliseconds : wallMilliseconds ^ stream.start)
+        append(summary.count, wallMilliseconds ^ stream.start)
         bytes.append(
-            UInt8(
-                bits: isReady, isSynced, isBlank, witness != nil, cluster != nil, mark != nil, missesNodes,
-                isLivesVersionCommon))
-        if let witness {
-            if version == 1 {
-                bytes.append(bigEndian: witness)
-            } else {
-                bytes.append(bigEndian: UInt32(truncatingIfNeeded: witness))
-            }
-        }
+            UInt8(bits: isReady, isSynced, isBlank, witness != nil, cluster != nil, mark != 0, missesNodes, true))
+        if let witness { bytes.append(bigEndian: witness) }
         cluster?.append(to: &bytes)
-        if let mark { bytes.append(bigEndian: mark) }
+        if mark != 0 { bytes.append(bigEndian: mark) }
         if version >= ReplicationMessage.deltasVersion, let versionClaim {
             bytes.append(versionClaim.version)
             bytes.append(bigEndian: versionClaim.replicaSum)
@@ -47,24 +34,19 @@ extension ReplicationMessage.Heartbeat {
     }
 
     init(from reader: inout ByteReader, version: UInt8) throws {
-        func number() throws -> UInt64 { version == 1 ? try reader.integer() : try reader.varint() }
         func streamHead() throws -> ReplicationMessage.StreamHead {
-            .init(stream: StreamID(origin: NodeID(try reader.integer()), start: try number()), head: try number())
+            let stream = StreamID(origin: NodeID(try reader.integer()), start: try reader.varint())
+            return .init(stream: stream, head: try reader.varint())
         }
         let own = try streamHead()
-        let summary = TreeSummary(root: try reader.integer(), count: try number())
-        let (wallMilliseconds, flags) = (
-            try number() ^ (version == 1 ? 0 : own.stream.start), try reader.integer(UInt8.self)
-        )
+        let summary = TreeSummary(root: try reader.integer(), count: try reader.varint())
+        let (wallMilliseconds, flags) = (try reader.varint() ^ own.stream.start, try reader.integer(UInt8.self))
         self.init(
             stream: own.stream, head: own.head, summary: summary, wallMilliseconds: wallMilliseconds,
-            isReady: flags & 1 != 0, isSynced: flags & 2 != 0, isBlank: flags & 4 != 0, missesNodes: flags & 64 != 0,
-            isLivesVersionCommon: flags & 128 != 0)
-        if flags & 8 != 0 {
-            witness = version == 1 ? try reader.integer(UInt64.self) : UInt64(try reader.integer(UInt32.self))
-        }
+            isReady: flags & 1 != 0, isSynced: flags & 2 != 0, isBlank: flags & 4 != 0, missesNodes: flags & 64 != 0)
+        if flags & 8 != 0 { witness = try reader.integer(UInt32.self) }
         if flags & 16 != 0 { cluster = try ClusterIdentity(from: &reader) }
-        if version == 1 { mark = nil } else if flags & 32 != 0 { mark = try reader.integer(UInt32.self) }
+        if flags & 32 != 0 { mark = try reader.integer() }
         if version >= ReplicationMessage.deltasVersion {
             versionClaim = SeenVersions.Claim(version: try reader.integer(), replicaSum: try reader.integer())
         }

@@ -56,23 +56,21 @@ package enum ReplicationMessage: Hashable, Sendable {
         package var isSynced: Bool
         /// The sender began without a row and is not open yet, so that all its data came from other nodes.
         package var isBlank = false
-        /// The sender is not synced, and knows of a node that it has not met. Release 0.2.0 neither sets nor reads this.
+        /// The sender is not synced, and knows of a node that it has not met.
         package var missesNodes = false
-        /// All replicas speak version 4, as far as the sender knows. Releases up to 0.3.0 neither set nor read this.
-        package var isLivesVersionCommon: Bool = false
-        /// The same for a later version. Only a heartbeat of version 5 has it.
+        /// Only a heartbeat of version 5 has it.
         package var versionClaim: SeenVersions.Claim?
         /// The members for which the sender is a witness: all data that each of them had a few seconds ago is at the
-        /// sender, by their own messages. The value is the exclusive or of their ids and the
+        /// sender, by their own messages. The value is the lower half of the exclusive or of their ids and the
         /// sender's; `nil`: it is no witness.
-        package var witness: UInt64?
+        package var witness: UInt32?
         /// The identity of the sender's cluster, until that is founded. So nodes that begin together need no walks to
         /// become one cluster.
         package var cluster: ClusterIdentity?
         /// How far other nodes' streams that moved lately have come.
         package var others: [StreamHead] = []
-        /// See `GCState.mark`; `nil` in version 1.
-        package var mark: UInt32? = 0
+        /// See `GCState.mark`.
+        package var mark: UInt32 = 0
     }
 
     /// The last number of a stream that a node knows of.
@@ -121,8 +119,10 @@ package enum ReplicationMessage: Hashable, Sendable {
 
     /// The versions of the replication channel that this program has. `ReplicationConfiguration.versions` may limit a
     /// node to some of them.
-    package static let versions: ClosedRange<UInt8> = 1...5
-    /// The first version that carries records.
+    package static let versions: ClosedRange<UInt8> = 4...5
+    /// The first bytes of known messages. A message keeps the version in which its layout began.
+    static let layouts: ClosedRange<UInt8> = 1...versions.upperBound
+    /// The version of a record without lives, as files of release 0.3.0 have them.
     package static let recordsVersion: UInt8 = 3
     /// The first version whose records have lives, entries and marks.
     package static let livesVersion: UInt8 = 4
@@ -147,7 +147,7 @@ package enum ReplicationMessage: Hashable, Sendable {
 
     /// The bytes of a heartbeat.
     package static func encode(_ heartbeat: Heartbeat, version: UInt8 = versions.upperBound) -> [UInt8] {
-        let layout: UInt8 = version >= deltasVersion && heartbeat.versionClaim != nil ? deltasVersion : min(version, 2)
+        let layout: UInt8 = version >= deltasVersion && heartbeat.versionClaim != nil ? deltasVersion : 2
         var bytes = [layout, Kind.heartbeat.rawValue]
         heartbeat.append(to: &bytes, version: layout)
         return bytes
@@ -186,7 +186,7 @@ package enum ReplicationMessage: Hashable, Sendable {
     /// The stream and the number of a changes message in any form, from the header alone; `nil` for any other.
     package static func number(of bytes: ArraySlice<UInt8>) -> (stream: StreamID, sequence: UInt64)? {
         var reader = ByteReader(bytes)
-        guard let version = try? reader.integer(UInt8.self), versions.contains(version),
+        guard let version = try? reader.integer(UInt8.self), layouts.contains(version),
             let kind = try? Kind(rawValue: reader.integer()), kind == .changes || kind == .fragment || kind == .deltas,
             let stream = try? StreamID(from: &reader),
             let sequence = try? reader.integer(UInt64.self)
@@ -214,7 +214,7 @@ package enum ReplicationMessage: Hashable, Sendable {
     private static func read(_ initial: ByteReader) throws -> Self {
         var reader = initial
         let version = try reader.integer(UInt8.self)
-        guard versions.contains(version) else { throw Failure.unknownVersion(version) }
+        guard layouts.contains(version) else { throw Failure.unknownVersion(version) }
         switch Kind(rawValue: try reader.integer()) {
         case .changes:
             var changes: Changes = try readChangesHeader(&reader)
@@ -223,12 +223,12 @@ package enum ReplicationMessage: Hashable, Sendable {
             return .changes(changes)
         case .deltas where version >= deltasVersion:
             return .deltas(try DeltaMessage(try readChangesHeader(&reader), from: &reader))
-        case .heartbeat: return .heartbeat(try Heartbeat(from: &reader, version: version))
+        case .heartbeat where version > 1: return .heartbeat(try Heartbeat(from: &reader, version: version))
         case .pull: return .pull(try readPull(&reader))
         case .question where version >= recordsVersion: return .question(try readHeads(&reader))
         case .answer where version >= recordsVersion: return .answer(try readHeads(&reader))
         case .fragment where version == Fragment.version: return .fragment(try Fragment(from: &reader))
-        case .question, .answer, .fragment, .deltas, nil: throw Failure.unknownKind
+        case .heartbeat, .question, .answer, .fragment, .deltas, nil: throw Failure.unknownKind
         }
     }
 

@@ -27,7 +27,7 @@ package struct VersionChoice: Hashable, Sendable {
 }
 
 extension VersionChoice {
-    /// The tag in which a member tells its versions: the lowest and the highest, such as `1-2`.
+    /// The tag in which a member tells its versions: the lowest and the highest, such as `4-5`.
     package static func tag(of versions: ClosedRange<UInt8>) -> String {
         "\(versions.lowerBound)-\(versions.upperBound)"
     }
@@ -41,12 +41,4 @@ extension VersionChoice {
         else { return nil }
         return lowest...highest
     }
-}
-
-extension ClosedRange<UInt8> {
-    /// Whether a node with these versions has what version 2 added: roster, floor, rounds, and the watch for copies.
-    package var hasGC: Bool { upperBound >= 2 }
-
-    /// Whether a node with these versions can store and send records.
-    package var carriesRecords: Bool { upperBound >= ReplicationMessage.recordsVersion }
 }

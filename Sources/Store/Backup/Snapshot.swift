@@ -9,17 +9,14 @@ package struct Snapshot: Sendable {
     package let label: BackupLabel
     private let files: WatchedFiles
     private let reader: Handover<Reader>
-    /// The node may not write records yet, so the edits of other programs are all that it has of them.
-    private let keepsEdits: Bool
 
     /// For the writer's thread, between two transactions.
-    init(of files: WatchedFiles, label: BackupLabel, keepsEdits: Bool) throws(StoreError) {
+    init(of files: WatchedFiles, label: BackupLabel) throws(StoreError) {
         let reader = try Reader(files)
         try reader.connection.beginSnapshot()
         self.reader = Handover(reader)
         self.files = files
         self.label = label
-        self.keepsEdits = keepsEdits
     }
 
     /// Writes the backup into a temporary file, and gives its path to `body`. The file is removed afterwards. Blocks, and
@@ -64,7 +61,7 @@ package struct Snapshot: Sendable {
         try connection.execute("PRAGMA journal_mode = OFF")
         try connection.transaction { () throws(StoreError) in
             try ChangeLog.revert(connection, path: files.path)
-            if !keepsEdits { try connection.revertLateEdits() }
+            try connection.revertLateEdits()
         }
         try label.write(connection)
         return try PageEraser(connection)

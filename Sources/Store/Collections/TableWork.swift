@@ -5,8 +5,6 @@ struct TableWork: Equatable, Sendable {
     /// How far this process has advanced the start of `EditLog.rowids`. A rowid cannot mark a place,
     /// since `VACUUM` may change them.
     var takenLength: Int = 0
-    /// Other programs have written to the tables of collections while records were not admitted.
-    var hasUnadmittedEdits: Bool = false
     /// Whether a search index is not complete, or a table is to be built anew.
     var hasBuilds: Bool = false
 

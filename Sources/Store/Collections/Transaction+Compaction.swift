@@ -5,7 +5,7 @@ extension Transaction {
     /// One transaction ends at either limit.
     private static let compactionStep: (recordCount: Int, bytes: Int) = (256, 1 << 20)
 
-    var compaction: Compaction { admits(ReplicationMessage.deltasVersion) ? context.configuration.compaction() : .off }
+    var compaction: Compaction { state.admitsDeltasVersion(context) ? context.configuration.compaction() : .off }
 
     var sweepCompaction: Compaction { compaction.applied(to: state.fence.state.roster) }
 

@@ -7,11 +7,7 @@ extension Transaction {
     private static let editPartBytes: Int = 4 << 20
 
     /// Notes how many edits still wait.
-    mutating func countEdits(areAdmitted: Bool) throws(StoreError) {
-        let count: Int = try state.tables.log.count()
-        state.tableWork.editCount = areAdmitted ? count : 0
-        state.tableWork.hasUnadmittedEdits = !areAdmitted && count > 0
-    }
+    mutating func countEdits() throws(StoreError) { state.tableWork.editCount = try state.tables.log.count() }
 
     /// Takes over one part of the edits that wait, of one collection or of all. Returns the number of their entries.
     @discardableResult
@@ -20,7 +16,7 @@ extension Transaction {
             among: EditLog.nextPart(of: collection), database.connection)
         if changes.outside.invalidIDs > 0 { changes.asideTables = try AsideTables.names(database.connection) }
         let count: Int = try takeEdits(of: collection, inPart: true, until: context.queue.beginPart())
-        try countEdits(areAdmitted: true)
+        try countEdits()
         // Only deletes may use the last room.
         if isShortOfRoom, changes.outside.takenOver + changes.outside.edited > 0 { throw .diskFull(path: path) }
         return count
@@ -47,7 +43,6 @@ extension Transaction {
             state.tableWork.takenLength +=
                 (try state.tables.log.rowids()?.lowerBound ?? before.upperBound) - before.lowerBound
         }
-        state.tableWork.hasUnadmittedEdits = false
         return count
     }
 
@@ -106,7 +101,7 @@ extension Transaction {
         for (place, column, given) in row.fields {
             let shown: FieldValue.Content = record.content(of: column)
             let written: FieldValue.Content = column.kind == .plain ? given : column.content(of: FieldValue(given))
-            if terms.hasLives, column.kind == .counter, let start = edit.times.starts[place] {
+            if column.kind == .counter, let start = edit.times.starts[place] {
                 let total: Int64 = FieldValue(written).count
                 let first: Stamp =
                     living == nil && start.isInsert
@@ -124,7 +119,7 @@ extension Transaction {
             let hasOneSpelling: Bool = column.type != .json && column.type != .timestamp
             let isUpdated: Bool = edit.times.updated[place] != nil && (isNew || hasOneSpelling)
             // A new row without an end must not get that of a concurrent create.
-            let isNamed: Bool = isUpdated || isNew && terms.hasLives && column == .expiresAt
+            let isNamed: Bool = isUpdated || isNew && column == .expiresAt
             guard isNamed || !written.isSameValue(as: shown) else { continue }
             let value: FieldValue = FieldValue(written.compacted)
             // The triggers refuse larger values, unless bytes that are no UTF-8 have grown.
@@ -137,7 +132,7 @@ extension Transaction {
             let plain: FieldChanges = FieldChanges([(column.storedName, value)])
             var merging: FieldChanges = plain
             if column.kind == .set { merging.sets = [column.storedName] }
-            if column.kind == .counter, terms.hasLives, !isNew, edit.times.inserted == nil, given != .null,
+            if column.kind == .counter, !isNew, edit.times.inserted == nil, given != .null,
                 case (let amount, false) = value.count.subtractingReportingOverflow(FieldValue(shown).count)
             {
                 (merging.values, merging.operations) = ([], [(column.storedName, .add(amount, within: .min ... .max))])

@@ -10,7 +10,6 @@ extension Transaction: RecordWriter {
     mutating func write(_ asked: [RecordWrite], mode: RecordWrite.Mode) throws(StoreError)
         -> [RecordOutcome]
     {
-        guard admits(asked.wireVersion) else { throw .recordsNotAdmitted }
         // A dry run must not use the last room.
         if state.tableWork.editCount > 0, mode != .dryRun || !isShortOfRoom {
             for index in asked.indices { try takeEdit(of: asked[index].key) }

@@ -4,7 +4,7 @@ internal import ACSReplication
 extension Transaction {
     /// The collections whose table is to get rowids.
     private var outdated: [CollectionLayout] {
-        collections.filter { state.tables.lacksRowids($0.name) && (!state.mayGoBack || $0.hasSearchIndex) }
+        collections.filter { state.tables.lacksRowids($0.name) }
     }
 
     /// The collections that wait for their table.
@@ -16,8 +16,7 @@ extension Transaction {
     }
 
     var hasBuilds: Bool {
-        !state.search.areComplete || !replaced.isEmpty
-            || !state.tableWork.hasUnadmittedEdits && !(outdated.isEmpty && state.tables.postponed.isEmpty)
+        !state.search.areComplete || !replaced.isEmpty || !outdated.isEmpty || !state.tables.postponed.isEmpty
     }
 
     /// Makes the tables those of these collections. Throws `nameTaken`.
@@ -43,28 +42,26 @@ extension Transaction {
             try state.history.reconcile(with: collections, at: wallReading.milliseconds, database.connection))
         try state.tables.open(database.connection)
         try state.search.open(keeping: searched, database.connection)
-        let isAdmitted: Bool = admitsRecords
-        try takeEditsBeforeChanges(areAdmitted: isAdmitted)
+        try takeEditsBeforeChanges()
         let renewed: [CollectionLayout] = try state.tables.log.isEmpty() ? outdated : []
         changes.outside += try state.tables.reconcile(
-            renewing: renewed, withViews: state.wantsCheckViews, savesRoom: options.savesRoom, database.connection)
+            renewing: renewed, withViews: state.hasManyColumns, savesRoom: options.savesRoom, database.connection)
         if state.tables.hasIndexedLargeTable { try checkRoomForBuild() }
         try state.search.create(searched, database.connection)
-        try countEdits(areAdmitted: isAdmitted)
+        try countEdits()
         changes.asideTables = try AsideTables.names(database.connection)
     }
 
     /// Takes over all edits of the tables that change now, and the first part of the others.
-    private mutating func takeEditsBeforeChanges(areAdmitted: Bool) throws(StoreError) {
+    private mutating func takeEditsBeforeChanges() throws(StoreError) {
         let changing: [String] = try state.tables.postponeChanges(
             isFull: room?.admitsMerges == false, savesRoom: options.savesRoom, database.connection)
-        if !changing.isEmpty || !areAdmitted {
+        if !changing.isEmpty {
             let names: String = changing.map(\.literalForSQL).joined(separator: ", ")
             changes.outside.invalidIDs += try state.tables.setInvalidRowsAside(
-                among: "SELECT * FROM acs_edits" + (areAdmitted ? " WHERE collection IN (\(names))" : ""),
+                among: "SELECT * FROM acs_edits WHERE collection IN (\(names))",
                 database.connection)
         }
-        guard areAdmitted else { return }
         for name in changing where try takeEdits(of: name) > 0 && !options.savesRoom {
             if try database.room()?.admitsMerges == false { throw .diskFull(path: path) }
         }
@@ -81,7 +78,7 @@ extension Transaction {
             return
         }
         guard !state.tables.isPreparing else { return }
-        if !state.tables.postponed.isEmpty, !state.tableWork.hasUnadmittedEdits {
+        if !state.tables.postponed.isEmpty {
             guard room?.admitsMerges != false else { throw .diskFull(path: path) }
             return try reconcileCollections()
         } else if !replaced.isEmpty {

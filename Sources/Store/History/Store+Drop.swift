@@ -20,7 +20,7 @@ extension Store {
     }
 
     /// Deletes some records after `last`, and returns their keys; none at the end. Each call also makes every node remove
-    /// the collection's history and conflicts. Throws `recordsNotAdmitted` like `write`.
+    /// the collection's history and conflicts.
     package func drop(_ collection: String, after last: RowKey?) async throws(StoreError) -> [RowKey] {
         try await write(arrival: wallMilliseconds) { (transaction) throws(StoreError) in
             try transaction.drop(collection, after: last)

@@ -36,7 +36,6 @@ extension Transaction {
     {
         // The marker would raise the format of a file that has nothing to drop.
         guard state.recordVersion > 0 || state.tableWork.editCount > 0 else { return [] }
-        guard admitsRecords else { throw .recordsNotAdmitted }
         let end: RowKey? = try takeEdits(of: collection, after: last)
         let keys: [RowKey] = try database.connection.items(
             of: .collection(collection), after: last, maxBytes: dropPageBytes

@@ -26,7 +26,7 @@ extension Transaction {
         } else if followsOutsideWrite, try !takeLoggedWrites(rowCount: shared.rowCount) {
             return false
         }
-        guard followsOutsideWrite || state.tables.isReconcileDue || state.hasDueEdits(context) else { return true }
+        guard followsOutsideWrite || state.tables.isReconcileDue else { return true }
         do throws(StoreError) { try reconcileCollections() } catch .rowChanged where !options.readsAllRows {
             // Another program has edited the row of a damaged record.
             return false

@@ -10,7 +10,7 @@ extension WriterCore {
     func takeOutsideChanges() throws(StoreError) {
         try recoverFiles()
         let version: Int64 = try database.dataVersion.current()
-        guard database.seemsLogCut || version != database.dataVersion.known || state.hasDueEdits(context) else {
+        guard database.seemsLogCut || version != database.dataVersion.known else {
             return
         }
         try transact { _ in }

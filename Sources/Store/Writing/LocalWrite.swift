@@ -45,13 +45,7 @@ final class LocalWrite<Value: Sendable>: LocalRequest {
             return
         }
         transaction.arrival = arrival
-        do throws(StoreError) {
-            outcome = .success(try body(&transaction))
-        } catch {
-            // This refusal is no failure of the transaction, since nothing was written.
-            guard error == .recordsNotAdmitted else { throw error }
-            outcome = .failure(error)
-        }
+        outcome = .success(try body(&transaction))
     }
 
     func answer() { reply(outcome) }

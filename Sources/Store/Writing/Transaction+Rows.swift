@@ -3,14 +3,8 @@ internal import Transport
 
 /// Applies local writes and merges to rows.
 extension Transaction {
-    var admitsRecords: Bool { admits(ReplicationMessage.recordsVersion) }
-
-    /// Whether the node may write a record of this `wireVersion`.
-    func admits(_ version: UInt8) -> Bool { state.admits(version, context) }
-
     func terms(for key: RowKey) -> WriteTerms {
         WriteTerms(
-            hasLives: admits(ReplicationMessage.livesVersion),
             writer: context.shareWriter,
             collectedUpTo: state.fence.collectedUpTo(key), keepsHistory: state.history.limits(of: key) != nil,
             compaction: compaction)
@@ -28,11 +22,6 @@ extension Transaction {
     mutating func merge(_ encoded: EncodedRow, _ trust: Fence.Trust, isNew: Bool = false, at wall: WallReading)
         throws(StoreError) -> MergeOutcome.Step
     {
-        // Another node has written a record, so the cluster admits those of its form.
-        if state.tableWork.hasUnadmittedEdits, let record = encoded.record {
-            state.recordVersion = max(state.recordVersion, record.wireVersion)
-            try takeEdits()
-        }
         if !hasRoomForMerges, !encoded.header.isDeleted, try hasWaitingEdit(of: encoded.key) {
             return .lacksRoom
         }
@@ -59,7 +48,7 @@ extension Transaction {
     /// The stored keys within the range of these rows, so that the other rows need no look-up. `nil` unless the rows are of
     /// one kind and in ascending order, and the file has at most as many keys in their range.
     func storedKeys(among rows: ArraySlice<EncodedRow>) throws(StoreError) -> Set<ByteString>? {
-        guard !state.tableWork.hasUnadmittedEdits, state.tableWork.editCount == 0, let first = rows.first?.key,
+        guard state.tableWork.editCount == 0, let first = rows.first?.key,
             let last = rows.last?.key,
             first.kind == last.kind,
             rows.indices.dropFirst().allSatisfy({ rows[$0 - 1].key < rows[$0].key })

@@ -73,10 +73,6 @@ final class WriterCore {
         recovery.forgetReaders()
         // This is the last moment at which a removed file can be read.
         try? recoverFiles()
-        // Records of release 0.3.0 may have arrived since the triggers were made.
-        if state.hasManyColumns, !state.wantsCheckViews {
-            try? transact { (transaction) throws(StoreError) in try transaction.reconcileCollections() }
-        }
         saveTreeIfDue(isLast: true)
         // No time after `latest` was given out, so a restart need not skip ahead to the reserved bound. If one of these
         // two steps fails, nothing is lost.

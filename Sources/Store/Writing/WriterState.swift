@@ -18,23 +18,13 @@ struct WriterState {
 
     var hasManyColumns: Bool { tables.declared.reduce(0) { $0 + $1.fields.count + 2 } > Self.manyColumns }
 
-    /// A file whose records are all of release 0.3.0 may go back to it, and so keeps the tables of that release.
-    var mayGoBack: Bool { recordVersion == ReplicationMessage.recordsVersion }
-
-    var wantsCheckViews: Bool { hasManyColumns && !mayGoBack }
-
-    /// Whether the node may write a record of this `wireVersion`.
-    func admits(_ version: UInt8, _ context: WriterContext) -> Bool {
-        if recordVersion >= version { return true }
-        guard context.configuration.commonVersion() >= version else { return false }
-        // No write needs a version above 4. So a member's file waits for its replicas even while it runs standalone.
-        return version <= ReplicationMessage.livesVersion || fence.state.commonVersion >= version
+    /// Whether the node may write records of version 5. No write needs them, so a member's file waits for its replicas
+    /// even while it runs standalone.
+    func admitsDeltasVersion(_ context: WriterContext) -> Bool {
+        if recordVersion >= ReplicationMessage.deltasVersion { return true }
+        guard context.configuration.commonVersion() >= ReplicationMessage.deltasVersion else { return false }
+        return fence.state.commonVersion >= ReplicationMessage.deltasVersion
             || fence.state.roster.replicas.allSatisfy { $0.nodeID == context.nodeID }
-    }
-
-    /// Whether edits have waited for the admission of records, and that has come.
-    func hasDueEdits(_ context: WriterContext) -> Bool {
-        tableWork.hasUnadmittedEdits && admits(ReplicationMessage.recordsVersion, context)
     }
 
     /// Lets go of the statements of the old connection. The next transaction has to reconcile the collections.

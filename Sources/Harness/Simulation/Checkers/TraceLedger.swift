@@ -43,7 +43,6 @@ extension World {
             traces.backdated.insert(row.latestWrite)
         }
         lives.note(record, isAcknowledged: isAcknowledged)
-        if record.marks.isEmpty { traces.noteUnmarked(row, .oldForm) }
         if nodes.contains(where: { $0.nodeID == stamp.origin && ($0.isCopy || $0.disk.isDamaged) }) {
             traces.noteForgotten(row, by: stamp.origin)
         }

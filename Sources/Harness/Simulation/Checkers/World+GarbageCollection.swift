@@ -49,7 +49,6 @@ extension World {
 
     private func noteRound(_ proposal: Proposal, of leader: SimulatedNode) {
         stats.rounds += 1
-        checkVersions(inRoundOf: leader)
         checkRetention(of: proposal)
         say("\(leader.name) collects \(proposal.tombstones.map(\.key))")
         // This round of an old file may pass for one that it has forgotten, whose deleted rows it still has.
@@ -60,10 +59,6 @@ extension World {
             }
         }
         let roster = Set(leader.replica.gc.state.roster.replicas.map(\.nodeID))
-        // Version 1 has no roster, so an upgraded cluster does not know of a node that had left.
-        if nodes.contains(where: \.hadNoRoster), nodes.contains(where: { !roster.contains($0.nodeID) }) {
-            graveyard.expectsGuests = true
-        }
         // The round stands for all members, whether or not it has waited for them. An old file may not know them.
         // Neither may an evicted leader, since new members are admitted without it.
         let known: [NodeID] = members.map(\.nodeID).filter {

@@ -66,7 +66,7 @@ extension World {
             violate(.concern, detail, of: row, unless: isDamaged ? .replicaCount : excuse)
         }
         // Version 1 stands for release 0.1.0, which has neither a roster nor write concern.
-        guard end.cause == .met, node.versions.hasGC,
+        guard end.cause == .met,
             concern == .all ? end.replicaCount < members.count : end.replicaCount * 2 <= members.count
         else { return }
         let detail: String = "\(node.name) takes \(end.replicaCount) of \(members.count) members for \(concern)"

@@ -25,7 +25,6 @@ extension Chaos {
         guard world.isServing(index), world.isDrained(world.nodes[index]), world.hasSeed(besides: [index]) else {
             return
         }
-        guard world.nodes[index].versions.hasGC else { return }
         if world.chance(0.8) { world.nodes[index].rescuedCount = 0 }
         world.retire(index)
         world.perform(in: world.generator.duration(in: faults.downTime) + .seconds(8)) { $0.start(index) }
@@ -35,7 +34,7 @@ extension Chaos {
 extension World {
     /// The operator's `evict` on a running node, by force unless the evicted database is gone.
     func evict(_ node: NodeID, on index: Int) {
-        guard nodes[index].process != nil, nodes[index].versions.hasGC, nodes[index].nodeID != node else {
+        guard nodes[index].process != nil, nodes[index].nodeID != node else {
             return
         }
         let owner = present.first { $0.nodeID == node }

@@ -4,11 +4,12 @@ internal import Transport
 /// Nodes of older releases: clusters that begin with them, upgrades, and old nodes that return.
 extension Chaos {
     private static let restart: ClosedRange<Duration> = .zero...(.seconds(2))
+    private static let olderVersions: ClosedRange<UInt8> =
+        ReplicationMessage.livesVersion...ReplicationMessage.livesVersion
 
-    /// Most nodes get one older release before their first start.
+    /// Most nodes get an older release before their first start.
     func beginOld(_ world: World) {
-        let versions = olderVersions(world)
-        for node in world.nodes where world.chance(0.8) { node.versions = versions }
+        for node in world.nodes where world.chance(0.8) { node.versions = Self.olderVersions }
     }
 
     /// One old node is stopped or killed, and starts with the present release.
@@ -23,13 +24,6 @@ extension Chaos {
         guard node.process != nil, !node.isCopy, world.hasSeed(besides: [node.index]) else { return }
         guard node.isOld else { return setUpFromOldImage(node, in: world) }
         if world.chance(0.5) { missUpgrade(node, in: world) } else { upgradeAndRollBack(node, in: world) }
-    }
-
-    private func olderVersions(_ world: World) -> ClosedRange<UInt8> {
-        let all = ReplicationMessage.versions
-        // Without records, the version that adds them is the same as the one before.
-        let end = faults.records > 0 ? all.upperBound : ReplicationMessage.recordsVersion - 1
-        return all.lowerBound...UInt8(world.pick(Int(all.lowerBound)..<Int(end)))
     }
 
     private func upgrade(_ node: SimulatedNode, in world: World) {
@@ -71,7 +65,7 @@ extension Chaos {
 
     private func setUpFromOldImage(_ node: SimulatedNode, in world: World) {
         world.discardDatabase(of: node.index, for: nil)
-        world.restart(node.index, speaking: olderVersions(world))
+        world.restart(node.index, speaking: Self.olderVersions)
     }
 }
 
@@ -84,18 +78,12 @@ extension SimulatedNode {
 }
 
 extension World {
-    var hasHadOldNodes: Bool { nodes.contains { $0.isOld || $0.upgradedAt != nil } }
     var oldNodes: [SimulatedNode] { present.filter(\.isOld) }
 
     /// Kills the process, if there is one, and starts an executable with these versions on the same database.
     func restart(_ index: Int, speaking versions: ClosedRange<UInt8>) {
         kill(index)
         if nodes[index].isOld { nodes[index].upgradedAt = now }
-        if !nodes[index].versions.hasGC {
-            nodes[index].hadNoRoster = true
-            // Version 1 keeps no roster, so the members have to meet anew.
-            for node in nodes { node.isMember = false }
-        }
         nodes[index].versions = versions
         say("\(nodes[index].name) speaks versions \(VersionChoice.tag(of: versions)) from now on")
         start(index)
@@ -103,21 +91,16 @@ extension World {
 
     func upgradeAll() { for node in oldNodes { restart(node.index, speaking: ReplicationMessage.versions) } }
 
-    /// After the faults: a mixed cluster has to become equal as it is, unless a node cannot carry the records, or
-    /// learn of collected deletes.
-    /// The other nodes then tell the operator to upgrade it.
-    func upgradeIfCollected() {
-        if present.contains(where: { node in present.contains { !node.carries($0.replica) } }) { return upgradeAll() }
-        guard present.contains(where: { !$0.versions.hasGC }),
-            present.contains(where: { !$0.replica.gc.state.floor.isEmpty })
-        else { return }
-        upgradeAll()
+    /// After the faults: a mixed cluster has to become equal as it is, unless a node cannot carry the records. The other
+    /// nodes then tell the operator to upgrade it.
+    func upgradeIfExcluded() {
+        if present.contains(where: { node in present.contains { !node.carries($0.replica) } }) { upgradeAll() }
     }
 
     /// Other faults move databases between machines. An executable refuses the file of a newer release, and the
     /// operator installs that release.
     func upgradeIfFileIsNewer(_ node: SimulatedNode) {
-        guard !node.versions.hasGC && node.hasGCState || !node.carries(node.replica) else { return }
+        guard !node.carries(node.replica) else { return }
         say("\(node.name) needs the present release for its database")
         (node.versions, node.upgradedAt) = (ReplicationMessage.versions, now)
     }

@@ -124,8 +124,6 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case keyRetries
     /// A member that has missed a new key is told its name.
     case keyWatch
-    /// The cluster's first record waits until every replica can carry records.
-    case recordGate
     /// A node that has held a record leaves out the nodes that cannot carry one.
     case recordVersion
     /// A merge drops the fields that are older than a record's create, with `StoreKind.memory`.
@@ -168,7 +166,7 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case startLimit
     /// A comparison with one start of a node proves the tokens of all its earlier starts.
     case earlierStarts
-    /// The nodes remember that all replicas can carry records.
+    /// The nodes remember which version all replicas speak.
     case commonVersion
     /// All writes of a batch get one stamp.
     case batchStamp
@@ -176,8 +174,6 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case neverStamp
     /// A delete of an expired record writes a tombstone, with `StoreKind.memory`.
     case hiddenDelete
-    /// A field belongs to a life of its record, so concurrent creates merge and a delete ends later updates too.
-    case lives
     /// Each process adds to a new share of each counter.
     case shareWriter
     /// A sweep drops the removed elements of sets.

@@ -16,12 +16,6 @@ extension World {
             guard let core = node.process?.core, core.isReady || core.closure(at: moment(node)) == .halfLoaded,
                 core.replication.needsProof
             else { continue }
-            // Version 1 cannot evict.
-            if !node.versions.hasGC,
-                gone.contains(where: { core.replication.awaited.contains(.replica(nodes[$0].name)) })
-            {
-                return upgradeAll()
-            }
             for replica in node.replica.gc.state.roster.replicas where !ids.contains(replica.nodeID) {
                 evict(replica.nodeID, on: node.index)
             }

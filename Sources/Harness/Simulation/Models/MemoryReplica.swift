@@ -122,7 +122,6 @@ package struct MemoryReplica: Replica, Sendable {
 
     /// Carries out the writes as one batch, and gives the rows that have changed.
     mutating func write(_ writes: [RecordWrite], at wall: WallReading) -> [(old: EncodedRow?, new: EncodedRow)] {
-        guard terms.hasLives || writes.wireVersion < ReplicationMessage.livesVersion else { return [] }
         let writer = Planner(self, wall)
         let mode: RecordWrite.Mode = without.contains(.batchStamp) ? .separate : .atomic
         let planned = (try? writer.plan(writes.compactMap { mutated($0, at: wall) }, mode: mode))?.rows ?? []
@@ -141,7 +140,6 @@ package struct MemoryReplica: Replica, Sendable {
 
     fileprivate var terms: WriteTerms {
         WriteTerms(
-            hasLives: max(recordVersion, knowledge.commonVersion) >= ReplicationMessage.livesVersion,
             writer: shareWriter, collectedUpTo: fence.state.floor.time,
             keepsHistory: keepsHistory,
             compaction: max(recordVersion, knowledge.commonVersion) >= ReplicationMessage.deltasVersion

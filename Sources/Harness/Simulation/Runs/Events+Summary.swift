@@ -51,7 +51,6 @@ extension ReplicationEvent {
         case .heldUp(let holdup): "collection waits for \(holdup.replica.name): \(holdup.cause)"
         case .stalled(let stall): "waiting: \(stall.description)"
         case .resumed(let work): "no longer waiting: \(work)"
-        case .cannotEnter(let peer): "\(peer.nodeID) is too old to enter"
         case .rosterFull: "the roster is full"
         case .leftRoster(let replica): "\(replica.name) is out of the roster"
         case .retirementEnded(let end): "retirement: \(end)"

@@ -123,7 +123,6 @@ package struct MutationCheck: Sendable {
         Scene(.batchStamp, "none", .udp, nodes: 3, writes: 2, rates: ["sessions": 1_200]),
         Scene(.neverStamp, "cuts", .udp, nodes: 3, seconds: 60, writes: 2, rates: ["sessions": 1_200, "splits": 8]),
         Scene(.hiddenDelete, "cuts", .udp, nodes: 3, seconds: 60, writes: 2, rates: ["sessions": 1_200, "splits": 8]),
-        Scene(.lives, "cuts", .udp, nodes: 3, seconds: 60, writes: 2, rates: ["sessions": 1_200, "splits": 8]),
         Scene(.conflicts, "cuts", .zmq, nodes: 3, rates: ["records": 1, "splits": 8]),
         Scene(.unknownFields, "none", .udp, nodes: 3, rates: ["records": 1, "crashes": 10]),
         Scene(

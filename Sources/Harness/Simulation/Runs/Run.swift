@@ -103,7 +103,7 @@ package struct Run {
         let start = world.now
         var nextLook = start + World.operatorPatience
         while world.now < start + plan.healTime {
-            world.upgradeIfCollected()
+            world.upgradeIfExcluded()
             world.run(until: world.now + .milliseconds(50))
             if world.now >= nextLook {
                 world.followStatus()

@@ -94,8 +94,7 @@ struct Stories {
             guard let step = story.steps[1], step.isDone == true, let row = step.row,
                 world.present[0].replica.visible(row.key.text)?.completed?.value != true
             else { return }
-            let isRepeated: Bool = story.steps[2].map { $0.isDone != false } ?? false
-            let excuse: Excuse? = isRepeated && world.hasHadOldNodes ? .oldForm : excuse(for: step, in: story, world)
+            let excuse: Excuse? = excuse(for: step, in: story, world)
             world.violate(.lostWrite, "\(row.key) is not paid", of: row, unless: excuse)
         }
     }
@@ -112,7 +111,7 @@ struct Stories {
                 let last = world.present[0].replica.visible(row.key.text), last.text?.value == "bert",
                 last.completed?.value == true
             else { return }
-            let excuse: Excuse? = world.hasHadOldNodes ? .oldForm : excuse(for: delete, in: story, world)
+            let excuse: Excuse? = excuse(for: delete, in: story, world)
             world.violate(.resurrection, "an update of \(row.key) shows in its successor", of: row, unless: excuse)
         }
     }

@@ -26,7 +26,7 @@ package struct ShopReport: Sendable {
         package var writeCount: Int = 0
         /// Requests that a running node has not carried out.
         package var refusalCount: Int = 0
-        /// Days at whose end the office was not synced.
+        /// Days on which the office has met every shop, and was not synced at the end.
         package var unsyncedDayCount: Int = 0
         /// The rescued records that the sites had when they last ran.
         package var rescuedCount: Int = 0

@@ -3,7 +3,7 @@ internal import ACSMembership
 internal import ACSReplication
 internal import Transport
 
-/// An office that always runs, and ten shops that restart daily and are never all up together.
+/// An office that is off each night, and ten shops that restart daily and are never all up together.
 ///
 /// docs/internals/simulation.md has the method. `ShopLedger` takes the place of the world's checkers, whose ledgers would
 /// grow with each write.
@@ -43,9 +43,12 @@ package final class ShopStudy {
     private var backup: (shop: Int, file: any NodeDatabase)?
     /// The node ids that have gone with a disk.
     private var formerIDs: Set<NodeID> = []
+    /// A shop has had no link today. The office is not synced without a word from each.
+    private var hasMissedShop: Bool = false
 
     private var day: Int { clients.day }
-    private var isOfficeRestarted: Bool { day % Self.monthDays == 1 }
+    /// All links are up on the first day of a month, and on the day before an eviction.
+    private var isCalm: Bool { [1, 11].contains(day % Self.monthDays) }
 
     /// Runs day 0, on which the shops join in turns. Takes transport, store and switches from `options`.
     package init(_ options: WorldOptions, seed: UInt64, watch: ((String) -> Void)? = nil) {
@@ -78,6 +81,11 @@ package final class ShopStudy {
         clients.day += 1
         world.say("day \(day)")
         causeAccident()
+        pass(.milliseconds(500))
+        // No shop runs now, so the office starts without a proof.
+        world.end(Self.office, world.chance(0.5) ? .closed : .powerCut)
+        start(Self.office)
+        hasMissedShop = false
         runShifts()
         report.nights.append(inspectOffice())
     }
@@ -101,10 +109,6 @@ package final class ShopStudy {
     private func causeAccident() {
         let shop: Int = world.pick(Self.shops)
         switch day % Self.monthDays {
-        case 1:
-            // No shop runs now, so the office starts without a proof.
-            world.end(Self.office, world.chance(0.5) ? .closed : .powerCut)
-            start(Self.office)
         case 4:
             replaceDisk(of: shop, with: nil)
             sites[shop].isEmpty = true
@@ -157,7 +161,7 @@ package final class ShopStudy {
         night.sentBytes = world.stats.packetBytes + world.stats.exchangeBytes
         night.writeCount = clients.writeCount
         night.refusalCount = clients.refusalCount
-        night.unsyncedDayCount = (report.nights.last?.unsyncedDayCount ?? 0) + (isSynced ? 0 : 1)
+        night.unsyncedDayCount = (report.nights.last?.unsyncedDayCount ?? 0) + (isSynced || hasMissedShop ? 0 : 1)
         night.rescuedCount = sites.reduce(office.replica.rescuedCount) { $0 + $1.rescuedCount }
         return night
     }
@@ -191,14 +195,15 @@ package final class ShopStudy {
 
     private func chooseLink(of shop: Int) -> Link {
         if day < sites[shop].returnDay { return .down }
-        // An empty node has nothing to sell, and a restarted office cannot be synced without a word from each shop.
-        if sites[shop].isEmpty || isOfficeRestarted { return .up }
+        // An empty node has nothing to sell.
+        if sites[shop].isEmpty || isCalm { return .up }
         guard world.chance(sites[shop].isOutdated ? 0.5 : 0.08) else { return .up }
         return world.chance(0.5) ? .down : .downAtFirst
     }
 
     private func open(_ shop: Int) {
         let link: Link = chooseLink(of: shop)
+        if link == .down, !sites[shop].wasEvicted { hasMissedShop = true }
         if link != .up { setLink(of: shop, isUp: false) }
         if link == .downAtFirst { after(.seconds(3)) { $0.setLink(of: shop, isUp: true) } }
         start(shop)

@@ -17,8 +17,6 @@ final class SimulatedNode {
     var profile: NetworkProfile?
     /// When an old release was last replaced here.
     var upgradedAt: EngineInstant?
-    /// Whether a release of version 1 was replaced here.
-    var hadNoRoster = false
     /// What the present process declares.
     var declaration = Things.Declaration.whole
     private(set) var address: PeerAddress

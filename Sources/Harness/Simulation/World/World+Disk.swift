@@ -30,9 +30,7 @@ extension World {
             arrival: options.without.contains(.arrivalStamps) ? nil : arrival, horizon: horizon(on: nodes[index]),
             declaration: nodes[index].declaration, clearsUnknownFields: options.without.contains(.unknownFields),
             timeToLive: timeToLive, batch: keys.count > 1 ? keys.map { ByteString($0) } : [], request: request)
-        if Things.key(write.key).kind == .record, write.namesText,
-            admits(ReplicationMessage.livesVersion, on: nodes[index])
-        {
+        if Things.key(write.key).kind == .record, write.namesText {
             // Sessions and stories rely on the 409 of a create.
             write.tally = tallies.send(to: keys, varying: request == nil ? options.faults.sets : 0)
         }
@@ -51,26 +49,16 @@ extension World {
         commit(.write(write), on: index)
     }
 
-    /// As in the REST API: the node declares the fields, and every replica can carry records.
+    /// As in the REST API: the node declares the fields.
     private func takesRecord(_ kind: WriteKind, on node: SimulatedNode) -> Bool {
         if case .update(_, completed: _?) = kind, !node.declaration.hasCompleted { return false }
-        let versions: [UInt8] = [
-            ReplicationMessage.deltasVersion, ReplicationMessage.livesVersion, ReplicationMessage.recordsVersion,
-        ]
-        node.replica.knowledge.commonVersion = versions.first { admits($0, on: node) } ?? 0
-        return node.declaration != .none && node.replica.knowledge.commonVersion > 0
+        return node.declaration != .none
     }
 
-    /// Whether the node may write a record of this `wireVersion`.
-    private func admits(_ version: UInt8, on node: SimulatedNode) -> Bool {
-        guard version <= node.versions.upperBound,
-            version < ReplicationMessage.livesVersion || !options.without.contains(.lives)
-        else { return false }
-        if node.replica.recordVersion >= version || options.without.contains(.recordGate) { return true }
-        if version > ReplicationMessage.livesVersion {
-            return node.process?.withCore { $0.replication.isCommon(version) } == true
-        }
-        return node.process?.core.replication.replicas(before: version) == []
+    /// See `StoreConfiguration.commonVersion`.
+    private func commonVersion(on node: SimulatedNode) -> UInt8 {
+        let isCommon: Bool? = node.process?.withCore { $0.replication.isCommon(ReplicationMessage.deltasVersion) }
+        return isCommon == true ? ReplicationMessage.deltasVersion : ReplicationMessage.livesVersion
     }
 
     /// `false` when the database refuses the work at once.
@@ -118,9 +106,7 @@ extension World {
         }
         node.disk.isCommitting = false
         stats.commits += 1
-        let checked: UInt8 = min(node.replica.knowledge.commonVersion, ReplicationMessage.livesVersion)
-        node.replica.knowledge.commonVersion =
-            admits(ReplicationMessage.deltasVersion, on: node) ? ReplicationMessage.deltasVersion : checked
+        node.replica.knowledge.commonVersion = commonVersion(on: node)
         node.replica.knowledge.compaction = compaction
         let results = node.replica.commitTransaction(at: reading(node))
         noteOutsideWrites(on: node)
@@ -300,8 +286,6 @@ extension World {
             replaceSoon(index)
         case .inUse, .busy, .stampsUsedUp, .tooLarge, .closed, .cancelled, .nameTaken, .tableChanges, .beyondHistory:
             violate(.store, words)
-        // An old node has appeared while the write waited.
-        case .recordsNotAdmitted: if !hasHadOldNodes { violate(.store, words) }
         case .diskFull: if !node.disk.isFull { violate(.store, words) }
         case .ioError:
             // An error without a process comes from the end of that process.
