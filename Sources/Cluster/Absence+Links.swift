@@ -7,7 +7,12 @@ extension Absence {
         var known: [String: Absence] = [:]
         if faults.contains(where: { !$0.isNamed }) { for name in replicas { known[name] = .otherTransport } }
         for link in faults {
-            known[link.name] = link.state == .otherTransport ? Absence.otherTransport : Absence.oneWay
+            known[link.name] =
+                switch link.state {
+                case .otherTransport: .otherTransport
+                case .throughOthers: .throughOthers
+                case .direct, .onlyTCP, .publisherOutOfReach: .oneWay
+                }
         }
         return known
     }

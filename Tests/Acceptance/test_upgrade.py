@@ -1,11 +1,10 @@
 """Upgrades three real nodes with a key from a release, one by one under writes, over each transport.
-The clients write todos, and records with tokens and write concern. After 0.2.0, which has no records, the test writes
-the cluster's first one. After 0.3.0, which has no counters, an integer becomes one, and the last upgrade admits `$add`.
+The clients write todos, and records with tokens and write concern.
 After 0.4.0 and 0.5.0, a client also changes the counter and the set of a large record, and one node goes back for a while.
 Deltas and compaction begin with the last upgrade, and the old release then refuses the files.
 After 0.6.0 the same client writes. Both releases send deltas and compact throughout, and a node can always go back.
 
-    --release=VERSION            a release from 0.2.0 on; default: the last one
+    --release=VERSION            a release from 0.4.0 on; default: the last one
     AUTO_CLUSTER_SYNC            the new executable; default: that of `make build`
     AUTO_CLUSTER_SYNC_RELEASED   the old executable; default: the one that scripts/build-released makes of VERSION
 
@@ -22,8 +21,6 @@ from harness.nodes import (
 
 pytestmark = pytest.mark.on_demand
 
-# Releases up to 0.3.0 have the first declaration, and later ones the second.
-PLAIN_PAGES = {"pages": {"fields": {"views": "integer", "tags": "json"}}}
 PAGES = {"pages": {"fields": {"views": "counter", "tags": "set", "text": "string"}, "history": "1h"}}
 PASSERS = 300
 VISIT = {"views": {"$add": 1}, "tags": {"$add": ["seen"]}}
@@ -46,41 +43,36 @@ class Upgrade:
         self.directory, self.transport, self.old, self.new = directory, transport, old, new
         self.key = base64.b64encode(os.urandom(32)).decode()
         version = run(old, "--version").strip()
-        self.has_records, self.has_counters = version != "0.2.0", version not in ["0.2.0", "0.3.0"]
         # Whether the old release speaks wire version 5, and opens files of format 9.
-        self.has_deltas = self.has_counters and version not in ["0.4.0", "0.5.0"]
+        self.has_deltas = version not in ["0.4.0", "0.5.0"]
         self.ends = contextlib.ExitStack()
         self.nodes = [self.make_node(f"node-{number}") for number in range(1, 4)]
-        self.tally = TallyClient(self.nodes) if self.has_counters else None
-        self.clients = Clients(self.nodes, self.has_records, self.tally)
+        self.tally = TallyClient(self.nodes)
+        self.clients = Clients(self.nodes, self.tally)
         self.kept: list[str] = []
 
     def make_node(self, name: str) -> Node:
         node = self.ends.enter_context(Node(self.directory, name, self.transport, self.key))
         node.settings["node"]["database"]["collection_interval"] = 1
-        if self.has_records:
-            node.settings["collections"] = COLLECTIONS | (PAGES if self.has_counters else PLAIN_PAGES)
+        node.settings["collections"] = COLLECTIONS | PAGES
         return node
 
     def run(self) -> None:
         with self.ends:
             start_cluster(self.nodes, self.old)
-            if self.has_records:
-                page = {"views": 40, "tags": ["old"]}
-                eventually("a page is taken", lambda: self.nodes[0].request("PUT", "/api/pages/home", page)[0] == 201)
-            past = self.write_history() if self.has_counters else []
-            if self.tally:
-                self.tally.create()
-                self.pass_elements(self.tally)
+            page = {"views": 40, "tags": ["old"]}
+            eventually("a page is taken", lambda: self.nodes[0].request("PUT", "/api/pages/home", page)[0] == 201)
+            past = self.write_history()
+            self.tally.create()
+            self.pass_elements(self.tally)
             self.prove("three old nodes")
-            if self.tally and self.has_deltas:
+            if self.has_deltas:
                 self.check_new_form(self.tally)
             self.visit("new", self.new)
             for count, node in enumerate(self.nodes, 1):
-                if count == 3 and self.has_records:
+                if count == 3:
                     # After the last upgrade the writes may take a form that no old node can read.
                     self.visit("old", self.old)
-                if count == 3 and self.tally:
                     if self.has_deltas:
                         self.check_mixed_deltas(self.tally)
                     else:
@@ -89,25 +81,21 @@ class Upgrade:
                     self.upgrade(self.nodes[0])
                 self.upgrade(node)
                 self.prove(f"{count} of 3 nodes are new")
-            if self.tally:
-                if self.has_deltas:
-                    self.pass_elements(self.tally)
-                self.check_new_form(self.tally)
-            if not self.has_records or self.has_deltas:
+            if self.has_deltas:
+                self.pass_elements(self.tally)
+            self.check_new_form(self.tally)
+            if self.has_deltas:
                 self.visit("old", self.old)
-            if self.has_records:
-                self.count_visits()
-                self.undo_into(past)
-            else:
-                self.write_first_record()
+            self.count_visits()
+            self.undo_into(past)
             if self.has_deltas:
                 self.go_back(self.nodes[0])
-            elif self.tally:
+            else:
                 self.check_late_old_node()
                 run(self.new, "backup", self.directory / "backup.db", "--url", self.nodes[0].url)
             for node in self.nodes:
                 node.stop()
-            if self.tally and not self.has_deltas:
+            if not self.has_deltas:
                 self.check_refusals(self.nodes[0], self.directory / "backup.db", self.tally)
 
     def upgrade(self, node: Node) -> None:
@@ -115,19 +103,13 @@ class Upgrade:
         with self.clients:
             self.await_writes(self.nodes)
             self.check_counts(node)
-            if self.has_records:
-                node.ask("PUT", f"/api/brief/{node.name}", {})
+            node.ask("PUT", f"/api/brief/{node.name}", {})
             node.stop()
             self.await_writes(others)
             missed = self.spread(others[0], others)
-            if self.tally:
-                require(all(map(self.has_old_format, others)), "a stopped old node is locked out")
-            node.settings["collections"] = COLLECTIONS | PAGES
+            require(all(map(self.has_old_format, others)), "a stopped old node is locked out")
             node.start(self.new)
             node.await_synced()
-            self.check_records_wait(node)
-            if self.has_records and not self.has_counters:
-                self.check_counters_wait(node)
             require(node.has(missed), f"{node.name} says that it is synced, and lacks a write that it has missed")
 
     def has_old_format(self, node: Node) -> bool:
@@ -225,31 +207,6 @@ class Upgrade:
         require(file_format(node.database) == 9, "the new release has not restored the header")
         print(f"{self.transport}: the old release refuses the database and its backup", flush=True)
 
-    def check_records_wait(self, node: Node) -> None:
-        old = [other.name for other in self.nodes if "collections" not in other.settings]
-        if old:
-            status, answer = node.request("PUT", "/api/products/early", {"name": "Early"})
-            is_refused = status == 503 and all(name.encode() in answer for name in old)
-            require(is_refused, f"{node.name} answered a record beside old nodes with {status}: {answer!r}")
-
-    def check_counters_wait(self, node: Node) -> None:
-        """Beside an old node there are no operations, and all nodes can read a plain write to a counter and a set."""
-        page = node.ask("GET", "/api/pages/home")
-        require(page["views"] == 40 + self.nodes.index(node), f"{node.name} shows the former integer as {page}")
-        old = self.nodes[self.nodes.index(node) + 1:]
-        if not old:
-            return
-
-        def is_refused() -> bool:
-            status, answer = node.request("PATCH", "/api/pages/home", VISIT)
-            require(status == 503, f"{node.name} answered $add beside old nodes with {status}: {answer!r}")
-            return [other for other in self.nodes if other.name.encode() in answer] == old
-
-        eventually(f"{node.name} names just the old nodes", is_refused)
-        page = {"views": page["views"] + 1, "tags": [node.name, "old"]}
-        node.ask("PATCH", "/api/pages/home", page)
-        self.await_page(page)
-
     def count_visits(self) -> None:
         """Each node adds to what the page had before the last upgrade."""
         page = self.nodes[0].ask("GET", "/api/pages/home")
@@ -267,7 +224,7 @@ class Upgrade:
 
     def undo_into(self, past: list[dict]) -> None:
         """The old release's times hold on its node, and the names of its versions on another one."""
-        versions = self.nodes[0].ask("GET", "/api/pages/past/history") if past else []
+        versions = self.nodes[0].ask("GET", "/api/pages/past/history")
         for old, new in zip(past, versions, strict=True):
             for node, body in [(self.nodes[0], {"to": old["at"]}), (self.nodes[1], {"version": new["version"]})]:
                 record = node.ask("POST", "/api/pages/past/undo?w=all", body)
@@ -277,13 +234,6 @@ class Upgrade:
     def await_page(self, fields: dict[str, object]) -> None:
         for node in self.nodes:
             eventually(f"{node.name} shows {fields}", lambda: fields.items() <= node.ask("GET", "/api/pages/home").items())
-
-    def write_first_record(self) -> None:
-        path = "/api/products/first"
-        eventually("a record is taken", lambda: self.nodes[0].request("PUT", path, {"name": "First"})[0] == 201)
-        for node in self.nodes:
-            eventually(f"the record reaches {node.name}", lambda: node.request("GET", path)[0] == 200)
-        self.check_late_old_node()
 
     def check_late_old_node(self) -> None:
         """An old node that comes after a record which it cannot read is the only one that is not synced."""
@@ -307,8 +257,7 @@ class Upgrade:
         node.await_synced()
         self.check_data(node)
         self.spread(node, self.nodes)
-        if self.has_records:
-            self.check_concern(node, [node, *self.nodes])
+        self.check_concern(node, [node, *self.nodes])
         self.check_counts(node)
         run(visitor, "leave", "--url", node.url)
         node.await_end()
@@ -320,14 +269,12 @@ class Upgrade:
             await_whole(self.nodes)
             for node in self.nodes:
                 self.spread(node, self.nodes)
-                if self.has_records:
-                    self.check_concern(node, self.nodes)
+                self.check_concern(node, self.nodes)
             self.await_writes(self.nodes)
             for node in self.nodes:
                 floor = node.info()["collection"].get("floor")
                 eventually(f"{node.name} collects", lambda: node.info()["collection"].get("floor") != floor)
-        if self.has_records:
-            eventually("the rows of expired records go", lambda: all(map(self.shows_all_records, self.nodes)))
+        eventually("the rows of expired records go", lambda: all(map(self.shows_all_records, self.nodes)))
         eventually("no tombstone is left", lambda: not any(n.info()["collection"]["tombstones"] for n in self.nodes))
         await_equal(self.nodes)
         for node in self.nodes:
@@ -387,7 +334,7 @@ class Upgrade:
 @pytest.fixture(scope="module")
 def old(pytestconfig: pytest.Config) -> str:
     version = (pytestconfig.option.release,) if pytestconfig.option.release else ()
-    require(version != ("0.1.0",), "nodes of 0.1.0 do not replicate with later ones: see docs/upgrading.md")
+    require(not version or version >= ("0.4.0",), "older releases upgrade through 0.6.0: see docs/upgrading.md")
     old = os.environ.get("AUTO_CLUSTER_SYNC_RELEASED")
     old = os.path.abspath(old) if old else build_released(*version)
     found = run(old, "--version").strip()

@@ -23,6 +23,19 @@ extension Script {
                 world.nodes[2].fillDisk(true)
                 return world.writeToAll(on: 0) == Wait.End(.timedOut, replicaCount: 2)
             },
+            Script(.knownCluster, nodes: 5, transport: kind, "\(kind) tells a shop of shops that it never meets") {
+                world in
+                world.removedSeeds = [1, 2, 3, 4]
+                world.found(0..<2)
+                for from in 1..<5 { for to in 1..<5 where from != to { world.network.cut(from, to) } }
+                for shop in 2..<5 { world.start(shop) }
+                world.run(seconds: 30)
+                guard !world.stalls(of: 1).contains(.majority) else { return false }
+                for shop in 2..<5 { world.leave(shop) }
+                world.run(seconds: 5)
+                let wait = Wait.replicas([.majority], upTo: world.token(afterWriteOn: 1).heads[0].head)
+                return world.end(of: wait, on: 1) == Wait.End(.timedOut, replicaCount: 2)
+            },
             Script(.relayedConfirmations, nodes: 3, transport: kind, "\(kind) confirms through a third node") { world in
                 world.found(0..<3)
                 func isConfirmed() -> Bool {

@@ -39,6 +39,16 @@ extension Script {
             return world.end(of: .caughtUp, on: 2)?.notAsked.count == 1
                 && world.nodes[2].replica.rows["written-1"] != nil
         },
+        Script(.catchUp, nodes: 2, "a node on a new disk does not wait for its former one") { world in
+            world.found(0..<2)
+            world.discardDatabase(of: 1, for: nil)
+            // Neither node can store that the former disk is out.
+            world.nodes[0].fillDisk(true)
+            world.start(1)
+            guard world.reach(within: .seconds(30), every: .milliseconds(1), { $0.isSynced(1) }) else { return false }
+            world.nodes[1].fillDisk(true)
+            return world.end(of: .caughtUp, on: 1) == Wait.End(.met)
+        },
         Script(.confirmations, nodes: 3, "a write that has reached a majority survives the loss of its disk") { world in
             world.found(0..<3)
             world.cut([0])

@@ -3,7 +3,7 @@ import ACSCluster
 @testable import ACSSimulation
 import Transport
 
-/// Node 0 is an office that always runs. The others are shops that take turns.
+/// Node 0 is an office. The others are shops that take turns.
 extension Script {
     static let turns: [Script] = [
         Script(
@@ -17,6 +17,35 @@ extension Script {
             world.visit(2)
             guard world.isSynced(0) else { return false }
             world.visit(1)
+            return !world.officeHasLease
+        },
+        Script(.comparedUntil, nodes: 3, store: .sqlite, "an office that meets one shop in each run sweeps") { world in
+            world.leaseRecord()
+            for shop in [1, 2, 1, 2] {
+                world.restartOfficeAlone()
+                world.visit(shop)
+            }
+            return !world.officeHasLease && !world.isSynced(0)
+        },
+        Script(.comparedUntil, nodes: 3, store: .sqlite, "an old copy of the office's file sweeps no renewed record") {
+            world in
+            world.leaseRecord(milliseconds: 120_000)
+            world.restartOfficeAlone()
+            for shop in [1, 2, 1] { world.visit(shop) }
+            let copy = world.nodes[0].replica.copy(seed: 1)
+            world.apart([2]) {
+                world.write(
+                    .update(text: "y", completed: nil), keys: ["things/lease"], on: 2,
+                    timeToLive: .milliseconds(200_000))
+            }
+            world.visit(2)
+            world.discardDatabase(of: 0, for: copy)
+            world.start(0)
+            world.run(seconds: 90)
+            for shop in [1, 1, 2] { world.visit(shop) }
+            guard world.officeHasLease else { return false }
+            world.run(seconds: 100)
+            for shop in [1, 2, 1] { world.visit(shop) }
             return !world.officeHasLease
         },
         Script(.sweepProof, nodes: 3, "a renewal wins over a shorter life that its shop has not heard of") { world in

@@ -150,7 +150,7 @@ struct ChangeLogTests {
             let files = try await store.chore { $0.database.files }
             try OtherProgram(store.path).run("BEGIN; \(writes.joined(separator: "; ")); COMMIT")
             let saved = "\(number)-saved.db"
-            try Snapshot(of: files, label: label, keepsEdits: false).withBackup(isCancelled: { false }) {
+            try Snapshot(of: files, label: label).withBackup(isCancelled: { false }) {
                 try FileManager.default.copyItem(atPath: $0, toPath: directory.file(saved))
             }
             await store.close()
@@ -171,7 +171,7 @@ struct ChangeLogTests {
         let files = try await store.chore { $0.database.files }
         func owners(after sql: String) throws -> [String] {
             try OtherProgram(path).run(sql)
-            return try Snapshot(of: files, label: label, keepsEdits: false).withBackup(isCancelled: { false }) {
+            return try Snapshot(of: files, label: label).withBackup(isCancelled: { false }) {
                 try OtherProgram($0).rows("SELECT owner FROM todos WHERE todo <> 'late'")
             }
         }

@@ -50,7 +50,7 @@ extension Awaited {
             switch absence(name) {
             case .down: "the member \(name), which is down: start it, or evict it"
             case .cutOff: "the member \(name), which is down or out of reach: evict it only if it is gone for good"
-            case .oneWay: "the member \(name), which is out of reach"
+            case .oneWay, .throughOthers: "the member \(name), which is out of reach"
             case .otherTransport: "the member \(name), which seems to have another transport"
             case .replaced: "the old database of \(name)"
             case .outdated: "the member \(name), whose release is before 0.4.0: \(Absence.outdated.remedy(for: "it"))"

@@ -51,12 +51,19 @@ extension ReplicationEngine {
         return unfetched.isEmpty ? ledger.lacking(.noRenewals(upTo: time)).filter(holdsUpSweep) : unfetched
     }
 
+    /// Whether comparisons of earlier processes stand in for the replicas that this one has not met. What they have proved
+    /// stays true, also for an old copy of the file.
+    private var maySweepUnsynced: Bool {
+        !gc.state.comparisons.isEmpty && isReady && closure == nil && !isLeaving && !hasObstacle && missesOnlyReplicas
+            && !ledger.isEmpty && ledger.lacking(.wholeRoster(mayBeSaved: true)).isEmpty
+    }
+
     private func holdsUpSweep(_ node: NodeID) -> Bool { uses(.sweepProof) || table.has(node) }
 
     /// Returns the time up to which the store is to sweep now, or else the peers to walk with.
     mutating func advanceSweep(at now: EngineInstant) -> (upTo: Int64?, open: [ReplicationPeer]) {
         let ownTime: Int64 = sweep.ownClock.time(wallMilliseconds: gc.wallMilliseconds, at: now)
-        guard let earliest = sweep.nextExpiry, isSynced || !uses(.sweepProof), uses(.sweep),
+        guard let earliest = sweep.nextExpiry, isSynced || maySweepUnsynced || !uses(.sweepProof), uses(.sweep),
             case let time = ledger.isEmpty ? ownTime : agreedTime(at: now) ?? slowestTime(at: now),
             earliest <= Self.sweepLimit(time), case let rank = sweepRank, rank == 0 || uses(.comparedUntil)
         else {

@@ -161,7 +161,7 @@ extension ReplicationEngine {
         guard isReady else { return }
         for index in waits.entries.indices { waits.entries[index].isGivenUp = true }
         heldHeads = HeldHeads(since: now)
-        ledger.voidComparisons(at: now)
+        ledger.capComparisons(at: nil, since: now)
         streams.noteAllLost()
         for peer in peers { noteGap(peer.nodeID, at: now) }
     }

@@ -108,7 +108,7 @@ extension ReplicationEngine {
         let (node, mark) = (heartbeat.stream.origin, gc.state.mark)
         guard isReady, !isLeaving, heartbeat.isReady, !walks.isWalking(node), let peer = table[node] else { return [] }
         let staysOut = hasHeir || surroundings.hasLostName
-        let differs = heartbeat.mark != mark
+        let differs = heartbeat.mark != mark || mustTellRoster(after: heartbeat, at: now)
         guard differs || (gc.admission.outSince != nil && !staysOut) else {
             walks.resetBackoff(of: .mark, with: node)
             return []

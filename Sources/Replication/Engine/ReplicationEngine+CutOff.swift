@@ -39,8 +39,10 @@ package enum Absence: Hashable, Sendable, CaseIterable {
     case down
     /// No replica is in reach, so the fault may well be this node's.
     case cutOff
-    /// The replica or this node can only dial out, or only other members reach the replica.
+    /// The replica or this node can only dial out, or a part of the link is blocked.
     case oneWay
+    /// Only other members reach the replica. They pass its confirmations on.
+    case throughOthers
     /// Another transport answers at its address, or at a seed that may be this replica.
     case otherTransport
     /// A node with another database runs under its name.
@@ -53,7 +55,7 @@ package enum Absence: Hashable, Sendable, CaseIterable {
         switch self {
         case .down: "start \(names), or run 'auto-cluster-sync evict' for each that is gone for good"
         case .cutOff: "check this node's network. If it works, " + Absence.down.remedy(for: names)
-        case .oneWay: "let \(names) and this node reach each other"
+        case .oneWay, .throughOthers: "let \(names) and this node reach each other"
         case .otherTransport: "run \(names) and this node with the same node.transport.kind"
         case .replaced: "the old database of \(names) counts as a replica until a node is synced"
         case .outdated: "upgrade \(names) to 0.6.0, and then to this release: see docs/upgrading.md"

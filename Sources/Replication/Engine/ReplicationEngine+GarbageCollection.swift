@@ -23,11 +23,9 @@ extension ReplicationEngine {
     ) -> [Effect] {
         (gc.tombstoneCount, gc.wallMilliseconds) = (tombstoneCount, wallMilliseconds)
         gc.rescuedCount = rescuedCount
-        let hasNewRoster: Bool = state.roster != gc.state.roster
-        if hasNewRoster { noteUnseenExits(in: state.roster, at: now) }
         defer {
-            gc.state = state
-            if hasNewRoster { listReplicas(at: now) }
+            let old: Roster = exchange(&gc.state, with: state).roster
+            if state.roster != old { noteRoster(after: old, at: now) }
         }
         if state.isFull, !gc.state.isFull { return [.emit(.rosterFull)] + noteChange(to: state, at: now) }
         return noteChange(to: state, at: now)
@@ -93,7 +91,7 @@ extension ReplicationEngine {
         }
         let amendment = gc.keeper.amendment(
             of: gc.state, table, isSynced: mayLead, hasCompared: lacksOnlyAbsent, versions: seenVersions,
-            wallMilliseconds: gc.wallMilliseconds, at: now)
+            comparisons: ledger.saved(under: gc.state.roster), wallMilliseconds: gc.wallMilliseconds, at: now)
         return (amendment.map { [.collect($0)] } ?? []) + reportHoldups(at: now) + advanceRound(at: now)
     }
 

@@ -16,11 +16,13 @@ extension ReplicationEngine {
         let outdated: [String] = outdatedNames
         guard !ledger.isProved else { return outdated.map(Awaited.replica) }
         let uncovered: [NodeID] = ledger.lacking(.coverage)
-        let open: [NodeID] = missesOnlyReplicas ? ledger.lacking(.wholeRoster) : peers.map(\.nodeID) + uncovered
+        let open: [NodeID] =
+            missesOnlyReplicas ? ledger.lacking(.wholeRoster(mayBeSaved: false)) : peers.map(\.nodeID) + uncovered
         let running = peers.filter { open.contains($0.nodeID) }.compactMap { peer -> Awaited? in
             let state = table.state(peer.nodeID)
             let isCompared: Bool =
-                !uncovered.contains(peer.nodeID) && (!missesOnlyReplicas || ledger[peer.nodeID]?.comparison != nil)
+                !uncovered.contains(peer.nodeID)
+                && (!missesOnlyReplicas || ledger[peer.nodeID]?.comparison?.until ?? .zero > .zero)
             guard !isCompared || state.report.missesNodes else { return nil }
             let name = gc.keeper.name(of: peer.nodeID) ?? "\(peer.address)"
             return isCompared ? .nodesKnown(to: name) : .comparison(with: name)
@@ -60,7 +62,7 @@ extension ReplicationEngine {
 
     private var hasComparedInTurns: Bool {
         missesOnlyReplicas && !ledger.isEmpty && uses(.comparedUntil) && uses(.sweepProof)
-            && ledger.lacking(.wholeRoster).isEmpty
+            && ledger.lacking(.wholeRoster(mayBeSaved: false)).isEmpty
     }
 
     /// Whether every node that this one waits for is a known replica.

@@ -112,7 +112,6 @@ package struct ReplicationEngine: Sendable {
             Occupancy("clocks of others", clocks.count, limit: PeerClocks.limit),
             Occupancy("tellers of hearsay", toldHeads.count, limit: ToldHeads.maxTellers),
             Occupancy("waiting requests", waits.entries.count, limit: Wait.maxCount),
-            Occupancy("exits of replicas", ledger.exitCount, limit: Ledger.maxExits),
             Occupancy("held heads", heldHeads.count, limit: HeldHeads.limit),
             Occupancy("incomplete messages", reassembly.count, limit: Reassembly.limit),
             Occupancy("bytes of parked deltas", inbox.parkedBytes, limit: DeltaInbox.maxParkedBytes),

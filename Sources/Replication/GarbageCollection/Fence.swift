@@ -189,6 +189,7 @@ package struct Fence: Sendable {
     /// Rows have changed in unknown ways, by damage or by another program. `buried`: the creates that have ended.
     package mutating func noteReload(buried: VersionVector) {
         state.buried.join(buried)
+        state.comparisons = SavedComparisons()
         ticket.arrivals += 1
         ticket.removals += 1
     }
@@ -204,9 +205,9 @@ package struct Fence: Sendable {
     ) throws(Rows.Failure) -> GCAnswer {
         if state.roster.replicas.count <= 1 { aloneUntilMilliseconds = wall.milliseconds }
         switch request {
-        case .amend(let roster, let absences, let versions):
+        case .amend(let roster, let absences, let versions, let comparisons):
             state.roster.join(roster)
-            state.versions = versions ?? state.versions
+            (state.versions, state.comparisons) = (versions ?? state.versions, comparisons ?? state.comparisons)
             if let absences { replaceAbsences(with: absences, at: wall) }
         case .meet(let peer):
             // The retention of a replica that this node has never met counts from the peer's time.

@@ -2,8 +2,9 @@ package import Transport
 
 /// What garbage collection asks of a store. `Fence.carryOut` has the rules. Each request is part of one transaction.
 package enum GCRequest: Hashable, Sendable {
-    /// Join this roster with the stored one. Replace the absences and the versions, if they are given.
-    case amend(Roster, absences: VersionVector? = nil, versions: SeenVersions? = nil)
+    /// Join this roster with the stored one. Replace the other parts, if they are given.
+    case amend(
+        Roster, absences: VersionVector? = nil, versions: SeenVersions? = nil, comparisons: SavedComparisons? = nil)
     /// A walk has brought the state of a peer. Collect, if its floor is the prepared one.
     case meet(GCState)
     /// A whole walk has brought all rows of a peer. Join its buried creates with the stored ones.

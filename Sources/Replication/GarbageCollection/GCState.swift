@@ -19,9 +19,9 @@ package struct GCState: Hashable, Sendable {
     /// The time of the floor in the last proposal. Creates follow it, since this node may miss the end of that round.
     /// Other nodes ignore this part.
     package internal(set) var proposed = HybridTime.zero
-    /// The versions of replication that the replicas speak. Walks do not carry them.
+    /// The versions of replication that the replicas speak. Walks carry neither them nor the next two.
     var versions = SeenVersions()
-    /// Walks do not carry them.
+    var comparisons = SavedComparisons()
     var delays = DeleteDelays()
     /// Whether the last look has found a tombstone beyond its retention. It is neither stored nor sent.
     package internal(set) var hasOverdueTombstones: Bool = false
@@ -44,7 +44,7 @@ package struct GCState: Hashable, Sendable {
     /// For a file whose stamps were all moved in the same way.
     package mutating func moveTimes(_ move: (HybridTime) -> HybridTime) {
         floor.moveTimes(move)
-        (buried, proposed) = (buried.mapTimes(move), move(proposed))
+        (buried, proposed, comparisons) = (buried.mapTimes(move), move(proposed), SavedComparisons())
     }
 
     /// Whether this part is another in `other`. The answer costs nothing for a copy that has not changed.
@@ -53,7 +53,7 @@ package struct GCState: Hashable, Sendable {
         case .roster: roster != other.roster
         case .floor: floor != other.floor
         case .buried: buried != other.buried
-        case .absences: absences != other.absences || versions != other.versions
+        case .absences: absences != other.absences || versions != other.versions || comparisons != other.comparisons
         case .proposed: proposed != other.proposed || delays != other.delays
         }
     }
@@ -72,11 +72,11 @@ package struct GCState: Hashable, Sendable {
     }
 
     /// The bytes of one part on disk. Earlier releases refuse a file with another part, and ignore the end of a part. So
-    /// `versions` follows the absences, and `delays` the proposed time.
+    /// `versions` and `comparisons` follow the absences, and `delays` the proposed time.
     package func stored(_ part: Part) -> [UInt8] {
         switch part {
         case .roster, .floor, .buried: encoded(part)
-        case .absences: encoded(part) + versions.encoded
+        case .absences: encoded(part) + versions.encoded + comparisons.encoded
         case .proposed: encoded(part) + delays.encoded
         }
     }
@@ -87,6 +87,7 @@ package struct GCState: Hashable, Sendable {
         try decode(part, from: &reader)
         if part == .proposed, !reader.isAtEnd { delays = try DeleteDelays(from: &reader) }
         if part == .absences, !reader.isAtEnd { versions = try SeenVersions(from: &reader) }
+        if part == .absences, !reader.isAtEnd { comparisons = try SavedComparisons(from: &reader) }
     }
 
     mutating func decode(_ part: Part, from reader: inout ByteReader) throws {

@@ -41,7 +41,7 @@ struct RosterKeeper: Sendable {
     /// replica. `hasCompared`: the node knows its cluster, and the data of all peers is here.
     mutating func amendment(
         of state: GCState, _ table: PeerTable, isSynced: Bool, hasCompared: Bool, versions: SeenVersions,
-        wallMilliseconds: Int64, at now: EngineInstant
+        comparisons: SavedComparisons, wallMilliseconds: Int64, at now: EngineInstant
     ) -> GCRequest? {
         guard let local, now >= notBefore || versions.common.version != state.commonVersion else { return nil }
         notBefore = now + Self.interval / 2
@@ -77,10 +77,13 @@ struct RosterKeeper: Sendable {
                 absences.raise(to: Stamp(time: since, origin: replica.nodeID))
             }
         }
-        guard roster != state.roster || absences != state.absences || versions != state.versions else {
+        guard
+            roster != state.roster || absences != state.absences || versions != state.versions
+                || comparisons != state.comparisons
+        else {
             return nil
         }
-        return .amend(roster, absences: absences, versions: versions)
+        return .amend(roster, absences: absences, versions: versions, comparisons: comparisons)
     }
 
     private func isExpired(_ node: NodeID, after absence: Duration, at now: EngineInstant) -> Bool {

@@ -18,6 +18,8 @@ struct Account: Sendable {
         let since: EngineInstant
         /// The replica seems to take turns with others, so it may soon be gone.
         let isVisit: Bool
+        /// The peer knows the replicas that this node had stored by then. A first walk tells it those from before its stay.
+        var toldAt: EngineInstant
         var coveredUntil: EngineInstant?
         var witnessedUntil: EngineInstant?
 
@@ -32,7 +34,8 @@ struct Account: Sendable {
     var isReplica: Bool = false
     private(set) var stay: Stay?
     var comparison: PeerComparison?
-    private var hasGone: Bool = false
+    /// It has been a peer, also of an earlier process.
+    var hasGone: Bool = false
     private var receipt: Receipt?
     private var heirsReceipt: Receipt?
     private var step: Int = 0
@@ -40,7 +43,7 @@ struct Account: Sendable {
     /// `isVisit`: whether a new peer is on a visit even if this node has never seen it go.
     mutating func move(to new: Presence, isVisit: Bool, at now: EngineInstant) {
         hasGone = hasGone || (stay != nil && new != .peer)
-        stay = new == .peer ? stay ?? Stay(since: now, isVisit: isVisit || hasGone) : nil
+        stay = new == .peer ? stay ?? Stay(since: now, isVisit: isVisit || hasGone, toldAt: now) : nil
         if new != .peer { comparison?.noteAbsence() }
         if !new.delivers { comparison = nil }
         presence = new
@@ -51,6 +54,7 @@ struct Account: Sendable {
         switch evidence {
         case .witness(let until): stay?.witnessedUntil = max(old?.witnessedUntil ?? until, until)
         case .coverage(let until): stay?.coveredUntil = max(old?.coveredUntil ?? until, until)
+        case .roster(let since): stay?.toldAt = max(old?.toldAt ?? since, since)
         case .comparison(let new):
             guard presence.delivers, new.until >= comparison?.until ?? .zero else { return }
             comparison = new
@@ -76,7 +80,7 @@ struct Account: Sendable {
     func meets(_ need: Need, provedSince: EngineInstant) -> Bool {
         switch need {
         case .coverage: stay?.coveredUntil.map { $0 >= provedSince } ?? false
-        case .wholeRoster: comparison?.namesAll == true
+        case .wholeRoster(let mayBeSaved): comparison.map { $0.namesAll && (mayBeSaved || $0.until > .zero) } ?? false
         case .comparison(let since): comparison.map { $0.until >= since } ?? false
         case .writes(let time): comparison?.wallMilliseconds ?? .min >= time
         case .noRenewals(let time): comparison?.settledMilliseconds ?? .min >= time

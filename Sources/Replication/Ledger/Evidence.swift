@@ -7,6 +7,8 @@ enum Evidence: Sendable {
     /// An equal root or a complete walk has shown that all which the peer had at this time is here.
     case coverage(until: EngineInstant)
     case comparison(PeerComparison)
+    /// The peer knows all replicas that this node had stored at this time.
+    case roster(since: EngineInstant)
     /// The replica has all that this node had at `since`, and the edits that `edits` covers. `mayInherit`: it is also
     /// synced, and has stored this node's roster.
     case receipt(since: EngineInstant, edits: EditBarrier, mayInherit: Bool)
@@ -18,8 +20,9 @@ enum Evidence: Sendable {
 enum Need: Sendable {
     /// Coverage since the proof was last void. Only a peer has coverage.
     case coverage
-    /// A comparison of this process, after which this node's roster has every node that the replica waited for.
-    case wholeRoster
+    /// A comparison after which this node's roster has every node that the replica waited for. `mayBeSaved`: one of an
+    /// earlier process will do.
+    case wholeRoster(mayBeSaved: Bool)
     case comparison(since: EngineInstant)
     /// Its writes up to this wall time are here.
     case writes(upTo: Int64)
@@ -31,7 +34,7 @@ enum Need: Sendable {
 
 /// What a complete walk has proved that this node has led, and that has asked for the replica's edits.
 struct PeerComparison: Sendable {
-    /// All that the replica had at this instant is here, its edits included.
+    /// All that the replica had at this instant is here, its edits included. It is zero for an earlier process.
     let until: EngineInstant
     /// The earliest wall time by which the replica may have written since; `.min`: it is unknown.
     var wallMilliseconds: Int64
@@ -46,6 +49,15 @@ struct PeerComparison: Sendable {
 
     /// The replica renews no record that expired before this wall time.
     var settledMilliseconds: Int64 { isTogether ? wallMilliseconds : min(wallMilliseconds, informedMilliseconds) }
+
+    /// What both comparisons prove.
+    func capped(at other: Self) -> Self {
+        Self(
+            until: min(until, other.until), wallMilliseconds: min(wallMilliseconds, other.wallMilliseconds),
+            loneMilliseconds: min(loneMilliseconds, other.loneMilliseconds), namesAll: namesAll && other.namesAll,
+            informedMilliseconds: min(informedMilliseconds, other.informedMilliseconds),
+            isTogether: isTogether && other.isTogether)
+    }
 
     /// The replica is no peer.
     mutating func noteAbsence() { (wallMilliseconds, isTogether) = (min(wallMilliseconds, loneMilliseconds), false) }

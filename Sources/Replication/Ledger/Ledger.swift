@@ -8,13 +8,6 @@ struct Ledger: Sendable {
     /// Whether this node has proved that it has the cluster's data. `ReplicationEngine+Synced` has the rule.
     enum Proof: Sendable { case pending, held, lost }
 
-    private struct Exit: Sendable {
-        let at: EngineInstant
-        let account: Account
-    }
-
-    static let maxExits: Int = 64
-
     /// The other replicas, present or not, sorted by id.
     private(set) var replicas: [Roster.Replica] = []
     /// Their ids. Waits read them after each input.
@@ -25,14 +18,14 @@ struct Ledger: Sendable {
     /// Coverage from before this instant proves nothing.
     private(set) var provedSince: EngineInstant = .zero
     private var accounts: [NodeID: Account] = [:]
-    private var exits: [Exit] = []
+    /// When the stored roster last got a further replica.
+    var admittedAt: EngineInstant = .zero
     /// A comparison from before this instant proves nothing.
     private var comparedSince: EngineInstant = .zero
 
     var isProved: Bool { proof == .held }
     /// Whether no other node's data is expected.
     var isEmpty: Bool { !accounts.values.contains(where: \.presence.delivers) }
-    var exitCount: Int { exits.count }
 
     subscript(node: NodeID) -> Account? { accounts[node] }
 
@@ -40,25 +33,18 @@ struct Ledger: Sendable {
 
     /// The nodes that this work waits for, sorted.
     func lacking(_ need: Need) -> [NodeID] {
-        var since: EngineInstant?
-        func meets(_ account: Account) -> Bool {
-            account.meets(need, provedSince: provedSince)
-                && since.map { account.meets(.comparison(since: $0), provedSince: provedSince) } ?? true
-        }
-        switch need {
-        case .wholeRoster, .writes, .noRenewals: for exit in exits where !meets(exit.account) { since = exit.at }
-        default: break
-        }
-        return accounts.compactMap { $1.counts(for: need) && !meets($1) ? $0 : nil }.sorted()
+        accounts.compactMap { $1.counts(for: need) && !$1.meets(need, provedSince: provedSince) ? $0 : nil }.sorted()
     }
+
+    /// Whether the peer may not know of a replica that this node has admitted.
+    func isUntold(_ node: NodeID) -> Bool { accounts[node]?.stay.map { $0.toldAt < admittedAt } ?? false }
 
     /// Whether one node meets the need.
     func hasAny(_ need: Need) -> Bool { accounts.values.contains { $0.meets(need, provedSince: provedSince) } }
 
     /// The least such wall time of the nodes whose data is expected; `.min`: one of them has no comparison.
     func least(_ time: (PeerComparison) -> Int64, where counts: (NodeID) -> Bool) -> Int64 {
-        let gone: Int64 = exits.reduce(.max) { min($0, $1.account.comparison.map(time) ?? .min) }
-        return accounts.reduce(gone) { least, entry in
+        accounts.reduce(.max) { least, entry in
             entry.value.presence.delivers && counts(entry.key)
                 ? min(least, entry.value.comparison.map(time) ?? .min) : least
         }
@@ -86,7 +72,9 @@ struct Ledger: Sendable {
             {
                 provedSince = now
             }
-            if old?.presence.delivers ?? true, listed[node]?.delivers != true { noteExit(of: old, at: now) }
+            if old?.presence.delivers ?? true, listed[node]?.delivers != true {
+                capComparisons(at: old?.comparison, since: now)
+            }
             accounts[node] = listed[node].map { presence in
                 var account: Account = old ?? Account()
                 account.move(to: presence, isVisit: isVisit, at: now)
@@ -95,28 +83,20 @@ struct Ledger: Sendable {
             }
         }
         for node in replicaIDs { accounts[node]?.isReplica = true }
-        dropCoveredExits()
     }
 
     mutating func note(_ evidence: Evidence, from node: NodeID) {
         if case .comparison(let comparison) = evidence, comparison.until < comparedSince { return }
         accounts[node]?.note(evidence)
-        if case .comparison = evidence { dropCoveredExits() }
     }
 
-    mutating func noteExit(of account: Account?, at now: EngineInstant) {
-        guard exits.count < Self.maxExits else { return exits = [Exit(at: now, account: Account())] }
-        exits.append(Exit(at: now, account: account ?? Account()))
-    }
-
-    private mutating func dropCoveredExits() {
-        guard let latest = exits.last else { return }
-        var covered: EngineInstant =
-            accounts.values.filter(\.presence.delivers).map { $0.comparison?.until ?? .zero }.min() ?? latest.at
-        for exit in exits.reversed() where exit.at > covered {
-            covered = min(covered, exit.account.comparison?.until ?? .zero)
+    /// A former replica may have handed its rows to one that was compared before. So no comparison up to now proves more
+    /// than the last one with that replica. `nil`: there was none, or this node has lost rows.
+    mutating func capComparisons(at last: PeerComparison?, since now: EngineInstant) {
+        for (node, account) in accounts {
+            accounts[node]?.comparison = last.flatMap { account.comparison?.capped(at: $0) }
         }
-        exits.removeAll { $0.at <= covered }
+        comparedSince = now
     }
 
     mutating func giveProof() { proof = .held }
@@ -124,13 +104,7 @@ struct Ledger: Sendable {
     /// This node may lack rows that no earlier evidence could show.
     mutating func voidProof(at now: EngineInstant) {
         (proof, provedSince) = (proof == .pending ? .pending : .lost, now)
-        voidComparisons(at: now)
-    }
-
-    /// This node may have lost rows that earlier comparisons have brought.
-    mutating func voidComparisons(at now: EngineInstant) {
-        for node in accounts.keys { forgetComparison(with: node) }
-        (exits, comparedSince) = ([], now)
+        capComparisons(at: nil, since: now)
     }
 
     mutating func forgetComparison(with node: NodeID) { accounts[node]?.comparison = nil }
@@ -139,8 +113,29 @@ struct Ledger: Sendable {
     mutating func capTimes(epoch: Int64) {
         for (node, account) in accounts {
             guard let last = account.comparison else { continue }
-            accounts[node]?.comparison?.wallMilliseconds = min(
-                last.wallMilliseconds, epoch + last.until.wholeMilliseconds)
+            let latest: Int64 = epoch + last.until.wholeMilliseconds
+            // The age of a comparison from before the start is unknown.
+            if last.wallMilliseconds > latest {
+                accounts[node]?.comparison?.wallMilliseconds = last.until > .zero ? latest : .min
+            }
+        }
+    }
+
+    /// The comparisons that the next process needs. There are none while all replicas run.
+    func saved(under roster: Roster) -> SavedComparisons {
+        guard !absent.isEmpty else { return SavedComparisons() }
+        let leaving: Int64 = least(\.wallMilliseconds) { accounts[$0]?.isReplica == false }
+        var saved = SavedComparisons(under: roster)
+        for node in replicaIDs { saved.add(accounts[node]?.comparison, with: node, upTo: leaving) }
+        return saved.isEmpty ? SavedComparisons() : saved
+    }
+
+    /// Takes over the comparisons of an earlier process.
+    mutating func restore(_ saved: SavedComparisons, under roster: Roster) {
+        for node in replicaIDs {
+            guard let comparison = saved.comparison(with: node, under: roster) else { continue }
+            accounts[node]?.note(.comparison(comparison))
+            accounts[node]?.hasGone = true
         }
     }
 

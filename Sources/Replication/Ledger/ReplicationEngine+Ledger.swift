@@ -4,6 +4,8 @@ internal import Transport
 extension ReplicationEngine {
     /// The least time between two comparisons during one visit.
     private static let visitInterval: Duration = .seconds(3)
+    /// Peers get this long to meet a new replica themselves.
+    private static let rosterPatience: Duration = .seconds(3)
 
     /// Whether the stored roster has every node that this one waits for. A donor tells this at the end of a walk.
     package var rosterNamesAll: Bool {
@@ -23,12 +25,28 @@ extension ReplicationEngine {
         for replica in ledger.absent where !uses(.comparedUntil) { ledger.forgetComparison(with: replica.nodeID) }
     }
 
-    /// The store has a new roster. A replica may have come and gone that only other nodes have met.
-    mutating func noteUnseenExits(in roster: Roster, at now: EngineInstant) {
-        let hasUnseen: Bool = roster.formerIDs.contains {
-            $0 != own.id.origin && !gc.state.roster.isOut($0) && ledger[$0] == nil
+    /// The store has another roster than `old`, which is empty at the start.
+    mutating func noteRoster(after old: Roster, at now: EngineInstant) {
+        let roster: Roster = gc.state.roster
+        // A replica may have come and gone that only other nodes have met.
+        if roster.formerIDs.contains(where: { $0 != own.id.origin && !old.isOut($0) && ledger[$0] == nil }) {
+            ledger.capComparisons(at: nil, since: now)
         }
-        if hasUnseen { ledger.noteExit(of: nil, at: now) }
+        if roster.replicas.contains(where: { !old.knows($0.nodeID) }) { ledger.admittedAt = now }
+        listReplicas(at: now)
+        if old == Roster(), uses(.comparedUntil) { ledger.restore(gc.state.comparisons, under: roster) }
+    }
+
+    /// Whether a walk has to tell this peer of a new replica, which it may never meet. Mostly its heartbeats soon show
+    /// that it knows the same replicas.
+    mutating func mustTellRoster(after heartbeat: ReplicationMessage.Heartbeat, at now: EngineInstant) -> Bool {
+        let node: NodeID = heartbeat.stream.origin
+        guard ledger.isUntold(node), !isLarge, uses(.knownCluster) else { return false }
+        let isKnown: Bool =
+            heartbeat.versionClaim?.replicaSum == table.versions.replicaSum
+            || (heartbeat.witness == membersSum && ledger.absent.isEmpty)
+        if isKnown { ledger.note(.roster(since: now), from: node) }
+        return !isKnown && now - ledger.admittedAt >= Self.rosterPatience
     }
 
     /// Notes what a walk of this node has proved beyond coverage. `isOfPeer`: the node itself has answered, and no other
@@ -41,6 +59,7 @@ extension ReplicationEngine {
             let mayInherit: Bool = outcome.isPeerSynced && outcome.hasPeerRoster
             ledger.note(.receipt(since: walk.began, edits: edits, mayInherit: mayInherit), from: node)
         }
+        if outcome.hasPeerRoster { ledger.note(.roster(since: walk.began), from: node) }
         if outcome.isProof, let step = walk.step { ledger.note(.step(step), from: node) }
         guard isOfPeer, outcome.isComplete, let until = walk.reach(of: outcome) else { return }
         let age: Int64 = now.wholeMilliseconds - until.wholeMilliseconds
@@ -74,7 +93,7 @@ extension ReplicationEngine {
         let provesInTurns: Bool =
             !ledger.isProved && (hasAbsent || peersMissNodes) && missesOnlyReplicas
             && !peers.contains { table.state($0.nodeID).report.isSynced }
-        let unproved: Set<NodeID> = provesInTurns ? Set(ledger.lacking(.wholeRoster)) : []
+        let unproved: Set<NodeID> = provesInTurns ? Set(ledger.lacking(.wholeRoster(mayBeSaved: false))) : []
         // A donor serves few walks at a time. A large cluster that starts as a whole gets by with heartbeats.
         let rank: Int = peers.count { $0.nodeID < own.id.origin }
         let delay: Duration = .seconds(isLarge ? 10 + 2 * rank : rank / 6)

@@ -75,14 +75,11 @@ class Client:
 
 
 class Clients:
-    """Three clients of todos, and two of records if the cluster has those. They write during each `with` statement."""
+    """Three clients of todos, two of records, and `tally`. They write during each `with` statement."""
 
-    def __init__(self, nodes: list[Node], has_records: bool, tally: TallyClient | None = None) -> None:
+    def __init__(self, nodes: list[Node], tally: TallyClient) -> None:
         self.clients: list[Client | RecordClient | TallyClient] = [Client(f"client{number}", nodes) for number in range(3)]
-        if has_records:
-            self.clients += [RecordClient(f"writer{number}", nodes) for number in range(2)]
-        if tally:
-            self.clients.append(tally)
+        self.clients += [*(RecordClient(f"writer{number}", nodes) for number in range(2)), tally]
         self.kinds = {kind for client in self.clients for kind in client.KINDS}
         self.is_resting = threading.Event()
         self.pool = concurrent.futures.ThreadPoolExecutor(len(self.clients))

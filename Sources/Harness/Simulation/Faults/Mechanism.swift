@@ -156,9 +156,9 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case sweepProof
     /// A sweep goes by the time that most clocks agree on.
     case sweepClock
-    /// A comparison counts after its peer has gone, and any node that has met all others sweeps.
+    /// A comparison counts after its peer has gone and after a restart, and any node that has met all others sweeps.
     case comparedUntil
-    /// A node that may not know all replicas confirms no majority, and evicts nobody.
+    /// A node that may not know all replicas confirms no majority, and evicts nobody. Its peers tell it of new ones.
     case knownCluster
     /// A node with a part of a donor's rows stays closed.
     case wholeLoad

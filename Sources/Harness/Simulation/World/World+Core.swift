@@ -114,7 +114,7 @@ extension World {
         case .merge(let token, let rows): commit(.merge(token, rows, from: trusted(.unknown, by: node)), on: index)
         case .rebuild(let request): rebuild(request, on: index)
         case .collect(let request):
-            if case .amend(let roster, _?, _) = request { checkAmendment(roster, by: node) }
+            if case .amend(let roster, _?, _, _) = request { checkAmendment(roster, by: node) }
             commit(.collect(mutated(request), for: nil), on: index)
         case .eviction(let answer):
             if case .success(let roster) = answer { commit(.collect(.amend(roster), for: nil), on: index) }
