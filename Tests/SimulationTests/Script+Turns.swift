@@ -117,6 +117,16 @@ extension Script {
             for shop in [1, 2, 1] { world.visit(shop) }
             return world.isSynced(0)
         },
+        Script(.comparedUntil, nodes: 3, "a replaced disk is awaited no more after the office's next start") { world in
+            world.found(0..<3)
+            for index in 0..<3 { world.kill(index) }
+            world.discardDatabase(of: 2, for: nil)
+            for _ in 0..<2 {
+                world.restartOfficeAlone()
+                for shop in [1, 2] { world.visit(shop) }
+            }
+            return world.isSynced(0)
+        },
         Script(.comparedUntil, nodes: 3, "the middle of a chain sweeps, although it has the highest id") { world in
             world.leaseRecord()
             let ends: [Int] = world.nodes.sorted { $0.nodeID < $1.nodeID }.map(\.index)

@@ -37,8 +37,8 @@ struct RosterKeeper: Sendable {
     /// The members that are peers.
     func running(_ table: PeerTable) -> [Roster.Replica] { members.filter { table.has($0.nodeID) } }
 
-    /// What the store should note, at most once a second; `nil`: nothing. Only a synced node renames, or evicts a replaced
-    /// replica. `hasCompared`: the node knows its cluster, and the data of all peers is here.
+    /// What the store should note, at most once a second; `nil`: nothing. Only a synced node renames.
+    /// `hasCompared`: the node knows its cluster, and the data of all peers is here.
     mutating func amendment(
         of state: GCState, _ table: PeerTable, isSynced: Bool, hasCompared: Bool, versions: SeenVersions,
         comparisons: SavedComparisons, wallMilliseconds: Int64, at now: EngineInstant
@@ -69,7 +69,7 @@ struct RosterKeeper: Sendable {
             let wall = HybridTime(milliseconds: wallMilliseconds)
             let since = min(state.absences[replica.nodeID] ?? wall, wall)
             let absence = Duration.milliseconds(wall.milliseconds - since.milliseconds)
-            if isSynced, isRunning(replica.name, table) {
+            if isSynced || hasCompared, isRunning(replica.name, table) {
                 roster.retire(replica.nodeID)
             } else if mayExpire, isExpired(replica.nodeID, after: absence, at: now) {
                 roster.evict(replica.nodeID)

@@ -4,7 +4,7 @@ internal import Transport
 struct Account: Sendable {
     enum Presence: Sendable {
         case peer, absent
-        /// Another database has run under its name. A synced node takes it out of the roster.
+        /// Another database has run under its name. It soon goes out of the roster.
         case replaced
         /// It cannot replicate with this node, or is known only from a file of release 0.1.0.
         case excluded

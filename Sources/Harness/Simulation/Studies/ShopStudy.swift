@@ -43,7 +43,7 @@ package final class ShopStudy {
     private var backup: (shop: Int, file: any NodeDatabase)?
     /// The node ids that have gone with a disk.
     private var formerIDs: Set<NodeID> = []
-    /// A shop has started without a link today. The office is not synced without a word from each.
+    /// A shop has started without a link today, or with another disk. The office may need a further day to be synced.
     private var hasMissedShop: Bool = false
 
     private var day: Int { clients.day }
@@ -203,7 +203,9 @@ package final class ShopStudy {
 
     private func open(_ shop: Int) {
         let link: Link = chooseLink(of: shop)
-        if link != .up, day >= sites[shop].returnDay { hasMissedShop = true }
+        if link != .up && day >= sites[shop].returnDay || sites[shop].isEmpty || sites[shop].isOutdated {
+            hasMissedShop = true
+        }
         if link != .up { setLink(of: shop, isUp: false) }
         if link == .downAtFirst { after(.seconds(3)) { $0.setLink(of: shop, isUp: true) } }
         start(shop)
