@@ -136,7 +136,7 @@ struct GuestTests {
         donor.collectAll()
         var slow = MemoryReplica(nodeID: NodeID(3))
         _ = try WalkPair.run(&slow, &donor)
-        _ = slow.restart(reading(0), forgetsBound: true)
+        _ = slow.restart(reading(0), shareWriter: 1, forgetsBound: true)
         _ = slow.create("deleted", text: "again", at: reading(0))
         _ = slow.merge([tombstone], at: now)
         #expect(slow.visible("deleted") != nil)

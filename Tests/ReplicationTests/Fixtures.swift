@@ -35,7 +35,7 @@ func readyEngine(node: UInt64 = 1, peers: [UInt64] = [2]) -> TestedEngine {
 
 /// A heartbeat of a node with one row; with the root 0, of a node without a row.
 func heartbeat(
-    from node: UInt64, start: UInt64 = 1, head: UInt64, root: UInt128, isReady: Bool = true, witness: UInt64? = nil
+    from node: UInt64, start: UInt64 = 1, head: UInt64, root: UInt128, isReady: Bool = true, witness: UInt32? = nil
 ) -> Arrival {
     let message = ReplicationMessage.encode(
         .init(
