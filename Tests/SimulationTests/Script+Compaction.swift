@@ -1,4 +1,3 @@
-import ACSCluster
 import ACSReplication
 @testable import ACSSimulation
 import Transport
@@ -83,11 +82,11 @@ extension Script {
 extension World {
     fileprivate func record(on index: Int) -> UserRecord? { nodes[index].replica.rows["things/one"]?.record }
 
-    /// Starts the node anew, and adds to the counter once the node is synced.
+    /// Starts the node anew, and adds to the counter once the node serves.
     fileprivate func sell(afterStartOf index: Int) {
         kill(index)
         start(index)
-        require("a synced node") { $0.nodes[index].process?.withCore { $0.replication.isSynced } == true }
+        require("an open node") { $0.isServing(index) }
         write(.update(text: "y", completed: nil), key: "things/one", on: index)
         run(seconds: 1)
     }
