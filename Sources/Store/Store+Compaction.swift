@@ -7,6 +7,9 @@ extension Store {
         guard recordVersion >= ReplicationMessage.livesVersion else { return true }
         guard try await chore({ $0.state.admitsDeltasVersion($0.context) }) else { return false }
         var pass = RecordTable.SizePass(sizes: [:])
+        for layout in try await chore({ $0.state.tables.declared }) where !layout.sets.isEmpty {
+            pass.recordBytes[layout.name] = layout.recordBytes
+        }
         while !pass.isDone, !Task.isCancelled {
             let began: ContinuousClock.Instant = .now
             pass = try await readers.read(.walk) { [pass] (reader) throws(StoreError) in
@@ -15,7 +18,7 @@ extension Store {
             for key in pass.crowded {
                 try await write { (transaction) throws(StoreError) in
                     let record: UserRecord? = try transaction.row(key)?.encoded.record
-                    transaction.context.compactions.note(record, for: key, transaction.sweepCompaction)
+                    transaction.noteForSweep(record, for: key)
                 }
             }
             if !pass.isDone { try? await Pace.rest(since: began) }

@@ -25,7 +25,7 @@ package struct StoreConfiguration: Sendable {
     /// A version of replication that all replicas speak. Records get the form of version 5 only once this or the file
     /// has it. Must return at once.
     package var commonVersion: @Sendable () -> UInt8 = { ReplicationMessage.versions.upperBound }
-    /// When a sweep compacts a record. Must return at once.
+    /// When a record is full, and when a sweep compacts it. Must return at once.
     package var compaction: @Sendable () -> Compaction = { .standard }
     /// The file has all writes that any replica made up to this wall time; 0: that is not known. Must return at once.
     package var caughtUpTo: @Sendable () -> Int64 = { 0 }

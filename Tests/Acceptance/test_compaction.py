@@ -68,6 +68,17 @@ def test_a_single_node_compacts_unnoticed(tmp_path: pathlib.Path, stands_alone: 
         assert node.ask("GET", SHOP)["guests"] == names
 
 
+def test_a_set_near_its_record_size_does_not_wait_for_the_retention() -> None:
+    shops = {"fields": {"guests": "set"}, "limits": {"record_size": "4KiB"}}
+    with cluster(2, {"collections": {"shops": shops}}) as nodes:
+        edit(nodes[0], "$add", ["ann"])
+        await_settled(nodes)
+        pass_through(nodes[0], 300, 300)
+        await_equal(nodes)
+        eventually("the set is compacted", lambda: all(stored_bytes(node) < 1_000 for node in nodes))
+        assert [node.ask("GET", SHOP)["guests"] for node in nodes] == [["ann"], ["ann"]]
+
+
 @pytest.mark.exhaustive
 def test_twenty_thousand_elements_pass_through_a_set() -> None:
     with cluster(2, DECLARATIONS) as nodes, concurrent.futures.ThreadPoolExecutor() as pool:

@@ -13,6 +13,13 @@ struct CompactionTests {
         return writer
     }
 
+    /// A writer of version 4 in a collection without history.
+    private static func unmarked(_ node: Int, at time: Int64) -> Writer {
+        var writer = Writer(node, at: time)
+        writer.terms.keepsHistory = false
+        return writer
+    }
+
     /// Three nodes write, restart, merge old versions and compact. Each version has a twin that was never compacted.
     private func history(seed: UInt64) throws -> [(real: UserRecord, twin: UserRecord)] {
         var generator = SeededGenerator(seed: seed)
@@ -114,6 +121,20 @@ struct CompactionTests {
         #expect(compacted.merged(with: away).merged(with: removed).tags == StringSet(["a", "b"]))
     }
 
+    @Test("the cut of a snapshot cannot tell an addition that it has forgotten from one that was removed")
+    func forgottenAddition() throws {
+        let start: UserRecord = try Self.writer(1, at: 1).create()
+        let added: UserRecord = try Self.writer(1, at: 2).write(.edit(adding: ["a"]), to: start)
+        let removed: UserRecord = try Self.writer(1, at: 3).write(.edit(removing: ["a"]), to: added)
+        let versions: [UserRecord] = try [start, removed].map { (before: UserRecord) in
+            var record: UserRecord = try Self.writer(1, at: 4).write(.edit(removing: ["b"]), to: before)
+            record = try Self.writer(1, at: 5).write(.edit(adding: ["c"]), to: record)
+            return try #require(record.compacted(upTo: Self.always, .eager))
+        }
+        #expect(versions[0].entries == versions[1].entries)
+        #expect(versions.map { $0.merged(with: added).tags } == [StringSet(["c"]), StringSet(["c"])])
+    }
+
     @Test("a removal of version 4 keeps its element out, and a copy in doubt is rescued")
     func oldForm() throws {
         let stale: UserRecord = try Writer(1, at: 1).create(.tags(["a"]))
@@ -124,6 +145,23 @@ struct CompactionTests {
         #expect(stale.mayLoseElement(in: merged) && !removed.mayLoseElement(in: merged))
         let other: UserRecord = try Writer(1, at: 5).write(.edit(removing: ["x", "y"]), to: stale)
         #expect(try #require(other.compacted(upTo: Self.always, .eager)).merged(with: removed).tags == StringSet())
+    }
+
+    @Test("a new disk's addition cannot be told from one of version 4, so the cut for all nodes has to stay")
+    func additionWithoutSeen() throws {
+        let start: UserRecord = try Self.unmarked(1, at: 1).create()
+        // Node 1 is either a new disk that has met nobody, or of release 0.5.0 and has replaced an addition of node 2.
+        let replaced: UserRecord = try Self.unmarked(2, at: 2).write(.edit(adding: ["ben"]), to: start)
+        let versions: [UserRecord] = try [start, replaced].map {
+            try Self.unmarked(1, at: 3).write(.edit(adding: ["ben"]), to: $0)
+        }
+        #expect(versions[0] == versions[1])
+        let removed: UserRecord = try Self.writer(3, at: 4).write(.edit(removing: ["ben"]), to: versions[0])
+        let later: UserRecord = try Self.writer(3, at: 5).write(.edit(adding: ["eve"]), to: removed)
+        let compacted: UserRecord = try #require(later.compacted(upTo: Self.always, .eager))
+        let evicted: UserRecord = try Self.writer(4, at: 2).write(.edit(adding: ["ann"]), to: start)
+        #expect(compacted.merged(with: replaced).tags == StringSet(["eve"]), "no removed element returns")
+        #expect(evicted.mayLoseElement(in: compacted.merged(with: evicted)), "the price: ann is only rescued")
     }
 
     @Test(
@@ -144,16 +182,16 @@ struct CompactionTests {
     func queue() throws {
         let record: UserRecord = try Self.writer(1, at: 5).create(.edit(removing: ["a", "b"]))
         var queue = CompactionQueue()
-        queue.note(record, for: record.key, .eager)
         let later: UserRecord = try Self.writer(1, at: 7).write(.add(1), to: record)
-        queue.note(later, for: record.key, .eager)
+        queue.note([record, later].map { CompactionQueue.Place(of: $0, for: record.key, .eager) })
         let other: UserRecord = try Self.writer(1, at: 7).create(.edit(removing: ["a", "b"]))
-        for number in 0..<CompactionQueue.maxCount {
-            queue.note(other, for: RowKey(.record, ByteString("a/\(number)")), .eager)
-        }
+        queue.note(
+            (0..<CompactionQueue.maxCount).map {
+                CompactionQueue.Place(of: other, for: RowKey(.record, ByteString("a/\($0)")), .eager)
+            })
         #expect(queue.due(upTo: 5) == [record.key] && queue.due(upTo: 7).count == CompactionQueue.maxCount)
-        let compacted: UserRecord? = queue.compact(later, for: record.key, upTo: 5, .eager)
-        queue.settle()
+        let (place, compacted) = CompactionQueue.sweep(later, for: record.key, upTo: 5, .eager)
+        queue.note([place])
         #expect(compacted?.entryCount == 2 && queue.earliest == 7)
     }
 }

@@ -20,7 +20,9 @@ struct RecordTests {
         return try? RowCodec.decode(from: &reader)
     }
 
-    @Test("merging is commutative, associative and idempotent, also beyond the limit of fields", arguments: [4, 900])
+    @Test(
+        "merging is commutative, associative and idempotent, also with more fields than travel together",
+        arguments: [4, 900])
     func laws(nameCount: Int) {
         var random = RandomRecords(seed: 1)
         random.names = (0..<nameCount).map { "f\($0)" }
@@ -31,7 +33,7 @@ struct RecordTests {
             #expect(ab == b.merged(with: a) && ab.merged(with: a) == ab && a.merged(with: a) == a)
             #expect(ab.merged(with: c) == a.merged(with: b.merged(with: c)))
             #expect(decode(RowCodec.encode(ab))?.record == ab)
-            if ab.fields.count == UserRecord.maxFieldCount { fullCount += 1 }
+            if ab.fields.count > UserRecord.maxFieldCount { fullCount += 1 }
         }
         #expect((fullCount > 0) == (nameCount > UserRecord.maxFieldCount))
     }

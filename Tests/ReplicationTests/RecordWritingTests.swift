@@ -74,31 +74,6 @@ struct RecordWritingTests {
         #expect(try Writer(1, at: 5).write(.add(end), to: reset).stock == end)
     }
 
-    @Test("a full record takes no new element or share, but removals, assignments and its known shares")
-    func tooManyEntries() throws {
-        let elements = (1..<UserRecord.maxWrittenEntryCount).map { "\($0)" }
-        let full = try Writer(1, at: 2).write(.edit(adding: elements), to: Writer(1, at: 1).create(.add(1)))
-        #expect(rejection(.edit(adding: ["new"]), to: full) == .tooManyEntries)
-        #expect(rejection(.add(1), to: full, on: 2) == .tooManyEntries)
-        for changes in [FieldChanges.edit(removing: ["1"]), .stock(0), .add(1)] {
-            #expect(rejection(changes, to: full) == nil)
-        }
-    }
-
-    @Test("removals stop before a merge would drop entries")
-    func tooManyRemovals() throws {
-        let limit = 3 * UserRecord.maxWrittenEntryCount
-        let elements = (0..<limit).map { String($0, radix: 36) }
-        // A base has no entries, and each of the two fits into a value.
-        let other = ArraySlice("other".utf8)
-        let (first, second) = (StringSet(Array(elements[..<6_000])), StringSet(Array(elements[6_000...])))
-        let start = try Writer(1, at: 1).create(FieldChanges([(Product.tags, first.value), (other, second.value)]))
-        var clearing = FieldChanges([(Product.tags, .null), (other, .null)])
-        clearing.sets = [Product.tags, other]
-        #expect(try Writer(1, at: 2).write(clearing, to: start).entries.count == limit)
-        #expect(try rejection(clearing, to: Writer(1, at: 2).write(.add(1), to: start)) == .tooManyEntries)
-    }
-
     @Test("a set that a merge has made too large is shown whole, and can only shrink")
     func tooLarge() throws {
         let elements = (100..<180).map { "\($0)" + String(repeating: "x", count: 1_000) }

@@ -18,7 +18,7 @@ extension Script {
                 world.run(seconds: 15)
                 world.evict(world.nodes[2].nodeID, on: 0)
                 world.edit("stale", isAdded: false, on: 1)
-                for number in 0..<UserRecord.crowdedEntryCount {
+                for number in 0..<RecordLimits.standard.crowdedCount {
                     world.edit("\(number)", isAdded: false, on: number % 2)
                 }
                 guard world.reach(within: .seconds(30), { $0.record(on: 1)?.entryCount ?? .max < 200 }) else {

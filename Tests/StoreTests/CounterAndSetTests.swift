@@ -141,7 +141,7 @@ struct CounterAndSetTests {
     func crowdedOldSet() async throws {
         let shop = try Shop(Shop.mergingLayout())
         var write: RecordWrite = product(.create, "tea")
-        let removed = StringSet((0..<UserRecord.crowdedEntryCount).map { "\($0)" })
+        let removed = StringSet((0..<RecordLimits.standard.crowdedCount).map { "\($0)" })
         write.changes.operations = [(ArraySlice("tags".utf8), .edit(adding: StringSet(), removing: removed))]
         _ = try await shop.store.write([write])
         #expect(try await !shop.store.findCrowdedRecords())

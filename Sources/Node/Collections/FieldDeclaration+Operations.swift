@@ -56,13 +56,13 @@ extension RecordRules {
         case .awaitsReplicas(let names):
             NodeError(
                 .full,
-                "\(name) is full: a record's counters and sets may have \(UserRecord.maxWrittenEntryCount) entries, "
+                "\(name) is full: a record's counters and sets may have \(RecordLimits.standard.entryCount) entries, "
                     + "and old ones go only once every replica was reached; start or evict "
                     + names.prefix(10).joined(separator: ", "))
         case .tooManyEntries:
             NodeError(
                 .full,
-                "\(name) is full: a record's counters and sets may have \(UserRecord.maxWrittenEntryCount) entries, "
+                "\(name) is full: a record's counters and sets may have \(RecordLimits.standard.entryCount) entries, "
                     + "removed elements included; write fewer at once, or drop old entries with 'auto-cluster-sync compact'"
             )
         }

@@ -51,6 +51,7 @@ extension CollectionDeclaration {
         (readers, writers, verbWriters) = (other.readers, other.writers, other.verbWriters)
         (owner, team) = (owner ?? layout.fields.first { $0 == other.owner }, team ?? other.team)
         (layout.owner, layout.team, limits) = (owner?.storedName, team?.column.storedName, limits ?? other.limits)
+        layout.recordBytes = limits?.recordBytes
         if key.isEmpty { key = other.key }
         guard let lacking = (key + [team?.column].compactMap(\.self)).first(where: { !layout.fields.contains($0) })
         else { return try checkKey() }

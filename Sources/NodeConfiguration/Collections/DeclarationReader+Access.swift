@@ -19,7 +19,9 @@ extension DeclarationReader {
                 guard let (field, claim) = team(entry), let column = stringColumn(field, among: fields) else { break }
                 declaration.team = CollectionDeclaration.Team(column: column, claim: claim)
             case "key": declaration.key = key(entry, among: fields)
-            case "limits": declaration.limits = limits(entry, hasOwner: parts.contains { $0.name == "owner" })
+            case "limits":
+                declaration.limits = limits(entry, hasOwner: parts.contains { $0.name == "owner" })
+                declaration.layout.recordBytes = declaration.limits?.recordBytes
             default: break
             }
         }

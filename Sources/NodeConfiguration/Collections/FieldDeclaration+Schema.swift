@@ -30,15 +30,15 @@ extension FieldDeclaration {
         }
     }
 
-    /// The elements of a set. No record takes more than `UserRecord.maxEntryCount` in one operation.
+    /// The elements of a set. No record takes more than `RecordLimits.maxListCount` in one operation.
     package static let elements: Schema = .array(
         of: .string().checked {
             guard case .string(let text) = $0, text.utf8.count > StringSet.maxElementBytes else { return nil }
             return "expected at most \(StringSet.maxElementBytes) bytes"
         }
     ).checked { value in
-        guard case .array(let all) = value, all.count > UserRecord.maxEntryCount else { return nil }
-        return "expected at most \(UserRecord.maxEntryCount) elements"
+        guard case .array(let all) = value, all.count > RecordLimits.maxListCount else { return nil }
+        return "expected at most \(RecordLimits.maxListCount) elements"
     }
 
     /// The values that the rules allow an integer or a counter.

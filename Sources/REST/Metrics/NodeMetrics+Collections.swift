@@ -12,7 +12,7 @@ extension NodeMetrics {
         { $0.figures.size?.crowdedCount },
         perCollection(
             "acs_collection_most_entries",
-            "Entries of the most crowded record; 0 if none is crowded. At 4,096 a write that needs another one gets 409."
+            "Entries of the most crowded record; 0 if none is crowded. At 4,096 a new element of a set gets 409."
         ) { $0.figures.size?.mostEntryCount },
         perCollection(
             "acs_collection_measurement_age_seconds",

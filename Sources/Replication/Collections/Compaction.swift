@@ -18,6 +18,8 @@ package struct Compaction: Hashable, Sendable {
     package var waitsForEvicted: Bool = true
     /// Whether they do so now.
     var isWaiting: Bool = false
+    /// They tell which records are crowded.
+    package var limits: RecordLimits = .standard
 
     /// The rule of a node with this roster.
     package func applied(to roster: Roster) -> Compaction {

@@ -44,9 +44,7 @@ struct DroppedEntries {
     /// Notes apply first, so a dropped entry replaces no other one.
     static func reduce(_ entries: consuming [Field], fields: [Field], since: Stamp) -> [Field] {
         let all: [Field] = entries
-        guard all.contains(where: { $0.isNote }) else {
-            return Field.reduced(all, since: since, maxNameCount: UserRecord.maxEntryCount)
-        }
+        guard all.contains(where: { $0.isNote }) else { return Field.reduced(all, since: since) }
         let notes: [Field] = joined(all.filter { $0.isNote && $0.life >= since })
         let dropped = DroppedEntries(notes)
         var summedLives: [ArraySlice<UInt8>: Set<Stamp>] = [:]
@@ -62,8 +60,7 @@ struct DroppedEntries {
                 && fields.all(named: entry.fieldName).contains { $0.outdates(entry) }
         }
         let kept: [Field] = all.filter { !$0.isNote && !dropped.contains($0) && !isOutdatedOffset($0) }
-        return Field.reduced(kept, since: since, maxNameCount: UserRecord.maxEntryCount)
-            + notes.filter { !dropped.contains($0) }
+        return Field.reduced(kept, since: since) + notes.filter { !dropped.contains($0) }
     }
 
     /// One note for each name and life: the latest. Of two cuts, it drops what either of them drops.
@@ -82,8 +79,7 @@ struct DroppedEntries {
             }
             kept[kept.count - 1] = Field(name: note.name, value: value, stamp: note.stamp, life: note.life)
         }
-        guard kept.count > UserRecord.maxEntryCount else { return kept }
-        return kept.sorted { $0.life < $1.life }.suffix(UserRecord.maxEntryCount).sorted { $0.precedes($1) }
+        return kept
     }
 }
 

@@ -50,7 +50,7 @@ struct EntryNote: Hashable {
         let size: Int = value.bytes.count
         return switch kind {
         case .sum: node != nil && value.type == .integer && size <= 8
-        case .cut: value.tag == 0 && size.isMultiple(of: 16) && size <= 16 * UserRecord.maxEntryCount
+        case .cut: value.tag == 0 && size.isMultiple(of: 16) && size <= 16 * RecordLimits.maxListCount
         case .seen: value == .null
         }
     }

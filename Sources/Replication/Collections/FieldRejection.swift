@@ -4,11 +4,11 @@ package struct FieldRejection: Error, Hashable, Sendable {
     package enum Cause: Hashable, Sendable {
         case below(Int64)
         case above(Int64)
-        /// The record has `UserRecord.maxWrittenEntryCount` entries.
+        /// The record has `RecordLimits.entryCount` entries.
         case tooManyEntries
         /// The same, and a compaction waits for the replicas with these names.
         case awaitsReplicas([String])
-        /// The set would be larger than `FieldValue.maxBytes`.
+        /// The set would be larger than `RecordLimits.setBytes`.
         case tooLarge
         /// A new record needs a value.
         case missing

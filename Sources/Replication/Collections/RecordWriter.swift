@@ -178,16 +178,17 @@ extension RecordWriter {
         if let name = write.lacking { return (.rejected(FieldRejection(name, .missing)), nil) }
         var (changes, time): (FieldChanges, Int64?) = (write.changes, write.createdAtMilliseconds)
         if write.action == .compact, let old { (changes, time) = (FieldChanges(old.values), old.createdAtMilliseconds) }
+        var terms: WriteTerms = terms(for: write.key)
         if write.action == .compact || write.action == .restore {
             // A set is smaller as one value, if it fits into one.
             changes.sets = changes.values.filter { $0.value.bytes.count > FieldValue.maxBytes }.map(\.name)
-            changes.isRestoring = true
+            // A merge may have grown it beyond the limits of a write.
+            terms.limits = terms.limits.lifted(to: terms.limits.mergedCount)
         }
         changes.values = expiring(changes.values, by: write)
         if write.pinsExpiry || write.action == .compact && old?.isExpiryPinned == true {
             changes.values.append((UserRecord.expiryPinName, .null))
         }
-        let terms: WriteTerms = terms(for: write.key)
         let (shown, stamp): (Int64, Stamp) = try creation(after: old?.timeBeforeCreate, atMilliseconds: time)
         var empty = UserRecord(
             creating: write.key, atMilliseconds: shown, defaults: write.defaults, over: old, at: stamp, terms)
@@ -232,9 +233,15 @@ extension RecordWriter {
 }
 
 extension RecordWrite {
+    /// An increment is free, so a full set does not stop the counter beside it. A counter never has over 8 bytes.
     fileprivate func sizeRejection(from old: UserRecord?, to new: UserRecord) -> FieldRejection? {
-        guard let most = maxContentBytes, case let size = new.contentBytes else { return nil }
-        return size > most && size > old?.contentBytes ?? 0 ? FieldRejection([], .recordTooLarge(most)) : nil
+        guard let most = maxContentBytes, case let size = new.contentBytes, size > most else { return nil }
+        var allowed: Int = old?.contentBytes ?? 0
+        for case (let name, .add) in changes.operations {
+            guard let before = old?[name] else { break }
+            allowed += max(0, new[name].bytes.count - before.bytes.count + (before == .null ? name.count : 0))
+        }
+        return size > allowed ? FieldRejection([], .recordTooLarge(most)) : nil
     }
 }
 

@@ -2,14 +2,6 @@ internal import Transport
 
 /// Drops the entries that no longer count, and leaves notes that keep stale copies of them out. See DESIGN.md, "Compaction".
 extension UserRecord {
-    /// A record with so many entries is crowded.
-    package static let crowdedEntryCount: Int = maxWrittenEntryCount / 4
-
-    var isCrowded: Bool { entryCount >= Self.crowdedEntryCount }
-
-    /// Whether a sweep looks at the record. Its first note changes its `ETag`, so that mostly comes with a client's write.
-    package var isCompactedBySweep: Bool { (hasNotes || isCrowded) && !isDeleted }
-
     /// Whether the record has the form of version 5.
     package var hasNotes: Bool { entries.last?.isNote == true }
 
@@ -33,9 +25,6 @@ extension UserRecord {
         guard hasNotes, latestStamp == old.latestStamp else { return false }
         return Set(old.entries).isSuperset(of: entries.filter { !$0.dropsEntries }) && lastingBytes == old.lastingBytes
     }
-
-    /// Whether a compaction has taken this entry into account, and has dropped it.
-    package func hasDropped(_ entry: Field) -> Bool { DroppedEntries(notes).contains(entry) }
 
     /// Whether `merged` drops an element of this version that its compaction may not have seen.
     func mayLoseElement(in merged: UserRecord) -> Bool {
@@ -90,15 +79,17 @@ extension UserRecord {
 
     /// The wall time that a sweep has to reach before a compaction pays; `nil`: it does not pay.
     func compactionTime(_ compaction: Compaction) -> Int64? {
-        guard isCompactedBySweep else { return nil }
+        // The first note changes the record's `ETag`, so it mostly comes with a client's write.
+        guard !isDeleted, hasNotes || isCrowded(under: compaction.limits) else { return nil }
         var times: [Int64] = []
         if let least = compaction.minShareCount {
             times += closedShares.map { $0.at.milliseconds }.sorted().dropFirst(least - 1).prefix(1)
         }
-        if var least = minElementCount(compaction), entries.count > least {
+        let isShort: Bool = isShortOfRoom(under: compaction.limits)
+        if var least = minElementCount(compaction).map({ isShort ? 1 : $0 }), entries.count > least {
             let needless: [Field] = needlessElements(upTo: latestStamp.time)
             // A cut lists the elements that stay, so a third of all has to go, unless the record is nearly full.
-            if entryCount < 3 * Self.crowdedEntryCount {
+            if !isShort, entryCount < 3 * compaction.limits.crowdedCount {
                 least = max(least, (entries.count { $0.isElement } - needless.count) / 2)
             }
             let age: Int64 = retainedMilliseconds(compaction)
@@ -108,11 +99,12 @@ extension UserRecord {
     }
 
     private func minElementCount(_ compaction: Compaction) -> Int? {
-        compaction.isWaiting && !isCrowded ? nil : compaction.minElementCount
+        compaction.isWaiting && !isCrowded(under: compaction.limits) ? nil : compaction.minElementCount
     }
 
     private func retainedMilliseconds(_ compaction: Compaction) -> Int64 {
-        isCrowded ? 0 : Int64(min(compaction.retention / Duration.milliseconds(1), Double(Stamp.maxMilliseconds)))
+        isCrowded(under: compaction.limits)
+            ? 0 : Int64(min(compaction.retention / Duration.milliseconds(1), Double(Stamp.maxMilliseconds)))
     }
 
     /// The record without its needless entries up to `time`; `nil`: it has none. It must have all that any replica has

@@ -21,9 +21,6 @@ extension UserRecord {
         }
     }
 
-    /// A write adds no share or element to a record with this many entries.
-    package static let maxWrittenEntryCount: Int = 4_096
-
     /// What a share adds to the base. Totals wrap around, so only this difference has to fit into 64 bits.
     func contribution(of share: Field, base: Field?) -> Int64 {
         guard let base, !entries.shown(.offset, of: base.name).isEmpty else { return share.value.count }

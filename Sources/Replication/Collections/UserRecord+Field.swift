@@ -24,48 +24,34 @@ extension UserRecord {
                 ? value.precedes(other.value) : (life, stamp) < (other.life, other.stamp)
         }
 
-        /// The order in which registers go from a full record. Ended lives come first in it, so it does not matter
-        /// whether a delete arrives before or after the record has overflowed.
-        private func yields(to other: Self) -> Bool {
-            (life, stamp) == (other.life, other.stamp)
-                ? name.order(to: other.name) < 0 : (life, stamp) < (other.life, other.stamp)
-        }
-
         /// The registers that a record keeps, ascending by name and life.
         ///
         /// A register goes if its life has ended, or if another one of its name is as late in both life and stamp. So a
         /// name has several only after concurrent creates. The first of them has the latest stamp, and is shown. The
         /// others stay, since a delete may yet end the first one's life.
-        static func reduced(_ all: consuming [Self], since: Stamp, maxNameCount: Int) -> [Self] {
+        static func reduced(_ all: consuming [Self], since: Stamp) -> [Self] {
             var kept: [Self] = all
-            guard !isReduced(kept, since: since, maxNameCount: maxNameCount) else { return kept }
+            guard !isReduced(kept, since: since) else { return kept }
             if kept.indices.dropFirst().contains(where: { kept[$0].precedes(kept[$0 - 1]) }) {
                 kept.sort { $0.precedes($1) }
             }
             // The registers that stay move to the front, before `end`.
-            var (end, nameCount): (Int, Int) = (0, 0)
+            var end: Int = 0
             for index in kept.indices where kept[index].life >= since {
                 var repeatsName: Bool { end > 0 && kept[end - 1].name.order(to: kept[index].name) == 0 }
-                if repeatsName {
-                    while repeatsName, kept[end - 1].stamp <= kept[index].stamp { end -= 1 }
-                } else {
-                    nameCount += 1
-                }
+                while repeatsName, kept[end - 1].stamp <= kept[index].stamp { end -= 1 }
                 kept.swapAt(end, index)
                 end += 1
             }
             kept.removeLast(kept.count - end)
-            guard nameCount >= maxNameCount else { return kept }
-            let least: Self = kept.reversed().shown.sorted { $1.yields(to: $0) }[maxNameCount - 1]
-            return kept.filter { !$0.yields(to: least) }
+            return kept
         }
 
         /// Whether `reduced` has nothing to do, for the usual case of one register a name.
-        private static func isReduced(_ all: [Self], since: Stamp, maxNameCount: Int) -> Bool {
-            all.count <= maxNameCount
-                && all.indices.allSatisfy {
-                    all[$0].life >= since && ($0 == 0 || all[$0 - 1].name.order(to: all[$0].name) < 0)
-                }
+        private static func isReduced(_ all: [Self], since: Stamp) -> Bool {
+            all.indices.allSatisfy {
+                all[$0].life >= since && ($0 == 0 || all[$0 - 1].name.order(to: all[$0].name) < 0)
+            }
         }
     }
 }

@@ -10,15 +10,18 @@ package struct WriteTerms: Sendable {
     package var keepsHistory: Bool
     /// `off` until every replica can carry notes.
     package var compaction: Compaction
+    /// What the write has to keep to.
+    package var limits: RecordLimits
 
     /// See the properties.
     package init(
         writer: UInt64, collectedUpTo: HybridTime = .zero, keepsHistory: Bool = false,
-        compaction: Compaction = .off
+        compaction: Compaction = .off, limits: RecordLimits = .standard
     ) {
         self.writer = writer
         (self.collectedUpTo, self.keepsHistory) = (collectedUpTo, keepsHistory)
         self.compaction = compaction
+        self.limits = limits
     }
 }
 
@@ -37,8 +40,6 @@ package struct FieldChanges: Sendable {
     package var operations: [(name: ArraySlice<UInt8>, operation: Operation)] = []
     /// The fields that are sets. A value for one of them writes its difference from what the record shows.
     package var sets: [ArraySlice<UInt8>] = []
-    /// The values are those of an earlier version, whose sets a merge may have grown beyond the limits of a write.
-    var isRestoring: Bool = false
 
     /// Plain values.
     package init(_ values: [RecordWrite.Value] = []) { self.values = values }
@@ -82,9 +83,9 @@ extension UserRecord {
         {
             // `checkRoom` would reject these too, but only after all entries were made and sorted.
             let cannotFit: Bool =
-                adding.count > max(Self.maxWrittenEntryCount, entries.count)
-                || new.count + removing.count > Self.maxEntryCount
-            if cannotFit, !changes.isRestoring { throw FieldRejection(name, .tooManyEntries) }
+                adding.count > max(terms.limits.entryCount, entries.count)
+                || new.count + removing.count - entries.count > max(terms.limits.entryCount, RecordLimits.maxListCount)
+            if cannotFit { throw FieldRejection(name, .tooManyEntries) }
             for element in adding.union(removing) {
                 let value: FieldValue = removing.contains(element) ? .null : FieldValue(.boolean(true))
                 new.append(Field(name: EntryKind.element.name(name, element), value: value, stamp: stamp, life: life))
@@ -116,7 +117,7 @@ extension UserRecord {
             by: stamp, terms)
         let seen: [Field] = new.isEmpty ? [] : seenNotes(for: new, at: stamp, life: life, terms.compaction)
         let result: UserRecord = writing(plain, entries: seen.isEmpty ? new : new + seen, marks: marks)
-        try checkRoom(for: new, in: result, isRestoring: changes.isRestoring)
+        try checkRoom(for: new, in: result, terms.limits)
         return result
     }
 
@@ -148,23 +149,20 @@ extension UserRecord {
         return Field(name: own, value: total, stamp: stamp, life: old?.life ?? life)
     }
 
-    /// A full record still takes removals of elements that the set has. Those leave room for an offset of each share, so no
-    /// write reaches the cap of a merge, which would drop entries.
-    private func checkRoom(for new: [Field], in result: UserRecord, isRestoring: Bool) throws(FieldRejection) {
+    /// A full record refuses only new elements. It still takes increments, and removals of the elements that a set has.
+    private func checkRoom(for new: [Field], in result: UserRecord, _ limits: RecordLimits) throws(FieldRejection) {
         var grown: Set<ArraySlice<UInt8>> = []
         var bases: [ArraySlice<UInt8>: StringSet] = [:]
-        let count: Int = result.entryCount
-        for entry in new where entry.entryKind != .offset {
+        let isFull: Bool = result.entryCount > limits.entryCount
+        for entry in new where entry.entryKind == .element {
             let name: ArraySlice<UInt8> = entry.fieldName
-            if count > Self.maxWrittenEntryCount, entries.shown(entry.name) == nil {
+            if isFull, entries.shown(entry.name) == nil {
                 let base: StringSet = bases[name] ?? fields.shown(name).flatMap { StringSet($0.value) } ?? StringSet()
                 bases[name] = base
-                guard isRestoring || entry.value == .null && base[entry.suffix],
-                    count <= Self.maxEntryCount - Self.maxWrittenEntryCount
-                else { throw FieldRejection(name, .tooManyEntries) }
+                guard entry.value == .null, base[entry.suffix] else { throw FieldRejection(name, .tooManyEntries) }
             }
-            if !isRestoring, entry.entryKind == .element, grown.insert(name).inserted,
-                case let size = result[name].bytes.count, size > FieldValue.maxBytes, size > self[name].bytes.count
+            if grown.insert(name).inserted, case let size = result[name].bytes.count, size > limits.setBytes,
+                size > self[name].bytes.count
             {
                 throw FieldRejection(name, .tooLarge)
             }

@@ -5,11 +5,9 @@ internal import Transport
 ///
 /// An immutable class, since a write hands its record on dozens of times.
 package final class UserRecord: Hashable, Sendable {
-    /// Twice as many as a declaration may have, so that hidden fields find room.
+    /// The fields that travel together, or that an import gives to a record. Merges and later declarations can add more.
     package static let maxFieldCount = 256
-    /// The names of entries that a merge keeps. Writes stop far earlier: see `maxWrittenEntryCount`.
-    package static let maxEntryCount: Int = 16_384
-    /// The marks that a merge keeps.
+    /// The marks that a merge keeps. A lost mark costs no value: an overwrite is listed as a conflict.
     static let maxMarkCount: Int = 64
 
     /// Of the kind `record`.
@@ -35,7 +33,7 @@ package final class UserRecord: Hashable, Sendable {
         marks: [Stamp] = []
     ) {
         let start: Stamp = presence.value == .deleted ? presence.stamp : min(since ?? presence.stamp, presence.stamp)
-        let plain: [Field] = Field.reduced(fields, since: start, maxNameCount: Self.maxFieldCount)
+        let plain: [Field] = Field.reduced(fields, since: start)
         self.init(
             key: key, presence: presence, since: start, validFields: plain,
             entries: DroppedEntries.reduce(entries, fields: plain, since: start), marks: Self.reduced(marks))
@@ -92,7 +90,8 @@ package final class UserRecord: Hashable, Sendable {
     /// The first version of replication that can carry the record.
     package var wireVersion: UInt8 {
         guard !hasNotes else { return ReplicationMessage.deltasVersion }
-        return since == presence.stamp && entries.isEmpty && marks.isEmpty && fields.allSatisfy { $0.life == $0.stamp }
+        return since == presence.stamp && entries.isEmpty && marks.isEmpty && fields.count <= Self.maxFieldCount
+            && fields.allSatisfy { $0.life == $0.stamp }
             ? ReplicationMessage.recordsVersion : ReplicationMessage.livesVersion
     }
 
@@ -147,8 +146,8 @@ package final class UserRecord: Hashable, Sendable {
     {
         UserRecord(
             key: key, presence: presence, since: since,
-            fields: fields.interleaved(with: Field.reduced(written, since: since, maxNameCount: Self.maxFieldCount)),
-            entries: entries.interleaved(with: Field.reduced(new, since: since, maxNameCount: Self.maxEntryCount)),
+            fields: fields.interleaved(with: Field.reduced(written, since: since)),
+            entries: entries.interleaved(with: Field.reduced(new, since: since)),
             marks: added.isEmpty ? marks : marks + Self.reduced(added))
     }
 

@@ -38,7 +38,8 @@ package enum Obstacle: String, Hashable, Sendable, CaseIterable {
         case .store: "this node's store fails"
         case .disputedFloor:
             "one of the two keeps rows that the other takes for deleted: see docs/troubleshooting.md#disputed-deletes"
-        case .passedOver: "another program has written invalid rows to this node's database"
+        case .passedOver:
+            "another program has written invalid rows to this node's database, or a record is too large to merge"
         }
     }
 }

@@ -70,7 +70,8 @@ package struct EncodedRow: Hashable, Sendable {
     /// keeps only its bytes. Each use of its `body`, `record` or `header` then decodes it.
     package var packed: EncodedRow {
         if case .written(let row, let delta) = content { return EncodedRow(row.packed, delta: delta) }
-        guard case .decoded(.record(let record)) = content, record.entries.count > 64 else { return self }
+        guard case .decoded(.record(let record)) = content, record.entries.count > 64, !record.hasTooManyRegisters
+        else { return self }
         return EncodedRow(packing: self)
     }
 
@@ -80,6 +81,15 @@ package struct EncodedRow: Hashable, Sendable {
             let delta = RecordDelta.encoded(from: old, to: self)
         else { return self }
         return EncodedRow(self, delta: delta)
+    }
+
+    /// See `parts`. It decodes no packed row.
+    fileprivate var hasParts: Bool {
+        switch content {
+        case .decoded(.record(let record)) where record.hasTooManyRegisters: true
+        case .written(let row, _): row.hasParts
+        case .decoded, .packed: bytes.count > Self.maxPartBytes
+        }
     }
 
     /// The encoded `RecordDelta` that may travel in place of `bytes`.
@@ -145,9 +155,9 @@ extension [EncodedRow] {
     /// The rows as they travel. Merges can make a record larger than any message. Such a record goes as several records
     /// with some of its fields each, and the receiver's merges join them again.
     var parts: [EncodedRow] {
-        guard contains(where: { $0.bytes.count > EncodedRow.maxPartBytes }) else { return self }
+        guard contains(where: { $0.hasParts }) else { return self }
         return flatMap { row -> [EncodedRow] in
-            guard row.bytes.count > EncodedRow.maxPartBytes, let record = row.record else { return [row] }
+            guard row.hasParts, let record = row.record else { return [row] }
             return record.parts(maxBytes: EncodedRow.maxPartBytes).map { EncodedRow($0) }
         }
     }

@@ -8,6 +8,7 @@ package protocol RowMerger {
 
     var nodeID: NodeID { get }
     var fence: Fence { get set }
+    var limits: RecordLimits { get }
     /// `false` while the disk is so full that it takes only deletes.
     var hasRoomForMerges: Bool { get }
 
@@ -63,6 +64,7 @@ extension RowMerger {
         let plan: MergePlan = plan(merging: row, over: old?.row, trust, at: wall)
         guard plan.verdict == .merge else { return plan.verdict == .refuse ? .refused : .postponed }
         let merged: EncodedRow = plan.merged
+        guard limits.admits(merged, over: old?.row) else { return .passedOver }
         let isNews: Bool = merged != old?.row
         if isNews, !hasRoomForMerges, !merged.header.isDeleted { return .lacksRoom }
         if let ours = old?.row.record, let theirs = plan.theirs.record, let both = merged.record, !both.marks.isEmpty {

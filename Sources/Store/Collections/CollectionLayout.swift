@@ -96,6 +96,8 @@ package struct CollectionLayout: Hashable, Sendable {
     package let indexes: [[Column]]
     /// `nil`: the collection keeps no history.
     package var history: HistoryLimits?
+    /// The declared `record_size`. The sweep compacts a record that comes close to it.
+    package var recordBytes: Int?
     /// The stored names of the fields that each write sets. They have no conflicts.
     package var automatic: Set<ArraySlice<UInt8>> = []
     /// The stored name of the field with the record's owner.

@@ -10,6 +10,8 @@ extension RecordTable {
         var lastID: Int64 = .min
         /// The greatest id at the first step. Later records are left out, so the pass ends under any load.
         var endID: Int64?
+        /// The `record_size` of collections. It can make a record with few entries crowded.
+        var recordBytes: [String: Int] = [:]
         /// The crowded records of the last read, of any collection.
         var crowded: [RowKey] = []
 
@@ -19,21 +21,23 @@ extension RecordTable {
     /// One read ends at either limit.
     private static let sizeStep: (recordCount: Int, bytes: Int) = (2_000, 4 << 20)
 
-    /// The size of a record, and its encoding if it can be crowded: an entry takes more than four bytes. SQLite knows the
-    /// length of a blob without reading it.
-    private static let sizeColumns: String =
-        "length(bytes), CASE WHEN length(bytes) > \(4 * CollectionSize.crowdedEntryCount) THEN bytes END"
+    /// The size of a record, and its encoding if it can be crowded: an entry takes more than four bytes, and a crowded
+    /// record more than a quarter of its `record_size`. SQLite knows the length of a blob without reading it.
+    private static func sizeColumns(recordBytes: Int? = nil) -> String {
+        let least: Int = min(4 * CollectionSize.crowdedEntryCount, (recordBytes ?? .max) / 4)
+        return "length(bytes), CASE WHEN length(bytes) > \(least) THEN bytes END"
+    }
 
     /// `nil`: the collection is too large for one read.
     static func size(of collection: String, _ connection: borrowing Connection) throws(StoreError) -> CollectionSize? {
         let rows: Statement = try Statement(
-            "SELECT \(sizeColumns) FROM acs_records WHERE extern_id > ?1 || '/' AND extern_id < ?1 || '0'",
+            "SELECT \(sizeColumns()) FROM acs_records WHERE extern_id > ?1 || '/' AND extern_id < ?1 || '0'",
             on: connection)
         try rows.bind(collection, at: 1)
         var size: CollectionSize = CollectionSize()
         while try rows.step() {
             guard size.recordCount < sizeStep.recordCount, size.bytes < sizeStep.bytes else { return nil }
-            size.addRecord(bytes: Int(rows.integer(0)), entryCount: rows.entryCount(1))
+            size.addRecord(bytes: Int(rows.integer(0)), entryCount: rows.recordOrNil(1)?.entryCount ?? 0)
         }
         return size
     }
@@ -46,15 +50,20 @@ extension RecordTable {
         let endID: Int64 = pass.endID ?? 0
         let rows: Statement = try Statement(
             """
-            SELECT \(sizeColumns), id, substr(extern_id, 1, instr(extern_id, '/') - 1), extern_id FROM acs_records
+            SELECT \(sizeColumns(recordBytes: pass.recordBytes.values.min())), id,
+              substr(extern_id, 1, instr(extern_id, '/') - 1), extern_id FROM acs_records
               WHERE id > ?1 AND id <= ?2 ORDER BY id
             """, on: connection)
         try rows.bind([pass.lastID, endID])
         var (readCount, readBytes): (Int, Int) = (0, 0)
         while try rows.step() {
-            let (bytes, entryCount, name): (Int, Int, String) = (Int(rows.integer(0)), rows.entryCount(1), rows.text(3))
-            pass.sizes[name]?.addRecord(bytes: bytes, entryCount: entryCount)
-            if entryCount >= CollectionSize.crowdedEntryCount {
+            let (bytes, record, name): (Int, UserRecord?, String) = (
+                Int(rows.integer(0)), rows.recordOrNil(1), rows.text(3)
+            )
+            pass.sizes[name]?.addRecord(bytes: bytes, entryCount: record?.entryCount ?? 0)
+            var limits: RecordLimits = .standard
+            limits.contentBytes = pass.recordBytes[name]
+            if record?.isCrowded(under: limits) == true {
                 pass.crowded.append(RowKey(.record, ByteString(rows.text(4))))
             }
             pass.lastID = rows.integer(2)
@@ -67,9 +76,9 @@ extension RecordTable {
 }
 
 extension Statement {
-    /// 0 for NULL, and for a damaged record.
-    fileprivate borrowing func entryCount(_ column: Int32) -> Int {
-        guard !isNull(column), let row = decodedRecord(column) else { return 0 }
-        return row.record?.entryCount ?? 0
+    /// `nil` for NULL, and for a damaged record.
+    fileprivate borrowing func recordOrNil(_ column: Int32) -> UserRecord? {
+        guard !isNull(column), let row = decodedRecord(column) else { return nil }
+        return row.record
     }
 }

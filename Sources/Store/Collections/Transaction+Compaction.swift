@@ -7,11 +7,22 @@ extension Transaction {
 
     var compaction: Compaction { state.admitsDeltasVersion(context) ? context.configuration.compaction() : .off }
 
-    var sweepCompaction: Compaction { compaction.applied(to: state.fence.state.roster) }
+    var limits: RecordLimits { context.configuration.compaction().limits }
+
+    private func sweepCompaction(of key: RowKey) -> Compaction {
+        var rule: Compaction = compaction.applied(to: state.fence.state.roster)
+        let name: String = key.collection
+        if let most = collections.first(where: { $0.name == name })?.recordBytes { rule.limits.contentBytes = most }
+        return rule
+    }
+
+    /// Tells the sweep of the stored version of a record, once the transaction is committed. `nil`: there is none.
+    mutating func noteForSweep(_ record: UserRecord?, for key: RowKey) {
+        changes.compactions.append(CompactionQueue.Place(of: record, for: key, sweepCompaction(of: key)))
+    }
 
     /// Compacts the first of these records, and returns the others.
     mutating func compact(_ keys: ArraySlice<RowKey>, upTo time: Int64) throws(StoreError) -> ArraySlice<RowKey> {
-        let rule: Compaction = sweepCompaction
         var rest: ArraySlice<RowKey> = keys
         var bytes: Int = 0
         while keys.count - rest.count < Self.compactionStep.recordCount, bytes < Self.compactionStep.bytes,
@@ -20,9 +31,10 @@ extension Transaction {
             try takeEdit(of: key)
             let old: StoredRow? = try row(key)
             bytes += old?.encoded.bytes.count ?? 0
-            if let new = context.compactions.compact(old?.encoded.record, for: key, upTo: time, rule) {
-                try writeLocal(EncodedRow(new), over: old)
-            }
+            let (place, new): (CompactionQueue.Place, UserRecord?) = CompactionQueue.sweep(
+                old?.encoded.record, for: key, upTo: time, sweepCompaction(of: key))
+            changes.compactions.append(place)
+            if let new { try writeLocal(EncodedRow(new), over: old) }
         }
         return rest
     }

@@ -84,7 +84,9 @@ extension Transaction {
         throws(StoreError) -> UserRecord?
     {
         let living: UserRecord? = old?.isDeleted == false ? old : nil
-        let terms: WriteTerms = terms(for: edit.key)
+        var terms: WriteTerms = terms(for: edit.key)
+        // The other program has its answer already, so no limit may refuse its write.
+        terms.limits = terms.limits.lifted(to: .max)
         guard let row = edit.row else {
             guard let living else { return nil }
             return living.deleted(
@@ -137,7 +139,7 @@ extension Transaction {
             {
                 (merging.values, merging.operations) = ([], [(column.storedName, .add(amount, within: .min ... .max))])
             }
-            // The other program has its answer already. So a full record takes the whole value.
+            // Only an increment beyond 64 bits fails, and sets the counter instead.
             new = (try? new.applying(merging, at: stamp, terms)) ?? (try? new.applying(plain, at: stamp, terms)) ?? new
         }
         return new == old ? nil : new
@@ -166,7 +168,7 @@ extension Transaction {
 
 extension UserRecord {
     /// Sets a counter, and adds the rest of `total` as an increment. An inserted value that the record shows already is no
-    /// write. `nil`: the record cannot take the increment.
+    /// write. `nil`: the increment exceeds 64 bits.
     fileprivate func counting(
         _ name: ArraySlice<UInt8>, from start: EditTimes.Start, at first: Stamp, to total: Int64, at last: Stamp,
         _ terms: WriteTerms

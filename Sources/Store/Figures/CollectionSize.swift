@@ -3,7 +3,7 @@ internal import ACSReplication
 /// Totals over the records of one collection. Expired records count until they are swept.
 package struct CollectionSize: Sendable, Equatable {
     /// From this many entries of counters and sets on, a record is crowded: it should be compacted.
-    package static let crowdedEntryCount: Int = UserRecord.crowdedEntryCount
+    package static let crowdedEntryCount: Int = RecordLimits.standard.crowdedCount
 
     /// Without tombstones.
     package var recordCount: Int = 0

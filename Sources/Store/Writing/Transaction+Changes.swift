@@ -8,6 +8,8 @@ extension Transaction {
         var local: [EncodedRow] = []
         /// The rows whose lives local writes have ended.
         var ended: [RowHeader] = []
+        /// See `WriterContext.compactions`.
+        var compactions: [CompactionQueue.Place] = []
         var visible: ItemChanges = ItemChanges()
         var hasExpiryChanged = false
         var hasRescuedChanged = false

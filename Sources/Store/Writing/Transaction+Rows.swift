@@ -7,7 +7,7 @@ extension Transaction {
         WriteTerms(
             writer: context.shareWriter,
             collectedUpTo: state.fence.collectedUpTo(key), keepsHistory: state.history.limits(of: key) != nil,
-            compaction: compaction)
+            compaction: compaction, limits: limits)
     }
 
     /// The row with this key, as the transaction sees it. See `RowStorage.load`.
@@ -199,10 +199,10 @@ extension Transaction {
             TreeIndex.Entry(digest: state.cluster.hasher.digest(row.encoded), reference: row.reference)
         }
         changes.tree.append(RowChange(old: old.map(entry), new: new.map(entry)))
-        if new?.encoded.record?.isCompactedBySweep == true || old?.encoded.hasNotes == true,
+        if new?.encoded.record?.entries.isEmpty == false || old?.encoded.hasNotes == true,
             let key = (new ?? old)?.encoded.key
         {
-            context.compactions.note(new?.encoded.record, for: key, sweepCompaction)
+            noteForSweep(new?.encoded.record, for: key)
         }
     }
 

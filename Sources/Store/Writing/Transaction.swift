@@ -91,6 +91,8 @@ struct Transaction {
         try database.commit.run()
         database.clockBound.durable = bound
         database.dataVersion.known = start.dataVersion
+        context.compactions.note(changes.compactions)
+        news.nextCompaction = context.compactions.earliest
         news.duration = .now - start.time
         return news
     }
@@ -103,13 +105,12 @@ struct Transaction {
             mistypedCounts = try database.connection.mistypedCounts()
             changes.undeclared = try database.connection.undeclaredCollections(besides: collections)
         }
-        context.compactions.settle()
         return CommitNews.Item(
             cluster: state.cluster, fence: state.fence, recordVersion: state.recordVersion, tableWork: state.tableWork,
             rescuedCount: changes.hasRescuedChanged || isReloaded ? try database.connection.rescuedCount() : nil,
             mistypedCounts: mistypedCounts,
             nextExpiry: changes.hasExpiryChanged || isReloaded
                 ? try database.rows.records.nextExpiry() : shared.nextExpiry,
-            nextCompaction: context.compactions.earliest, spoiltCount: state.tree.spoilt.count, changes: changes)
+            spoiltCount: state.tree.spoilt.count, changes: changes)
     }
 }

@@ -12,6 +12,7 @@ final class WriterContext {
     var clock: HybridClock
     /// See `WriteTerms.writer`. It changes whenever rows may have gone back to earlier versions.
     var shareWriter: UInt64
+    /// As of the last commit.
     var compactions = CompactionQueue()
     /// Readers of changes know of all expiries up to here.
     var reportedExpiry: ExpiryPlace

@@ -44,7 +44,7 @@ struct CollectionsText {
         }
         if let count = collection.integer("crowded_records"), count > 0, let most = collection.integer("most_entries") {
             lines.append(
-                "\(name): \(count.counted("record")) with up to \(most) of \(UserRecord.maxWrittenEntryCount) entries; old ones go once a node has met all replicas"
+                "\(name): \(count.counted("record")) with up to \(most) of \(RecordLimits.standard.entryCount) entries; old ones go once a node has met all replicas"
             )
         }
         return lines

@@ -24,11 +24,15 @@ struct TallyLedger {
 
     init(generator: SeededGenerator) { self.generator = generator }
 
-    /// The tally for a write of these keys. `share`: see `Faults.sets`.
-    mutating func send(to keys: [String], varying share: Double) -> Tally {
+    /// The tally for a write of these keys. `share`: see `Faults.sets`. `shown`: see `Tally.pass`.
+    mutating func send(to keys: [String], varying share: Double, passingThrough shown: [String]? = nil) -> Tally {
         lastAmount += 1
         var tally: Tally = Tally(amount: lastAmount)
-        if Double.random(in: 0..<1, using: &generator) < share { tally.vary(using: &generator) }
+        if Double.random(in: 0..<1, using: &generator) < share {
+            // An assignment would hide the loss of earlier increments.
+            if keys != [Things.floor] { tally.vary(using: &generator) }
+            if let shown { tally.pass(through: shown, using: &generator) }
+        }
         for key in keys { entries[ByteString(key), default: [:]][tally.amount] = Entry(tally: tally) }
         return tally
     }
@@ -47,9 +51,20 @@ struct TallyLedger {
     /// A database with this record is thrown away. Returns the stamps of the writes that go with it.
     mutating func noteLoss(of record: UserRecord, survivors: [UserRecord]) -> [Stamp] {
         var stamps: [Stamp] = []
+        let all: [Entry] = Array((entries[record.key.text] ?? [:]).values)
+        // A cut stands for an addition only if a client has replaced that.
+        func has(_ write: UserRecord.Field, _ copy: UserRecord) -> Bool {
+            guard copy.settles(write) else { return false }
+            guard write.value != .null, copy.since <= write.life, write.name.starts(with: Things.tags),
+                !copy.hasRegister(for: write)
+            else { return true }
+            let element: String = String(decoding: write.name.dropFirst(Things.tags.count + 1), as: UTF8.self)
+            return all.contains {
+                $0.tally.tag?.element == element && $0.element.map { $0.stamp > write.stamp } != false
+            }
+        }
         for (amount, entry) in entries[record.key.text] ?? [:] {
-            for write in entry.promised where record.settles(write) && !survivors.contains(where: { $0.settles(write) })
-            {
+            for write in entry.promised where has(write, record) && !survivors.contains(where: { has(write, $0) }) {
                 entries[record.key.text]?[amount]?.promised.removeAll { $0 == write }
                 stamps.append(write.stamp)
             }

@@ -125,9 +125,29 @@ extension UserRecord {
     /// Whether the record has this write, a later one that replaces it, or a delete that ends it.
     func settles(_ write: Field) -> Bool { since > write.life || holds(write) }
 
-    /// Whether the record has this write, or a later one that replaces it.
-    func holds(_ write: Field) -> Bool {
+    /// Whether the record has this write, a later one that replaces it, or a note that claims to stand for it. Only the
+    /// clients' sums and elements tell whether that claim is true.
+    func holds(_ write: Field) -> Bool { hasRegister(for: write) || entries.contains { $0.claims(write) } }
+
+    /// The same without the notes.
+    func hasRegister(for write: Field) -> Bool {
         (fields + entries).contains { $0.name == write.name && $0.life >= write.life && $0.stamp >= write.stamp }
-            || hasDropped(write)
+    }
+}
+
+extension UserRecord.Field {
+    /// Whether this is a sum that reaches the share, or a cut that reaches the element. The names of notes are written out
+    /// here again, so that a mistake in the merge does not hide itself.
+    func claims(_ write: Self) -> Bool {
+        guard name.first == UInt8(ascii: "~"), write.stamp.time <= stamp.time, write.life <= life else { return false }
+        let node: [UInt8] = withUnsafeBytes(of: write.stamp.origin.rawValue.bigEndian) { Array($0) }
+        if write.name.starts(with: "count+".utf8) {
+            // Releases up to 0.6.0 have a share under the node's id, which no sum takes in.
+            return life == write.life && name.elementsEqual(Array("~count+".utf8) + node)
+                && !write.name.suffix(8).elementsEqual(node)
+        }
+        guard write.name.starts(with: "tags.".utf8) else { return false }
+        return name.elementsEqual(Array("~tags-".utf8) + node)
+            || write.value != .null && name.elementsEqual("~tags-".utf8)
     }
 }

@@ -20,15 +20,24 @@ extension World {
             checkSum(
                 of: all.filter { !$0.tally.isAssignment }, in: record,
                 after: assignments.first { $0.tally.amount == base?.value.count })
-            for element in Tally.elements {
-                let isShown: Bool = StringSet(record[Things.tags])?[ArraySlice(element.utf8)] == true
-                checkLatest(
-                    of: all.filter { $0.tally.tag?.element == element }, \.element, in: record, isUnwritten: !isShown
-                ) {
+            let shown: Set<String> = Set(record.shownTags)
+            let edits: [String?: [Entry]] = Dictionary(grouping: all) { $0.tally.tag?.element }
+            for element in shown.union(edits.keys.compactMap { $0 }).sorted() {
+                let isShown: Bool = shown.contains(element)
+                checkLatest(of: edits[element] ?? [], \.element, in: record, isUnwritten: !isShown) {
                     $0.tag?.isAdded == isShown
                 }
             }
         }
+    }
+
+    /// A full set does not stop the counter beside it.
+    func checkRefusal(of write: ClientWrite, over row: EncodedRow, on node: SimulatedNode) {
+        guard write.key.string == Things.floor, write.tally != nil, write.tally?.tag == nil, !write.isConditional,
+            case .update(let text?, _) = write.kind, let record = row.record, !record.isDeleted,
+            !record.entries.isEmpty, text.utf8.count <= record[Things.text].bytes.count
+        else { return }
+        violate(.counter, "\(node.name) has refused an increment of \(write.key)")
     }
 
     /// Of the writes to one register, the record shows the latest acknowledged one, or a later one.
@@ -115,11 +124,8 @@ extension World {
             }
         }
         // A sum counts only if it is what clients have added.
-        for sum in record?.entries ?? [] where sum.dropsEntries && !sum.isCut {
-            let amounts: [Int64] = writes.filter {
-                $0.share.stamp.origin == sum.stamp.origin && $0.share.life == sum.life
-                    && record?.hasDropped($0.share) == true
-            }.map(\.amount)
+        for sum in record?.entries ?? [] where sum.isNote {
+            let amounts: [Int64] = writes.filter { sum.claims($0.share) }.map(\.amount)
             if amounts.reduce(0, +) == sum.value.count { found.formUnion(amounts) }
         }
         return found

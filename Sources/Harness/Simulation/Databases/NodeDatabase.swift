@@ -206,6 +206,8 @@ struct ClientWrite: Sendable {
     var request: UInt64?
     /// What the write also does to the counter and the set of each record.
     var tally: Tally?
+    /// See `RecordWrite.maxContentBytes`.
+    var maxContentBytes: Int?
     /// The whole write, in place of `kind`.
     var record: RecordWrite?
 
@@ -228,6 +230,7 @@ struct ClientWrite: Sendable {
         return (batch.isEmpty ? [key] : batch).map { key in
             var write = RecordWrite(action, Things.key(key), Things.values(of: self))
             write.timeToLive = timeToLive
+            write.maxContentBytes = maxContentBytes
             if declaration.hasCompleted { write.defaults = [(Things.completed, FieldValue(.boolean(false)))] }
             tally?.add(to: &write.changes)
             if tally != nil, Things.isLarge(key) { write.defaults.append(Things.notes) }

@@ -141,6 +141,8 @@ package struct Faults: Hashable, Sendable {
     package var records = 0.0
     /// Share of the writes of a record's text that also edit a set. Some of them set the counter, or have `?create=true`.
     package var sets: Double = 0
+    /// Share of the seeds with `sets` whose records are full after a few elements. Their clients also keep filling one record.
+    package var smallLimits: Double = 0.5
     /// A client that carries its token from node to node writes. Some of its writes wait for a majority, and some have a
     /// time to live.
     package var sessions = 0.0
@@ -211,13 +213,13 @@ package struct Faults: Hashable, Sendable {
         "old-versions": \.oldVersions, "upgrades": \.upgrades, "old-nodes": \.oldNodes,
         "snapshots": \.snapshots, "silent-seeds": \.silentSeeds, "replacements": \.replacements,
         "key-rotations": \.keyRotations, "records": \.records, "sessions": \.sessions,
-        "small-pages": \.smallPages, "load-crashes": \.loadCrashes, "sets": \.sets,
+        "small-pages": \.smallPages, "load-crashes": \.loadCrashes, "sets": \.sets, "small-limits": \.smallLimits,
     ]
 
     /// Names of rates that are shares or probabilities. The other rates are per minute and cluster.
     package static let shares: Set<String> = [
         "loss", "duplication", "corruption", "tails", "donor-deaths", "early-splits", "host-names", "short-memory",
-        "gone-seeds", "old-versions", "records", "small-pages", "load-crashes", "sets",
+        "gone-seeds", "old-versions", "records", "small-pages", "load-crashes", "sets", "small-limits",
         "wrong-clocks", "any-clock", "quick-collection", "short-retention", "late-changes", "kept-deletes",
     ]
 

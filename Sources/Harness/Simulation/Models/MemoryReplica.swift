@@ -64,8 +64,8 @@ package struct MemoryReplica: Replica, Sendable {
         set {
             (rows[key.text], recordVersion) = (newValue, max(recordVersion, newValue?.record?.wireVersion ?? 0))
             if key.kind == .record { expiries[key] = newValue?.record?.expiresAtMilliseconds }
-            let compaction: Compaction = terms.compaction
-            compactions.note(newValue?.record, for: key, compaction)
+            let place = CompactionQueue.Place(of: newValue?.record, for: key, terms.compaction)
+            compactions.note([place])
         }
     }
 
@@ -87,7 +87,6 @@ package struct MemoryReplica: Replica, Sendable {
 
     /// Makes the bound of the clock durable, as the store does in the transaction that needs it.
     package mutating func commit() {
-        compactions.settle()
         if let bound = clock.reserve() { durableBound = bound }
     }
 
@@ -143,7 +142,7 @@ package struct MemoryReplica: Replica, Sendable {
             writer: shareWriter, collectedUpTo: fence.state.floor.time,
             keepsHistory: keepsHistory,
             compaction: max(recordVersion, knowledge.commonVersion) >= ReplicationMessage.deltasVersion
-                ? knowledge.compaction.applied(to: fence.state.roster) : .off)
+                ? knowledge.compaction.applied(to: fence.state.roster) : .off, limits: limits)
     }
 
     /// The write without the stamps of the mechanisms that are off.
@@ -165,9 +164,10 @@ package struct MemoryReplica: Replica, Sendable {
             put(EncodedRow(record.swept(by: nodeID)))
         }
         for key in compactions.due(upTo: time) {
-            guard let new = compactions.compact(self[key]?.record, for: key, upTo: time, terms.compaction) else {
-                continue
-            }
+            let (place, new): (CompactionQueue.Place, UserRecord?) = CompactionQueue.sweep(
+                self[key]?.record, for: key, upTo: time, terms.compaction)
+            compactions.note([place])
+            guard let new else { continue }
             let old: EncodedRow? = self[key]
             writtenByMerges.append(put(EncodedRow(new)).withDelta(from: old))
         }
@@ -274,6 +274,8 @@ private final class Planner: RecordWriter {
 extension MemoryReplica: RowMerger {
     /// A full disk fails whole transactions instead.
     package var hasRoomForMerges: Bool { true }
+    /// See `RowMerger`.
+    package var limits: RecordLimits { knowledge.compaction.limits }
 
     /// The plan without the mechanisms that are off.
     package func plan(merging row: EncodedRow, over stored: EncodedRow?, _ trust: Fence.Trust, at wall: WallReading)

@@ -25,6 +25,12 @@ struct Tally: Sendable {
         tag = Self.elements.randomElement(using: &generator).map { ($0, Bool.random(using: &generator)) }
     }
 
+    /// Adds an element that no other write adds, or removes one that the client has just read.
+    mutating func pass(through shown: [String], using generator: inout SeededGenerator) {
+        let leaving: String? = Bool.random(using: &generator) ? shown.randomElement(using: &generator) : nil
+        tag = leaving.map { ($0, false) } ?? ("e\(amount)", true)
+    }
+
     func add(to changes: inout FieldChanges) {
         if isAssignment {
             changes.values.append((Things.count, FieldValue(.integer(amount))))

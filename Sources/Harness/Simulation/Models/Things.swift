@@ -37,6 +37,8 @@ enum Things {
     }
 
     static let name = "things"
+    /// The record that clients fill and never delete. See `Faults.smallLimits`.
+    static let floor: String = "things/floor"
     static let (text, completed) = (ArraySlice("text".utf8), ArraySlice("completed".utf8))
     static let count: ArraySlice<UInt8> = ArraySlice("count".utf8)
     static let tags: ArraySlice<UInt8> = ArraySlice("tags".utf8)

@@ -153,6 +153,7 @@ struct Workload {
         world.writeCount += 1
         let number = world.writeCount
         let shared = key("shared", world.pick(0..<plan.sharedKeys))
+        if world.limits != .standard, world.chance(0.3) { world.visitFloor(on: index) }
         if world.hasQuickGC, world.chance(0.5) {
             // No client creates these todos again, so a todo that comes back stays visible.
             let key = key("own", world.pick(max(0, number - 200)..<number))

@@ -32,7 +32,8 @@ extension World {
             timeToLive: timeToLive, batch: keys.count > 1 ? keys.map { ByteString($0) } : [], request: request)
         if Things.key(write.key).kind == .record, write.namesText {
             // Sessions and stories rely on the 409 of a create.
-            write.tally = tallies.send(to: keys, varying: request == nil ? options.faults.sets : 0)
+            write.tally = tally(for: keys, on: nodes[index], varying: request == nil ? options.faults.sets : 0)
+            if key == Things.floor { write.maxContentBytes = limits.contentBytes }
         }
         return commit(.write(write), on: index)
     }
@@ -125,6 +126,7 @@ extension World {
     /// Random clients make few entries.
     private var compaction: Compaction {
         var rule: Compaction = options.faults.sets > 0 ? .eager : .standard
+        rule.limits = limits
         rule.retention = tombstoneRetention ?? .zero
         rule.waitsForEvicted = !options.without.contains(.keptRemovals)
         if options.without.contains(.setCompaction) { rule.minElementCount = nil }
@@ -225,6 +227,7 @@ extension World {
         if case .sweep = result.work { return noteSweep(result, on: node) }
         guard case .write(let write) = result.work else { return }
         tallies.note(write, result, isAcknowledged: isAcknowledged)
+        if case .refused(let row?) = result.outcome { checkRefusal(of: write, over: row, on: node) }
         for (row, before) in result.attempts { noteTrace(of: row, over: before, isAcknowledged: false) }
         func note(
             _ row: Row, _ isTimely: Bool, _ isAcknowledged: Bool, _ record: UserRecord? = nil, over before: Row? = nil

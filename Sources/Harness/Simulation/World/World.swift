@@ -132,6 +132,8 @@ package final class World {
     var tombstoneRetention: Duration?
     /// See `Faults.smallPages`.
     private(set) var hasSmallPages: Bool = false
+    /// See `Faults.smallLimits`.
+    var limits: RecordLimits = .standard
 
     /// Makes the nodes, but starts none. `watch` gets a line for each notable event.
     package init(_ options: WorldOptions, seed: UInt64, watch: ((String) -> Void)? = nil) {
@@ -165,6 +167,10 @@ package final class World {
         tombstoneRetention = options.replication.tombstoneRetention
         if Double.random(in: 0..<1, using: &pages) < options.faults.keptDeletes {
             tombstoneRetention = .seconds(Bool.random(using: &pages) ? 15 : 7 * 86_400)
+        }
+        // Any hundred seeds in a row have the exact share.
+        if options.faults.sets > 0, Double(seed % 100 * 37 % 100) < options.faults.smallLimits * 100 {
+            limits = .small(using: &pages)
         }
     }
 
