@@ -203,7 +203,8 @@ struct ReplicationExchangeTests {
         let id = ExchangeID.accepted(1, on: .replication)
         node.feed(.accepted(id, from: peerAddress))
         let open = WalkMessage.Open(
-            highestVersion: version, node: sender, cluster: .tested, summary: .empty, topSums: [])
+            highestVersion: version, node: sender, cluster: .tested, summary: .empty, topSums: [],
+            terms: WalkTerms(WalkErrand(seniority: .max), digest: 0, isGuest: false))
         let refusal = version == 3 ? WalkMessage.Refusal.otherVersion : .sameNode
         let effects = node.feed(.exchange(id, .received(WalkMessage.open(open).encoded())))
         let step = effects.steps.first?.1

@@ -22,6 +22,7 @@ struct Ledger: Sendable {
     var admittedAt: EngineInstant = .zero
     /// A comparison from before this instant proves nothing.
     private var comparedSince: EngineInstant = .zero
+    private var restoredAt: EngineInstant = .zero
 
     var isProved: Bool { proof == .held }
     /// Whether no other node's data is expected.
@@ -113,7 +114,7 @@ struct Ledger: Sendable {
     mutating func capTimes(epoch: Int64) {
         for (node, account) in accounts {
             guard let last = account.comparison else { continue }
-            let latest: Int64 = epoch + last.until.wholeMilliseconds
+            let latest: Int64 = epoch + max(last.until, restoredAt).wholeMilliseconds
             // The age of a comparison from before the start is unknown.
             if last.wallMilliseconds > latest {
                 accounts[node]?.comparison?.wallMilliseconds = last.until > .zero ? latest : .min
@@ -131,7 +132,8 @@ struct Ledger: Sendable {
     }
 
     /// Takes over the comparisons of an earlier process.
-    mutating func restore(_ saved: SavedComparisons, under roster: Roster) {
+    mutating func restore(_ saved: SavedComparisons, under roster: Roster, at now: EngineInstant) {
+        restoredAt = now
         for node in replicaIDs {
             guard let comparison = saved.comparison(with: node, under: roster) else { continue }
             accounts[node]?.note(.comparison(comparison))

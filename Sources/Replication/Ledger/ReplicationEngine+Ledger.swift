@@ -34,7 +34,7 @@ extension ReplicationEngine {
         }
         if roster.replicas.contains(where: { !old.knows($0.nodeID) }) { ledger.admittedAt = now }
         listReplicas(at: now)
-        if old == Roster(), uses(.comparedUntil) { ledger.restore(gc.state.comparisons, under: roster) }
+        if old == Roster(), uses(.comparedUntil) { ledger.restore(gc.state.comparisons, under: roster, at: now) }
     }
 
     /// Whether a walk has to tell this peer of a new replica, which it may never meet. Mostly its heartbeats soon show
