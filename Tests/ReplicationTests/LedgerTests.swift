@@ -32,7 +32,7 @@ struct LedgerTests {
         try read.decode(.absences, from: state.stored(.absences))
         ledger = Ledger()
         list(nodes, at: 0)
-        ledger.restore(read.comparisons, under: roster)
+        ledger.restore(read.comparisons, under: roster, at: .zero)
     }
 
     @Test("a former replica's time counts until all others are compared after its exit")
