@@ -1,8 +1,9 @@
-"""An office that always runs, and two shops that alternate. `simulate shops` plays the same for years."""
+"""An office, and two shops that alternate. `simulate shops` plays the same for years."""
 
 import contextlib
 import json
 import pathlib
+import time
 from collections.abc import Iterator
 
 import pytest
@@ -81,6 +82,19 @@ def test_the_office_becomes_synced_and_makes_a_good_backup(sites):
         # A doubtful backup has the exit status 3.
         backup = back_up(sites.office)
     assert json.loads(run(executable(), "export", "--from", backup, "--collection", "products"))["sold"] == 3
+
+
+@pytest.mark.extended
+def test_an_office_that_is_off_at_night_sweeps(sites):
+    with sites.turn(sites.shops[0]) as till:
+        till.expect(201, "PUT /api/sessions/ann", {"cart": "tea"})
+    # The record expires after 1 s, and a sweep stays 5 s behind the clocks. Only time passes here.
+    time.sleep(6)
+    for _ in range(3):
+        sites.office.stop()
+        sites.office.start_ready()
+        sites.pass_day()
+    eventually("the session is swept", lambda: query(sites.office.database, "SELECT count(*) FROM sessions") == [0])
 
 
 @pytest.mark.exhaustive
