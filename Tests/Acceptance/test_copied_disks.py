@@ -3,6 +3,7 @@
 import contextlib
 import pathlib
 import shutil
+import time
 from collections.abc import Iterator
 
 import pytest
@@ -88,6 +89,29 @@ def test_two_clones_that_sell_apart_count_each_sale(nodes: list[Node]) -> None:
     swap_disk(till, image)
     till.start_ready()
     assert sold(pair) == 35
+
+
+@pytest.mark.extended
+def test_a_clone_counts_after_its_twin_has_started_several_times(nodes: list[Node]) -> None:
+    pair = office, till = nodes[:2]
+    found(pair)
+    image = make_image(till)
+    await_settled(pair)
+    office.kill()
+    sell(till, 1_000)
+    swap_disk(till, image)
+    office.start_ready()
+    for _ in range(5):
+        till.start_ready()
+        sell(till, 1, "?w=all")
+        await_settled(pair)
+        # A sweep has time to add shares up.
+        time.sleep(4)
+        till.stop()
+    till.start_ready()
+    swap_disk(till, image)
+    till.start_ready()
+    assert sold(pair) == 1_005
 
 
 def test_the_shares_of_a_lone_node_are_added_up(nodes: list[Node]) -> None:

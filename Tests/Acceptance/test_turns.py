@@ -103,10 +103,10 @@ def test_the_shares_of_daily_starts_do_not_pile_up(sites):
     first = sites.size("products")
     sites.pass_day()
     growth = sites.size("products") - first
-    # Besides its share, a shop has two notes, and up to two shares that wait for a sweep.
-    for _ in range(8):
+    # Besides its eight latest shares, a shop has two notes, and up to two shares that wait for a sweep.
+    for _ in range(14):
         sites.pass_day()
-        assert sites.size("products") <= first + 4 * growth
+        assert sites.size("products") <= first + 11 * growth
     assert sites.office.ask("GET", "/api/products/tea")["sold"] == sites.sold
 
 

@@ -111,6 +111,34 @@ struct CompactionTests {
         #expect(sides[0].conflicts(with: sides[1]).isEmpty && !start.mayLoseElement(in: merged))
     }
 
+    @Test("a copy of a disk counts once, whatever its clock, until its twin has eight later shares", arguments: [8, 9])
+    func copiedDisk(startCount: Int) throws {
+        let created: UserRecord = try Self.writer(1, at: 1).create()
+        let image: UserRecord = try Self.writer(1, at: 2, process: 100).write(.add(1), to: created)
+        var twin: UserRecord = image
+        for start in 1...startCount {
+            twin = try Self.writer(1, at: Int64(10 * start), process: UInt64(100 + start)).write(.add(1), to: twin)
+        }
+        var rule: Compaction = .standard
+        rule.minShareCount = 1
+        let swept: UserRecord = try #require(twin.compacted(upTo: Self.always, rule))
+        let reverted: UserRecord = try Self.writer(1, at: 3, process: 200).write(.add(1_000), to: image)
+        #expect(swept.entryCount == 8)
+        // The second history is the manual's exception. The sum cannot tell this share from one that it contains.
+        #expect(swept.merged(with: reverted).stock == (startCount == 8 ? 1_009 : 10))
+    }
+
+    @Test("a record with many writers keeps fewer shares of each", arguments: [(64, 8), (65, 7)])
+    func manyWriters(nodeCount: Int, kept: Int) throws {
+        var record: UserRecord = try Self.writer(1, at: 1).create()
+        for number in 0..<9 * nodeCount {
+            let writer: Writer = Self.writer(
+                1 + number % nodeCount, at: Int64(2 + number), process: UInt64(100 + number))
+            record = try writer.write(.add(1), to: record)
+        }
+        #expect(record.compacted(upTo: Self.always, .standard)?.entryCount == nodeCount * kept)
+    }
+
     @Test("an addition that no replica had wins over a later removal that is compacted")
     func lateAddition() throws {
         let start: UserRecord = try Self.writer(1, at: 1).create()

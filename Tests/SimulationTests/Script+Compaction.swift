@@ -51,20 +51,21 @@ extension Script {
                 world.discardDatabase(of: 2, for: world.nodes[1].replica.copy(seed: 1))
                 world.nodes[2].isCopy = true
                 world.cut([1])
-                world.sell(afterStartOf: 2)
                 world.write(.update(text: "y", completed: nil), key: "things/one", on: 1)
                 world.run(seconds: 1)
+                for _ in 0..<7 { world.sell(afterStartOf: 2) }
+                world.run(seconds: 15)
                 world.kill(2)
                 world.mend([1])
-                return world.reach(within: .seconds(40)) { $0.countsEachSale(3, on: 0) && $0.countsEachSale(3, on: 1) }
+                return world.reach(within: .seconds(40)) { $0.countsEachSale(9, on: 0) && $0.countsEachSale(9, on: 1) }
             },
-            Script(.shareHandoff, nodes: 2, store: store, "five starts behind a cut leave two shares (\(store))") {
+            Script(.shareHandoff, nodes: 2, store: store, "twelve starts behind a cut leave nine shares (\(store))") {
                 world in
                 world.found(0..<2)
                 world.write(.create(text: "x"), key: "things/one", on: 0)
                 world.run(seconds: 1)
                 world.cut([1])
-                for _ in 0..<5 {
+                for _ in 0..<12 {
                     world.kill(1)
                     world.start(1)
                     world.require("an open node") { $0.isServing(1) }
@@ -72,8 +73,8 @@ extension Script {
                     world.run(seconds: 1)
                 }
                 world.mend([1])
-                return world.reach(within: .seconds(40)) { $0.areEqual && $0.record(on: 0)?.entryCount ?? .max <= 3 }
-                    && world.counts(increments: 6, of: "things/one")
+                return world.reach(within: .seconds(40)) { $0.areEqual && $0.record(on: 0)?.entryCount ?? .max <= 10 }
+                    && world.counts(increments: 13, of: "things/one")
             },
         ]
     }

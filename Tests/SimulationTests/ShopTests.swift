@@ -16,11 +16,11 @@ struct ShopTests {
         #expect(study.report.misses.isEmpty, "\(study.report.misses)")
         let last: ShopReport.Night = try #require(study.report.nights.last)
         #expect(last.writeCount > 1_000)
-        // Without sweeps there are about 90 expired sessions and 300 shares, and the set only grows.
+        // Without sweeps there are about 90 expired sessions and 900 shares, and the set only grows.
         #expect(last.expiredCount < 45)
         let elements: [Int] = study.report.nights.map { $0.elementCount }
         #expect(elements != elements.sorted())
-        #expect(last.shareCount < 120)
+        #expect(last.shareCount < 120 + 33 * 7)
     }
 
     @Test("The office is not synced if a comparison counts only while its peer runs")

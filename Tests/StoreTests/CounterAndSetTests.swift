@@ -122,7 +122,7 @@ struct CounterAndSetTests {
         }
         shop.commonVersion.value = ReplicationMessage.deltasVersion
         try await shop.write(.create, "tea")
-        for _ in 0..<5 {
+        for _ in 0..<12 {
             clock.milliseconds += 10_000
             try await shop.restart()
             try await shop.add(1, to: "tea")
@@ -131,10 +131,10 @@ struct CounterAndSetTests {
         eventCount.value = 0
         try await shop.store.sweep(upTo: clock.milliseconds)
         let after: EncodedRow = try await shop.row("tea")
-        #expect(before.record?.entryCount == 5 && after.record?.entryCount == 1 && after.version == before.version)
+        #expect(before.record?.entryCount == 12 && after.record?.entryCount == 8 && after.version == before.version)
         #expect(eventCount.value == 0 && shop.store.nextSweep == nil)
         try await shop.edit("UPDATE products SET stock = stock + 2")
-        #expect(try shop.rows(shown) == ["7|[]"])
+        #expect(try shop.rows(shown) == ["14|[]"])
     }
 
     @Test("a crowded set of version 4 is found and compacted after the upgrade, without a write")

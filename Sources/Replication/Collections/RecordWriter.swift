@@ -132,7 +132,9 @@ extension RecordWriter {
         let stamp: Stamp = try stamp(after: record.latestStamp.time)
         let terms: WriteTerms = terms(for: write.key)
         func compacted(upTo time: HybridTime) -> UserRecord? {
-            terms.compaction == .off ? nil : record.compacted(upTo: time, .eager)
+            var rule: Compaction = .eager
+            rule.keptShareCount = terms.compaction.keptShareCount
+            return terms.compaction == .off ? nil : record.compacted(upTo: time, rule)
         }
         let start: UserRecord = write.compactsUpTo.flatMap(compacted) ?? record
         func full(_ cause: FieldRejection) -> RecordOutcome {

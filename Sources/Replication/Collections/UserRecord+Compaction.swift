@@ -42,9 +42,9 @@ extension UserRecord {
     func seenNotes(for written: [Field], at stamp: Stamp, life: Stamp, _ compaction: Compaction) -> [Field] {
         func closesShare(_ entry: Field) -> Bool {
             !hasNotes && entry.isTemporaryShare
-                && entries.shown(.share, of: entry.fieldName).contains {
+                && entries.shown(.share, of: entry.fieldName).count {
                     $0.stamp.origin == stamp.origin && $0.isTemporaryShare && $0.name != entry.name
-                }
+                } >= compaction.keptShareCount
         }
         var names: [ArraySlice<UInt8>] = []
         for entry in written where !names.contains(entry.fieldName) {
@@ -83,7 +83,7 @@ extension UserRecord {
         guard !isDeleted, hasNotes || isCrowded(under: compaction.limits) else { return nil }
         var times: [Int64] = []
         if let least = compaction.minShareCount {
-            times += closedShares.map { $0.at.milliseconds }.sorted().dropFirst(least - 1).prefix(1)
+            times += closedShares(compaction).map { $0.at.milliseconds }.sorted().dropFirst(least - 1).prefix(1)
         }
         let isShort: Bool = isShortOfRoom(under: compaction.limits)
         if var least = minElementCount(compaction).map({ isShort ? 1 : $0 }), entries.count > least {
@@ -113,7 +113,7 @@ extension UserRecord {
         let aged = HybridTime(milliseconds: time.milliseconds - retainedMilliseconds(compaction), counter: time.counter)
         let added: [Field] =
             (minElementCount(compaction) == nil ? [] : cuts(upTo: aged))
-            + (compaction.minShareCount == nil ? [] : sums(upTo: time))
+            + (compaction.minShareCount == nil ? [] : sums(upTo: time, compaction))
         guard !added.isEmpty else { return nil }
         let new = UserRecord(
             key: key, presence: presence, since: since, fields: fields, entries: entries + added, marks: marks)
@@ -161,28 +161,28 @@ extension UserRecord {
         return added
     }
 
-    /// The temporary shares whose node has a later one, each with the time of that. Nobody adds to them again.
-    private var closedShares: [(share: Field, at: HybridTime)] {
-        var next: [EntryNote: HybridTime] = [:]
+    /// The temporary shares whose node has enough later ones, each with the time of the next. Nobody adds to them again.
+    private func closedShares(_ compaction: Compaction) -> [(share: Field, at: HybridTime)] {
+        let all: [[Field]] = Dictionary(grouping: entries.filter { $0.isTemporaryShare }) {
+            EntryNote(.sum, $0.fieldName, $0.stamp.origin)
+        }.map { $0.value }
+        let keptCount: Int = max(1, min(compaction.keptShareCount, Compaction.maxKeptShareCount / max(all.count, 1)))
         var closed: [(share: Field, at: HybridTime)] = []
-        for share in entries.filter({ $0.isTemporaryShare }).sorted(by: { $0.stamp > $1.stamp }) {
-            let sum = EntryNote(.sum, share.fieldName, share.stamp.origin)
-            guard let later = next.updateValue(share.stamp.time, forKey: sum) else { continue }
-            // A restamp may make the times within one millisecond equal, so such shares close together.
-            if later.milliseconds > share.stamp.time.milliseconds {
-                closed.append((share, later))
-            } else if let twin = closed.last(where: {
-                $0.share.stamp == Stamp(time: later, origin: share.stamp.origin) && $0.share.fieldName == sum.field
-            }) {
-                closed.append((share, twin.at))
+        for shares in all where shares.count > keptCount {
+            let latestFirst: [Field] = shares.sorted { $0.stamp > $1.stamp }
+            var at: HybridTime?
+            for (later, share) in zip(latestFirst, latestFirst.dropFirst()).dropFirst(keptCount - 1) {
+                // A restamp may make the times within one millisecond equal, so such shares close together.
+                if later.stamp.time.milliseconds > share.stamp.time.milliseconds { at = later.stamp.time }
+                if let at { closed.append((share, at)) }
             }
         }
         return closed
     }
 
     /// The total follows from the stamp, so nodes that compact at once agree.
-    private func sums(upTo time: HybridTime) -> [Field] {
-        let closed: [Field] = closedShares.filter { $0.at <= time }.map { $0.share }
+    private func sums(upTo time: HybridTime, _ compaction: Compaction) -> [Field] {
+        let closed: [Field] = closedShares(compaction).filter { $0.at <= time }.map { $0.share }
         let groups: [Field: [Field]] = Dictionary(grouping: closed) {
             EntryNote(.sum, $0.fieldName, $0.stamp.origin).entry(stamp: .least, life: $0.life)
         }

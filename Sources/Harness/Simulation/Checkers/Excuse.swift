@@ -13,7 +13,6 @@ package enum Excuse: String, Sendable, CaseIterable {
     case evictedRenewal = "evicted renewal"
     case secondCreate = "second create"
     case partOfBatch = "part of a batch"
-    case oldShare = "old share"
     case collectedDelete = "collected delete"
     case replicaCount = "replica count"
     case forgottenWrite = "forgotten write"
@@ -39,7 +38,6 @@ package enum Excuse: String, Sendable, CaseIterable {
         case .evictedRenewal: ("docs/collections.md", "The cluster does not wait for an evicted node")
         case .secondCreate:
             ("docs/concurrent-writes.md", "the later create stays, and the earlier record is")
-        case .oldShare: ("docs/concurrent-writes.md", "while a copy of its disk sells apart from the cluster")
         case .collectedDelete: ("docs/history.md", "An evicted node's write to a record that the cluster has deleted")
         case .replicaCount:
             ("docs/concurrent-writes.md", "can count too many replicas, or take too few for a majority")

@@ -93,7 +93,7 @@ extension World {
             if isDue { least += amount }
             // An assignment subtracts what it has seen, even if the share has lost that since.
             if isDue || mayBeSeen, !counted.contains(amount), share.life >= min(record.since, ends.possible),
-                let excuse = contest ?? excuse(forCopiesOf: share.stamp.origin, among: increments, in: record)
+                let excuse = contest
             {
                 excusable.append((share.stamp, excuse, -amount))
             }
@@ -129,14 +129,6 @@ extension World {
             if amounts.reduce(0, +) == sum.value.count { found.formUnion(amounts) }
         }
         return found
-    }
-
-    /// The node's database was copied or put back, clients have sent increments to several of its processes, and a sum
-    /// stands for some of them.
-    private func excuse(forCopiesOf node: NodeID, among increments: [Entry], in record: UserRecord) -> Excuse? {
-        let shares = Set(increments.compactMap(\.count).filter { $0.stamp.origin == node }.map(\.name))
-        let hasSum: Bool = record.entries.contains { $0.dropsEntries && !$0.isCut && $0.stamp.origin == node }
-        return excuses.isRewound(node) && shares.count > 2 && hasSum ? .oldShare : nil
     }
 
     /// A fault has hit the key, and the record has values from the damaged copy, which has lost its stamps.

@@ -89,7 +89,7 @@ extension Chaos {
         let (source, target) = pair(world)
         guard source != target else { return }
         world.discardDatabase(of: target, for: nil)
-        world.nodes[target].replica = world.nodes[source].replica.copy(seed: world.diskGenerator.next())
+        world.nodes[target].replica = world.copyDisk(of: world.nodes[source])
         world.nodes[target].isCopy = true
         // The copy takes the place of the machine's database, and is no further replica.
         world.nodes[target].isMember = false
@@ -104,7 +104,7 @@ extension Chaos {
         let index = world.pick(0..<world.nodes.count)
         let node = world.nodes[index]
         guard !node.isCopy else { return }
-        let backup = node.replica.copy(seed: world.diskGenerator.next())
+        let backup = world.copyDisk(of: node)
         let (id, isDamaged) = (node.nodeID, node.disk.isDamaged)
         world.perform(in: world.generator.duration(in: faults.downTime)) { world in
             guard node.nodeID == id, !node.isCopy else { return }

@@ -11,7 +11,7 @@ extension Chaos {
         let index = world.pick(0..<world.nodes.count)
         let node = world.nodes[index]
         guard world.areWell, node.replica.cluster.isFounded else { return }
-        let (snapshot, id) = (node.replica.copy(seed: world.diskGenerator.next()), node.nodeID)
+        let (snapshot, id) = (world.copyDisk(of: node), node.nodeID)
         world.perform(in: world.generator.duration(in: .seconds(2)...(.seconds(6)))) { world in
             guard node.nodeID == id, world.areWell, world.hasSeed(besides: [index]) else { return }
             let alone = world.membershipConfiguration.joining.joinTimeout + .milliseconds(500)

@@ -54,7 +54,7 @@ extension Chaos {
     /// An old executable cannot open a newer file, so the operator puts back the file from before the upgrade.
     private func upgradeAndRollBack(_ node: SimulatedNode, in world: World) {
         guard !node.disk.isDamaged else { return }
-        let (id, versions, file) = (node.nodeID, node.versions, node.replica.copy(seed: world.diskGenerator.next()))
+        let (id, versions, file) = (node.nodeID, node.versions, world.copyDisk(of: node))
         upgrade(node, in: world)
         world.perform(in: world.generator.duration(in: faults.downTime) + .seconds(4)) { world in
             guard node.nodeID == id, !node.isCopy else { return }

@@ -310,6 +310,12 @@ extension World {
         perform(in: time) { $0.start(index) }
     }
 
+    /// From now on the nodes keep as many shares as the product does. Until then they add them up early, to test the sums.
+    func copyDisk(of node: SimulatedNode) -> any NodeDatabase {
+        hasCopiedDisks = true
+        return node.replica.copy(seed: diskGenerator.next())
+    }
+
     /// Replaces a database by `replacement`, or by an empty one with a new id. Writes that only the old one held may be
     /// lost.
     func discardDatabase(of index: Int, for replacement: (any NodeDatabase)?, isExempt: Bool = true) {

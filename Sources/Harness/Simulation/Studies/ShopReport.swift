@@ -35,9 +35,9 @@ package struct ShopReport: Sendable {
     /// The day with which `growth` compares the last one.
     package static let baseDay: Int = 100
     private static let maxGrowth: Double = 1.2
-    /// A replaced disk may still return with its running totals, so they stay: 110 bytes in each of the three counters,
+    /// A replaced disk may still return with its running totals, so they stay: 350 bytes in each of the three counters,
     /// 40 in the set, and a mark of 16 in each of the four records.
-    private static let maxFormerBytes: Int = 434
+    private static let maxFormerBytes: Int = 1_154
     private static let maxFaultCount: Int = 20
 
     /// From day 1 on.

@@ -127,6 +127,7 @@ extension World {
     private var compaction: Compaction {
         var rule: Compaction = options.faults.sets > 0 ? .eager : .standard
         rule.limits = limits
+        if hasCopiedDisks { rule.keptShareCount = Compaction.standard.keptShareCount }
         rule.retention = tombstoneRetention ?? .zero
         rule.waitsForEvicted = !options.without.contains(.keptRemovals)
         if options.without.contains(.setCompaction) { rule.minElementCount = nil }

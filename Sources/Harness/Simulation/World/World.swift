@@ -106,6 +106,8 @@ package final class World {
     package internal(set) var detections: [Int: Detection] = [:]
     /// Nodes that are gone, and that the operator has taken out of the seeds.
     var removedSeeds: Set<Int> = []
+    /// See `copyDisk`.
+    var hasCopiedDisks: Bool = false
     /// Databases that were evicted, or have left for good.
     var dismissed: Set<NodeID> = []
     /// All faults have ended.
