@@ -73,6 +73,24 @@ struct SmallLimitTests {
         #expect(edit("customer99", isAdded: true, on: 0, in: world) && world.violations == [])
     }
 
+    @Test("a full set takes elements again although its nodes restart daily", arguments: StoreKind.allCases)
+    func restarts(store: StoreKind) {
+        let world: World = world(nodes: 2, store) { $0.entryCount = 8 }
+        // Both nodes have the full record, and stop before a sweep is due.
+        #expect((0..<8).count { edit("\($0)", isAdded: false, on: 0, in: world) } == 7)
+        var taken: [Bool] = []
+        for day in 0..<2 {
+            world.kill(1)
+            world.kill(0)
+            world.start(0)
+            world.require("an open node") { $0.isServing(0) }
+            taken.append(edit("customer\(day)", isAdded: true, on: 0, in: world))
+            world.start(1)
+            world.run(seconds: 20)
+        }
+        #expect(taken == [false, true] && world.violations == [])
+    }
+
     @Test("a compacted record may lack only those removals that change neither its values nor its notes")
     func idleRemovals() throws {
         func write(_ element: String, isAdded: Bool, by node: UInt64, _ rule: Compaction, to record: UserRecord) throws

@@ -92,8 +92,3 @@ extension Node {
         }
     }
 }
-
-extension RecordOutcome {
-    /// See `FieldRejection.compactable`.
-    var compactable: RowKey? { if case .rejected(let rejection) = self { rejection.compactable } else { nil } }
-}

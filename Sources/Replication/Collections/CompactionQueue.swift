@@ -1,5 +1,5 @@
 /// The records that wait for a sweep to compact them. It is in memory only: a record that it lacks enters with its next
-/// change.
+/// change, or when it refuses a write.
 package struct CompactionQueue: Sendable {
     /// Where one version of a record belongs. A store notes it once that version is committed.
     package struct Place: Sendable {

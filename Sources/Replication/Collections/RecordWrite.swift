@@ -119,6 +119,9 @@ package enum RecordOutcome: Hashable, Sendable {
     /// The record cannot take the write.
     case rejected(FieldRejection)
 
+    /// See `FieldRejection.compactable`.
+    package var compactable: RowKey? { if case .rejected(let rejection) = self { rejection.compactable } else { nil } }
+
     /// Whether the write was not carried out.
     package var isFailure: Bool {
         switch self {

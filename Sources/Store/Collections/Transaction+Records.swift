@@ -44,6 +44,12 @@ extension Transaction: RecordWriter {
     private mutating func store(_ plan: RecordPlan<StoredRow>) throws(StoreError) -> [RecordOutcome] {
         try touch(plan.touchedBytes)
         for (old, new) in plan.rows { try writeLocal(new, over: old) }
+        // A full record may never change again, and the last start has emptied the queue.
+        for index in plan.outcomes.indices {
+            guard let key = plan.outcomes[index].compactable else { continue }
+            let record: UserRecord? = try row(key)?.encoded.record
+            noteForSweep(record, for: key)
+        }
         return plan.outcomes
     }
 

@@ -123,8 +123,13 @@ package struct MemoryReplica: Replica, Sendable {
     mutating func write(_ writes: [RecordWrite], at wall: WallReading) -> [(old: EncodedRow?, new: EncodedRow)] {
         let writer = Planner(self, wall)
         let mode: RecordWrite.Mode = without.contains(.batchStamp) ? .separate : .atomic
-        let planned = (try? writer.plan(writes.compactMap { mutated($0, at: wall) }, mode: mode))?.rows ?? []
+        let plan: RecordPlan<EncodedRow>? = try? writer.plan(writes.compactMap { mutated($0, at: wall) }, mode: mode)
+        let planned = plan?.rows ?? []
         (clock, writer.rows) = (writer.clock, [:])
+        let full: [CompactionQueue.Place] = (plan?.outcomes ?? []).compactMap(\.compactable).map {
+            CompactionQueue.Place(of: self[$0]?.record, for: $0, terms.compaction)
+        }
+        compactions.note(full)
         for (old, new) in planned {
             if let old, old.header.presenceStamp != new.header.presenceStamp { fence.bury(old.header, at: wall) }
             put(new)
