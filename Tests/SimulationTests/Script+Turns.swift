@@ -48,6 +48,22 @@ extension Script {
             for shop in [1, 2, 1] { world.visit(shop) }
             return !world.officeHasLease
         },
+        Script(.comparedUntil, nodes: 3, "an office that has given rows up sweeps by no earlier comparison") { world in
+            world.leaseRecord(milliseconds: 600_000)
+            world.restartOfficeAlone()
+            for shop in [1, 2] { world.visit(shop) }
+            guard !world.nodes[0].replica.gc.state.comparisons.isEmpty else { return false }
+            world.kill(0)
+            for shop in [1, 2] { world.start(shop) }
+            world.run(seconds: 10)
+            world.evict(world.nodes[0].nodeID, on: 1)
+            world.write(.delete, key: "todo", on: 1)
+            world.require("a round") { $0.nodes[1].replica.rows["todo"] == nil }
+            world.kill(2)
+            world.start(0)
+            world.require("an open office") { $0.isServing(0) }
+            return world.nodes[0].process?.core.replication.ledger[world.nodes[2].nodeID]?.comparison == nil
+        },
         Script(.sweepProof, nodes: 3, "a renewal wins over a shorter life that its shop has not heard of") { world in
             world.leaseRecord(milliseconds: 600_000)
             world.restartOfficeAlone()

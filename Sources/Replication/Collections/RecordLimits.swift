@@ -27,7 +27,7 @@ package struct RecordLimits: Hashable, Sendable {
         return limits
     }
 
-    /// Whether a store takes the result of a merge. Otherwise both sides keep their versions whole.
+    /// Whether a store takes the result of a merge. Otherwise it keeps its version, and so does the sender.
     package func admits(_ merged: EncodedRow, over stored: EncodedRow?) -> Bool {
         guard merged.bytes.count > stored?.bytes.count ?? 0, let record = merged.record else { return true }
         return merged.bytes.count <= mergedBytes && record.fields.count + record.entries.count <= mergedCount

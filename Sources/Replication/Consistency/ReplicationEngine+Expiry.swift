@@ -70,8 +70,7 @@ extension ReplicationEngine {
             restSweep()
             return (nil, [])
         }
-        let latest: Int64 = (agreedTime(at: now) ?? gc.wallMilliseconds) + WallReading.allowedSkewMilliseconds
-        ledger.capTimes(epoch: latest - now.wholeMilliseconds)
+        capComparedTimes(at: now)
         let awaited: [NodeID] = awaitedBySweep
         let passTime: Duration = .seconds(5) + .milliseconds(100) * table.count
         let mayWalk: Bool = sweep.due.hasCome(for: earliest, after: passTime * rank, at: now)
@@ -93,6 +92,12 @@ extension ReplicationEngine {
         restSweep()
         sweep.notBefore = now + Self.sweepPause
         return (Self.sweepLimit(min(time, ledger.least(\.settledMilliseconds, where: holdsUpSweep))), [])
+    }
+
+    /// Call this before the times of comparisons are used or saved.
+    mutating func capComparedTimes(at now: EngineInstant) {
+        let latest: Int64 = (agreedTime(at: now) ?? gc.wallMilliseconds) + WallReading.allowedSkewMilliseconds
+        ledger.capTimes(epoch: latest - now.wholeMilliseconds)
     }
 
     private mutating func restSweep() {

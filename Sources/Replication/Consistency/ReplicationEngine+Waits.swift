@@ -158,10 +158,10 @@ extension ReplicationEngine {
 
     /// The store has given todos up in a walk, so the heads that this node holds prove nothing.
     mutating func noteGivenUp(at now: EngineInstant) {
+        ledger.capComparisons(at: nil, since: now)
         guard isReady else { return }
         for index in waits.entries.indices { waits.entries[index].isGivenUp = true }
         heldHeads = HeldHeads(since: now)
-        ledger.capComparisons(at: nil, since: now)
         streams.noteAllLost()
         for peer in peers { noteGap(peer.nodeID, at: now) }
     }

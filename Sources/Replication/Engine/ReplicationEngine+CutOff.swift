@@ -58,7 +58,7 @@ package enum Absence: Hashable, Sendable, CaseIterable {
         case .oneWay, .throughOthers: "let \(names) and this node reach each other"
         case .otherTransport: "run \(names) and this node with the same node.transport.kind"
         case .replaced:
-            "the old database of \(names) counts as a replica until a node has compared its data with the new one"
+            "the old database of \(names) counts as a replica until another node has compared its data with the new one"
         case .outdated: "upgrade \(names) to 0.6.0, and then to this release: see docs/upgrading.md"
         }
     }

@@ -89,6 +89,7 @@ extension ReplicationEngine {
         if gc.admission.past != .member, isSynced, peersAgree(at: now), !missesNodes {
             gc.admission.noteAgreement()
         }
+        if !ledger.absent.isEmpty { capComparedTimes(at: now) }
         let amendment = gc.keeper.amendment(
             of: gc.state, table, isSynced: mayLead, hasCompared: lacksOnlyAbsent, versions: seenVersions,
             comparisons: ledger.saved(under: gc.state.roster), wallMilliseconds: gc.wallMilliseconds, at: now)

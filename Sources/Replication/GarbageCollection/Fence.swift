@@ -189,7 +189,7 @@ package struct Fence: Sendable {
     /// Rows have changed in unknown ways, by damage or by another program. `buried`: the creates that have ended.
     package mutating func noteReload(buried: VersionVector) {
         state.buried.join(buried)
-        state.comparisons = SavedComparisons()
+        state.forgetComparisons()
         ticket.arrivals += 1
         ticket.removals += 1
     }

@@ -41,6 +41,9 @@ package struct GCState: Hashable, Sendable {
     /// Whether so many nodes are named that no round can add more. Garbage collection has stopped then.
     package var isFull: Bool { roster.isFull || buried.isFull }
 
+    /// The file may have lost rows that comparisons have brought.
+    package mutating func forgetComparisons() { comparisons = SavedComparisons() }
+
     /// For a file whose stamps were all moved in the same way.
     package mutating func moveTimes(_ move: (HybridTime) -> HybridTime) {
         floor.moveTimes(move)

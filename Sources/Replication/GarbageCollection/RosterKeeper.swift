@@ -69,7 +69,8 @@ struct RosterKeeper: Sendable {
             let wall = HybridTime(milliseconds: wallMilliseconds)
             let since = min(state.absences[replica.nodeID] ?? wall, wall)
             let absence = Duration.milliseconds(wall.milliseconds - since.milliseconds)
-            if isSynced || hasCompared, isRunning(replica.name, table) {
+            // A restored node may have the name of one that is only cut off, so it needs a proof to replace that.
+            if isSynced || (hasCompared && replica.name != local.name), isRunning(replica.name, table) {
                 roster.retire(replica.nodeID)
             } else if mayExpire, isExpired(replica.nodeID, after: absence, at: now) {
                 roster.evict(replica.nodeID)

@@ -2,7 +2,7 @@ internal import Transport
 
 /// What the `Ledger` knows of one replica or peer.
 struct Account: Sendable {
-    enum Presence: Sendable {
+    enum Standing: Sendable {
         case peer, absent
         /// Another database has run under its name. It soon goes out of the roster.
         case replaced
@@ -29,7 +29,7 @@ struct Account: Sendable {
 
     private typealias Receipt = (since: EngineInstant, edits: EditBarrier)
 
-    private(set) var presence: Presence = .excluded
+    private(set) var standing: Standing = .excluded
     /// `false` for a peer that has left or was evicted. It may still be handing its rows over.
     var isReplica: Bool = false
     private(set) var stay: Stay?
@@ -41,12 +41,12 @@ struct Account: Sendable {
     private var step: Int = 0
 
     /// `isVisit`: whether a new peer is on a visit even if this node has never seen it go.
-    mutating func move(to new: Presence, isVisit: Bool, at now: EngineInstant) {
+    mutating func move(to new: Standing, isVisit: Bool, at now: EngineInstant) {
         hasGone = hasGone || (stay != nil && new != .peer)
         stay = new == .peer ? stay ?? Stay(since: now, isVisit: isVisit || hasGone, toldAt: now) : nil
         if new != .peer { comparison?.noteAbsence() }
         if !new.delivers { comparison = nil }
-        presence = new
+        standing = new
     }
 
     mutating func note(_ evidence: Evidence) {
@@ -56,9 +56,9 @@ struct Account: Sendable {
         case .coverage(let until): stay?.coveredUntil = max(old?.coveredUntil ?? until, until)
         case .roster(let since): stay?.toldAt = max(old?.toldAt ?? since, since)
         case .comparison(let new):
-            guard presence.delivers, new.until >= comparison?.until ?? .zero else { return }
+            guard standing.delivers, new.until >= comparison?.until ?? .zero else { return }
             comparison = new
-            if presence != .peer { comparison?.noteAbsence() }
+            if standing != .peer { comparison?.noteAbsence() }
         case .receipt(let since, let edits, let mayInherit):
             if since >= receipt?.since ?? .zero { receipt = (since, edits) }
             if mayInherit { heirsReceipt = (since, edits) }
@@ -69,8 +69,8 @@ struct Account: Sendable {
     /// Whether the work waits for this node at all. Any peer may take this node's data.
     func counts(for need: Need) -> Bool {
         switch need {
-        case .coverage, .wholeRoster: presence.delivers
-        case .comparison: isReplica && presence != .replaced
+        case .coverage, .wholeRoster: standing.delivers
+        case .comparison: isReplica && standing != .replaced
         case .step: isReplica
         case .writes, .noRenewals, .receipt: true
         }

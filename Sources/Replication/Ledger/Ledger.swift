@@ -26,7 +26,7 @@ struct Ledger: Sendable {
 
     var isProved: Bool { proof == .held }
     /// Whether no other node's data is expected.
-    var isEmpty: Bool { !accounts.values.contains(where: \.presence.delivers) }
+    var isEmpty: Bool { !accounts.values.contains(where: \.standing.delivers) }
 
     subscript(node: NodeID) -> Account? { accounts[node] }
 
@@ -46,39 +46,39 @@ struct Ledger: Sendable {
     /// The least such wall time of the nodes whose data is expected; `.min`: one of them has no comparison.
     func least(_ time: (PeerComparison) -> Int64, where counts: (NodeID) -> Bool) -> Int64 {
         accounts.reduce(.max) { least, entry in
-            entry.value.presence.delivers && counts(entry.key)
+            entry.value.standing.delivers && counts(entry.key)
                 ? min(least, entry.value.comparison.map(time) ?? .min) : least
         }
     }
 
     // MARK: Changes
 
-    /// Sets the list. `presence`: that of a replica which is no peer. `hasVisits`: whether new peers may be on a visit.
+    /// Sets the list. `standing`: that of a replica which is no peer. `hasVisits`: whether new peers may be on a visit.
     mutating func list(
         _ new: [Roster.Replica], peers: [NodeID], hasVisits: Bool, at now: EngineInstant,
-        presence: (Roster.Replica) -> Account.Presence
+        standing: (Roster.Replica) -> Account.Standing
     ) {
-        var listed: [NodeID: Account.Presence] = Dictionary(uniqueKeysWithValues: peers.map { ($0, .peer) })
+        var listed: [NodeID: Account.Standing] = Dictionary(uniqueKeysWithValues: peers.map { ($0, .peer) })
         for replica in new where listed[replica.nodeID] == nil {
             // A replaced replica is not expected back when its successor has gone too.
-            listed[replica.nodeID] = accounts[replica.nodeID]?.presence == .replaced ? .replaced : presence(replica)
+            listed[replica.nodeID] = accounts[replica.nodeID]?.standing == .replaced ? .replaced : standing(replica)
         }
         (replicas, replicaIDs, absent) = (new, new.map(\.nodeID), new.filter { listed[$0.nodeID] == .absent })
         let isVisit: Bool = hasVisits && isProved && !absent.isEmpty
         for node in Set(accounts.keys).union(listed.keys).sorted() {
             let old: Account? = accounts[node]
             // Such a peer may have handed its rows to one that was covered before.
-            if let old, old.presence == .peer, listed[node] != .peer, !isProved,
+            if let old, old.standing == .peer, listed[node] != .peer, !isProved,
                 !old.meets(.coverage, provedSince: provedSince)
             {
                 provedSince = now
             }
-            if old?.presence.delivers ?? true, listed[node]?.delivers != true {
+            if old?.standing.delivers ?? true, listed[node]?.delivers != true {
                 capComparisons(at: old?.comparison, since: now)
             }
-            accounts[node] = listed[node].map { presence in
+            accounts[node] = listed[node].map { standing in
                 var account: Account = old ?? Account()
-                account.move(to: presence, isVisit: isVisit, at: now)
+                account.move(to: standing, isVisit: isVisit, at: now)
                 account.isReplica = false
                 return account
             }
@@ -147,7 +147,7 @@ struct Ledger: Sendable {
             "exactly the peers have a stay": accounts.filter { $1.stay != nil }.keys.sorted() == peers,
             "each account is of a replica or a peer": Set(accounts.keys) == Set(replicaIDs + peers),
             "only a node whose data is expected has a comparison": accounts.values.allSatisfy {
-                $0.presence.delivers || $0.comparison == nil
+                $0.standing.delivers || $0.comparison == nil
             },
         ]
     }

@@ -42,7 +42,7 @@ package struct MergePlan {
         at wall: WallReading
     ) {
         (theirs, isWritten) = meeting
-        merged = stored.map { $0 == meeting.row ? $0 : $0.merged(with: meeting.row) } ?? meeting.row
+        merged = stored.map { [theirs] in $0 == theirs ? $0 : $0.merged(with: theirs) } ?? theirs
         verdict = fence.judge(theirs, over: stored, in: merged, trust, at: wall)
     }
 }
@@ -57,30 +57,32 @@ extension RowMerger {
 
     /// Merges a peer's row with the one that the store has under its key.
     package mutating func merge(
-        _ row: EncodedRow, into old: (stored: Stored, row: EncodedRow)?, _ trust: Fence.Trust, at wall: WallReading
+        _ row: EncodedRow, into old: (stored: Stored, encoded: EncodedRow)?, _ trust: Fence.Trust, at wall: WallReading
     ) throws(Failure) -> MergeOutcome.Step {
         let header: RowHeader = row.header
-        guard !fence.refuses(header, over: old?.row.header, trust) else { return .refused }
-        let plan: MergePlan = plan(merging: row, over: old?.row, trust, at: wall)
+        guard !fence.refuses(header, over: old?.encoded.header, trust) else { return .refused }
+        let plan: MergePlan = plan(merging: row, over: old?.encoded, trust, at: wall)
         guard plan.verdict == .merge else { return plan.verdict == .refuse ? .refused : .postponed }
         let merged: EncodedRow = plan.merged
-        guard limits.admits(merged, over: old?.row) else { return .passedOver }
-        let isNews: Bool = merged != old?.row
+        guard limits.admits(merged, over: old?.encoded) else { return .passedOver }
+        let isNews: Bool = merged != old?.encoded
         if isNews, !hasRoomForMerges, !merged.header.isDeleted { return .lacksRoom }
-        if let ours = old?.row.record, let theirs = plan.theirs.record, let both = merged.record, !both.marks.isEmpty {
+        if let ours = old?.encoded.record, let theirs = plan.theirs.record, let both = merged.record,
+            !both.marks.isEmpty
+        {
             let found: [Conflict] = ours.conflicts(
                 with: theirs, in: both, fence.state.floor, missed: fence.pendingFloor)
             if !found.isEmpty { try keep(found, of: [ours, theirs], at: wall) }
         }
         note(row, replacedBy: merged)
         guard isNews else { return .known }
-        noteMerge(of: row, over: old?.row, trust, at: wall)
-        if let old, fence.rescues(old.row, endedBy: plan.theirs, in: merged, on: nodeID, at: wall) {
+        noteMerge(of: row, over: old?.encoded, trust, at: wall)
+        if let old, fence.rescues(old.encoded, endedBy: plan.theirs, in: merged, on: nodeID, at: wall) {
             try rescue(old.stored)
         }
-        let broadcasts: Bool = plan.isWritten || merged.joinsSums(of: old?.row, and: plan.theirs)
+        let broadcasts: Bool = plan.isWritten || merged.joinsSums(of: old?.encoded, and: plan.theirs)
         try store(merged: merged, over: old?.stored, from: header.latestStamp.origin, broadcasts: broadcasts)
-        return .news(over: old?.row.header.latestStamp)
+        return .news(over: old?.encoded.header.latestStamp)
     }
 
     /// Tells fence and clock that a merge of `row` changes the stored one.

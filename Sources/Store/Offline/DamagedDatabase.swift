@@ -16,6 +16,8 @@ package struct DamagedDatabase {
         package fileprivate(set) var lacksRows: Bool = false
         /// Whether the file has writes by SQL that its node has not taken over. They have no stamps to merge by.
         package fileprivate(set) var lacksEdits: Bool = false
+        /// Whether the identity of the cluster or its replica set is damaged.
+        package fileprivate(set) var lacksCluster: Bool = false
     }
 
     /// The rows of one merge have about this many bytes.
@@ -25,8 +27,8 @@ package struct DamagedDatabase {
 
     /// `nil` for a sound file, for a backup, and for a file whose schema cannot be read or is not that of a node.
     package init?(_ name: String) {
-        guard let path = SystemFiles.resolved(name), (try? FileCheck(path))?.faults.isEmpty != true,
-            (try? Self.isBackup(path)) == false
+        guard let path = SystemFiles.resolved(name), (try? Self.isBackup(path)) == false,
+            (try? FileCheck(path))?.faults.isEmpty != true
         else { return nil }
         self.path = path
     }
@@ -41,11 +43,14 @@ package struct DamagedDatabase {
     package func salvage(into target: String) throws(StoreError) -> Salvage {
         let revision = FileRevision(of: path)
         let source = try FileCheck.open(path, mayBeTruncated: true)
+        var salvage = Salvage()
         var configuration = StoreConfiguration(path: target)
         configuration.synchronous = .normal
         if let (place, identity) = try? ClusterRecord.read(source) {
             configuration.place = place
             configuration.newCluster = { _ in identity }
+        } else {
+            salvage.lacksCluster = true
         }
         let store = try SteppedStore(configuration)
         defer {
@@ -56,11 +61,12 @@ package struct DamagedDatabase {
             for request in [GCRequest.amend(state.roster, absences: state.absences), .bury(state.buried)] {
                 try store.commit { store.collect(request, then: $0) }
             }
+        } else {
+            salvage.lacksCluster = true
         }
         if let members = try? source.knownMembers() { try store.commit { store.saveKnownMembers(members, then: $0) } }
-        var salvage = Salvage()
         for space in try RowSpace.all(in: source) { try merge(space, of: source, into: store, &salvage) }
-        for query in ["SELECT 1 FROM acs_edits WHERE collection <> ''", "SELECT 1 FROM removals"]
+        for query in ["SELECT 1 FROM acs_edits WHERE collection <> ''", RowTables.findRemoval]
         where (try? source.integer(query)) == 1 {
             salvage.lacksEdits = true
         }

@@ -63,8 +63,14 @@ struct OpenedStore {
         let files = WatchedFiles(database: path, in: configuration.files, isFrozen: mode == .frozen)
         committed = BatchQueue<EncodedRow>(
             maxBytes: Self.maxCommittedBytes, maxCount: Self.maxCommittedRows, size: { $0.bytes.count })
+        var gc: GCState = try GCRecord.read(connection)
+        if opening.loaded.changes.damaged > 0 {
+            gc.forgetComparisons()
+            // A full disk is no reason to refuse the start.
+            try? GCRecord.change(connection) { $0.forgetComparisons() }
+        }
         var state = WriterState(
-            cluster: opening.cluster, fence: Fence(try GCRecord.read(connection)),
+            cluster: opening.cluster, fence: Fence(gc),
             recordVersion: try RecordTable.recordVersion(connection), tree: opening.keeper,
             tables: try CollectionTables(on: connection))
         state.tables.declared = configuration.collections

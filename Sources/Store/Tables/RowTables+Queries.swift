@@ -2,6 +2,9 @@ internal import ACSReplication
 
 /// The SQL of readers, repairs and offline commands.
 extension RowTables {
+    /// Gives 1 if another program has deleted a todo, and no node has taken that over.
+    static let findRemoval: String = "SELECT 1 FROM removals"
+
     // MARK: Todos, in the columns of `values`
 
     static let valuesByID = values + " WHERE id = ?1"

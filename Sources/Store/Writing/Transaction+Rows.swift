@@ -232,7 +232,7 @@ extension Transaction {
 extension Transaction: RowMerger {
     var fence: Fence {
         get { state.fence }
-        set { state.fence = newValue }
+        _modify { yield &state.fence }
     }
 
     var hasRoomForMerges: Bool { room?.admitsMerges != false }

@@ -48,6 +48,8 @@ struct RestoreCommand: ParsableCommand {
         let doubts: [String] =
             (salvage.lacksRows ? ["some rows cannot be read, and only other nodes or a backup can supply them"] : [])
             + (salvage.lacksEdits ? ["writes by SQL that the node had not taken over are left out"] : [])
+            + (salvage.lacksCluster
+                ? ["what it knew of its cluster cannot be read, so its node has to reach a seed"] : [])
         let warning = CopyWarning("database", doubt: doubts.isEmpty ? nil : doubts.joined(separator: "; "))
         let contents: String =
             "\(salvage.recordCount.counted("record")), \(salvage.todoCount.counted("todo")) and "

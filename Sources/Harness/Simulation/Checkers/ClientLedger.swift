@@ -37,7 +37,7 @@ package struct ClientLedger: Sendable {
         var presence: [Version<Presence>] = []
         var text: [Version<ByteString>] = []
         var completed: [Version<Bool>] = []
-        /// For a record: creates may have ended the lives before this stamp, as in the old form, or over an expired record.
+        /// For a record: creates may have ended the lives before this stamp, as over an expired record.
         var replacedUpTo: Stamp = .least
 
         /// The lives of a record before these stamps have ended, for certain and perhaps.

@@ -10,7 +10,7 @@ package struct Violation: Hashable, Sendable, CustomStringConvertible {
         case guest = "needless guest"
         /// Tombstones stay although all replicas are well.
         case tombstones
-        /// A node of version 1 took part in garbage collection, or tombstones were collected beside it.
+        /// An old node has got a record that its release cannot read.
         case version
         /// A replica holds something that no client wrote.
         case inventedWrite = "invented write"

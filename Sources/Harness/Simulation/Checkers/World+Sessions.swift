@@ -65,7 +65,6 @@ extension World {
             let detail: String = "\(node.name) says that \(end.replicaCount) have \(row.key), and \(holders) have it"
             violate(.concern, detail, of: row, unless: isDamaged ? .replicaCount : excuse)
         }
-        // Version 1 stands for release 0.1.0, which has neither a roster nor write concern.
         guard end.cause == .met,
             concern == .all ? end.replicaCount < members.count : end.replicaCount * 2 <= members.count
         else { return }

@@ -71,7 +71,6 @@ extension World {
 
     /// A catch-up that begins now does not succeed while an earlier edit waits on one of its replicas.
     private func checkCatchUp(of asker: SimulatedNode, with writer: SimulatedNode) {
-        // Version 1 has no way to ask for edits.
         guard isServing(asker.index), let files = writer.files else {
             return
         }
