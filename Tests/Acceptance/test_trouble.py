@@ -219,8 +219,8 @@ def test_status_works_between_this_program_and_a_release(tmp_path: pathlib.Path,
 
 
 def test_nobody_is_told_to_start_a_node_whose_name_a_new_disk_has_taken() -> None:
-    """While a member is down, neither restarted node is synced. So the lost database stays a replica."""
-    with cluster(3, {}) as [first, down, renewed]:
+    """While a member is down, neither restarted node is synced. The lost database stops counting all the same."""
+    with cluster(3, {"collections": {"notes": {"fields": {"text": "string"}}}}) as [first, down, renewed]:
         await_settled([first, down, renewed])
         for node in [first, down, renewed]:
             node.kill()
@@ -229,6 +229,8 @@ def test_nobody_is_told_to_start_a_node_whose_name_a_new_disk_has_taken() -> Non
             file.unlink()
         for node in [first, renewed]:
             node.start_ready()
-        advice = f": start {down.name}, or run"
-        eventually("only the member that is down is to be started", lambda: advice in stalls(first))
-        assert f"the old database of {renewed.name} counts" in stalls(first)
+        eventually("two of three replicas are a majority", lambda: first.request(
+            "PUT", "/api/notes/a?w=majority", {"text": "milk"})[0] in [200, 201])
+        waits = json.dumps(first.info()["waits_for"]) + stalls(first)
+        assert f"the member {down.name}" in waits and f"the member {renewed.name}" not in waits
+        assert "old database" not in waits

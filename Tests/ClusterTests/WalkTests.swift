@@ -181,7 +181,7 @@ struct WalkTests {
         let comparison = Comparison(ours: RowBatch(bucketCount: 1), wanted: [BucketWant(bucket: 5, keyHashes: [1])])
         #expect(try responder.answered(.compare(comparison)).messages == [WalkMessage.wants([]).encoded()])
         let end = try responder.received(.finish)
-        #expect(end.messages == [WalkMessage.done(.init(isSynced: true, hasAll: false)).encoded()])
+        #expect(end.messages == [WalkMessage.done(.init(isSynced: true, hasAll: false, hasRoster: true)).encoded()])
         guard case .finished(let outcome) = end.next else { throw WalkError.malformed }
         #expect(!outcome.isWhole && outcome.failedMergeCount == 3)
     }

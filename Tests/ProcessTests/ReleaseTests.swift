@@ -193,7 +193,8 @@ final class ReleaseTests: SingleNode {
     }
 
     /// Starts a node on `node.db` for each view, and compares its records byte by byte, and its entries by field.
-    private func compare(_ views: [Expected.View], of version: String) async throws {
+    /// `takesEdits`: this node writes the latest version of `chai` itself. Its name depends on the process's random share.
+    private func compare(_ views: [Expected.View], of version: String, takesEdits: Bool = false) async throws {
         #expect(views.count == 2)
         for view in views {
             let node = try await run(configuration(view.collections, of: version))
@@ -206,7 +207,9 @@ final class ReleaseTests: SingleNode {
                 let answer = try await client.get(path)
                 let shown: [AnyJSON] = answer.json?.elements ?? []
                 #expect(answer.status == 200 && shown.count == entries.count, "\(path) gives \(answer.text)")
-                for (present, released) in zip(shown, entries) {
+                for (index, (present, recorded)) in zip(shown, entries).enumerated() {
+                    let isNew: Bool = takesEdits && index == 0 && path.contains("/chai/")
+                    let released: [String: AnyJSON] = recorded.filter { !isNew || $0.key != "version" }
                     let known: [String: AnyJSON] = present.members.filter { released.keys.contains($0.key) }
                     #expect(known == released, "\(path)")
                 }
@@ -247,7 +250,7 @@ final class ReleaseTests: SingleNode {
     )
     func pendingWrites(version: String) async throws {
         try copy("pending.db", of: version, to: "node.db")
-        try await compare(try #require(try expected(of: version).records).pending, of: version)
+        try await compare(try #require(try expected(of: version).records).pending, of: version, takesEdits: true)
         try directory.command("check node.db")
     }
 

@@ -35,7 +35,8 @@ extension Script {
                     world.isServing(index)
                 else { return false }
             }
-            return true
+            world.upgradeAll()
+            return world.reach(within: .seconds(30)) { $0.hasDeltasVersion(0) }
         },
         Script(.commonVersion, nodes: 3, "version 5 pauses for an old node that joins before its first record") {
             world in

@@ -87,7 +87,7 @@ extension Node {
             else { continue }
             logger.log(
                 .warning,
-                "A record's counters and sets have a quarter of the entries that it can hold. They compact themselves once every replica was reached: see 'auto-cluster-sync status'",
+                "A record's counters and sets have at least a quarter of the entries that it can hold. They compact themselves once every replica was reached: see 'auto-cluster-sync status'",
                 [.collection: row.key.collection, .count: count])
         }
     }

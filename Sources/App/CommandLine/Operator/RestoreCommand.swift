@@ -46,7 +46,8 @@ struct RestoreCommand: ParsableCommand {
         let salvage: DamagedDatabase.Salvage = try damaged.salvage(into: target.draftPath)
         try finish(target)
         let doubts: [String] =
-            (salvage.lacksRows ? ["some rows cannot be read, and only other nodes or a backup can supply them"] : [])
+            (salvage.lacksRows
+                ? ["some rows cannot be read, so what only this node had written to them is missing"] : [])
             + (salvage.lacksEdits ? ["writes by SQL that the node had not taken over are left out"] : [])
             + (salvage.lacksCluster
                 ? ["what it knew of its cluster cannot be read, so its node has to reach a seed"] : [])
