@@ -16,6 +16,13 @@ extension Transaction {
         return rule
     }
 
+    /// A quick look for each write. Most records have neither notes nor a limit in reach.
+    func mayNeedSweep(_ record: UserRecord) -> Bool {
+        guard !record.entries.isEmpty else { return false }
+        return record.hasNotes || record.entryCount >= limits.crowdedCount
+            || collections.contains { $0.recordBytes != nil }
+    }
+
     /// Tells the sweep of the stored version of a record, once the transaction is committed. `nil`: there is none.
     mutating func noteForSweep(_ record: UserRecord?, for key: RowKey) {
         changes.compactions.append(CompactionQueue.Place(of: record, for: key, sweepCompaction(of: key)))

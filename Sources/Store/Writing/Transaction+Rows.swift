@@ -199,7 +199,7 @@ extension Transaction {
             TreeIndex.Entry(digest: state.cluster.hasher.digest(row.encoded), reference: row.reference)
         }
         changes.tree.append(RowChange(old: old.map(entry), new: new.map(entry)))
-        if new?.encoded.record?.entries.isEmpty == false || old?.encoded.hasNotes == true,
+        if new?.encoded.record.map(mayNeedSweep) == true || old?.encoded.hasNotes == true,
             let key = (new ?? old)?.encoded.key
         {
             noteForSweep(new?.encoded.record, for: key)

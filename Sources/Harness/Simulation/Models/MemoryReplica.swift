@@ -1,5 +1,5 @@
 package import ACSReplication
-internal import ACSStore
+package import ACSStore
 package import Transport
 
 /// The rows of one node in memory, with the answers of a store in their simplest form. Tests compare the real
