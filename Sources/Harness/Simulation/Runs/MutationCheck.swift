@@ -137,11 +137,11 @@ package struct MutationCheck: Sendable {
     package static func plan(_ scene: Scene, isOff: Bool) -> Run.Plan {
         var plan = Run.Plan()
         plan.options.faults = Faults.presets[scene.faults] ?? Faults()
-        // No mechanism is there for full records alone, and those refuse the writes that a scene needs.
-        plan.options.faults.smallLimits = 0
         for (name, rate) in scene.rates {
             if let path = Faults.rates[name] { plan.options.faults[keyPath: path] = rate }
         }
+        // No mechanism is there for full records alone, and those refuse the writes that a scene needs.
+        if plan.options.faults.sets > 0 { plan.options.faults.smallLimits = 0 }
         plan.options.transport = scene.transport
         plan.options.store = scene.store
         plan.options.nodeCount = scene.nodeCount
