@@ -3,7 +3,7 @@ package import Transport
 
 /// What the steps of a merge need of a store, within one transaction. The simulator's model is such a store too.
 ///
-/// The compiler specialises these steps only within their module, which saves a peer a tenth of its work for each row.
+/// The compiler specialises these steps only within their module.
 package protocol RowMerger {
     /// A row as the store has it.
     associatedtype Stored
@@ -15,8 +15,8 @@ package protocol RowMerger {
     /// `false` while the disk is so full that it takes only deletes.
     var hasRoomForMerges: Bool { get }
 
-    /// Only the simulator replaces this, to switch mechanisms off.
-    func plan(merging row: EncodedRow, over stored: EncodedRow?, _ trust: Fence.Trust, at wall: WallReading)
+    /// Only the simulator replaces this, to switch mechanisms off. It is mutating, so that the store is not copied.
+    mutating func plan(merging row: EncodedRow, over stored: EncodedRow?, _ trust: Fence.Trust, at wall: WallReading)
         -> MergePlan
     /// Writes those of one record's conflicts that have no record yet. `sides`: the two versions.
     mutating func keep(_ conflicts: [Conflict], of sides: [UserRecord], at wall: WallReading) throws(Failure)
@@ -53,26 +53,28 @@ package struct MergePlan {
 extension RowMerger {
     /// See the protocol.
     @inline(__always)
-    package func plan(merging row: EncodedRow, over stored: EncodedRow?, _ trust: Fence.Trust, at wall: WallReading)
+    package mutating func plan(
+        merging row: EncodedRow, over stored: EncodedRow?, _ trust: Fence.Trust, at wall: WallReading
+    )
         -> MergePlan
     {
         MergePlan(row.meeting(stored, at: wall), over: stored, fence, trust, at: wall)
     }
 
-    /// Merges a peer's row with the one that the store has under its key.
+    /// Merges a peer's row with the one that the store has under its key: `old`, which encodes as `stored`.
     @inline(__always)
     package mutating func merge(
-        _ row: EncodedRow, into old: (stored: Stored, encoded: EncodedRow)?, _ trust: Fence.Trust, at wall: WallReading
+        _ row: EncodedRow, into old: Stored?, _ stored: EncodedRow?, _ trust: Fence.Trust, at wall: WallReading
     ) throws(Failure) -> MergeOutcome.Step {
         let header: RowHeader = row.header
-        guard !fence.refuses(header, over: old?.encoded.header, trust) else { return .refused }
-        let plan: MergePlan = plan(merging: row, over: old?.encoded, trust, at: wall)
+        guard !fence.refuses(header, over: stored?.header, trust) else { return .refused }
+        let plan: MergePlan = plan(merging: row, over: stored, trust, at: wall)
         guard plan.verdict == .merge else { return plan.verdict == .refuse ? .refused : .postponed }
         let merged: EncodedRow = plan.merged
-        guard limits.admits(merged, over: old?.encoded) else { return .passedOver }
-        let isNews: Bool = merged != old?.encoded
+        guard limits.admits(merged, over: stored) else { return .passedOver }
+        let isNews: Bool = merged != stored
         if isNews, !hasRoomForMerges, !merged.header.isDeleted { return .lacksRoom }
-        if let ours = old?.encoded.record, let theirs = plan.theirs.record, let both = merged.record,
+        if let ours = stored?.record, let theirs = plan.theirs.record, let both = merged.record,
             !both.marks.isEmpty
         {
             let found: [Conflict] = ours.conflicts(
@@ -81,13 +83,13 @@ extension RowMerger {
         }
         note(row, replacedBy: merged)
         guard isNews else { return .known }
-        noteMerge(of: row, over: old?.encoded, trust, at: wall)
-        if let old, fence.rescues(old.encoded, endedBy: plan.theirs, in: merged, on: nodeID, at: wall) {
-            try rescue(old.stored)
+        noteMerge(of: row, over: stored, trust, at: wall)
+        if let old, let stored, fence.rescues(stored, endedBy: plan.theirs, in: merged, on: nodeID, at: wall) {
+            try rescue(old)
         }
-        let broadcasts: Bool = plan.isWritten || merged.joinsSums(of: old?.encoded, and: plan.theirs)
-        try store(merged: merged, over: old?.stored, from: header.latestStamp.origin, broadcasts: broadcasts)
-        return .news(over: old?.encoded.header.latestStamp)
+        let broadcasts: Bool = plan.isWritten || merged.joinsSums(of: stored, and: plan.theirs)
+        try store(merged: merged, over: old, from: header.latestStamp.origin, broadcasts: broadcasts)
+        return .news(over: stored?.header.latestStamp)
     }
 
     /// Tells fence and clock that a merge of `row` changes the stored one.

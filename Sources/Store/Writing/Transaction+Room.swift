@@ -24,6 +24,7 @@ extension Transaction {
 
     /// A delete makes a history and a search index grow.
     mutating func makeRoomForDeletes() throws(StoreError) {
+        if changes.deletedInSearch.isEmpty, !changes.hasDeleteInHistory { return }
         if isShortOfRoom {
             for name in changes.deletedInSearch.sorted() { try state.search.empty(name, database.connection) }
         }

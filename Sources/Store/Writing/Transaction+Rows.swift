@@ -32,7 +32,7 @@ extension Transaction {
         guard storage.canHold(encoded),
             let old = try ignoringInvalidRow({ () throws(StoreError) in isNew ? nil : try storage.load(header.key) })
         else { return .passedOver }
-        return try merge(encoded, into: old.map { ($0, $0.encoded) }, trust, at: wall)
+        return try merge(encoded, into: old, old?.encoded, trust, at: wall)
     }
 
     /// Whether `insert` takes this row of a peer, whose key the file lacks. If so, its merge is noted.
@@ -199,10 +199,10 @@ extension Transaction {
             TreeIndex.Entry(digest: state.cluster.hasher.digest(row.encoded), reference: row.reference)
         }
         changes.tree.append(RowChange(old: old.map(entry), new: new.map(entry)))
-        if new?.encoded.record.map(mayNeedSweep) == true || old?.encoded.hasNotes == true,
-            let key = (new ?? old)?.encoded.key
-        {
-            noteForSweep(new?.encoded.record, for: key)
+        if let record = new?.encoded.record, mayNeedSweep(record) {
+            noteForSweep(record, for: record.key)
+        } else if let old, old.encoded.hasNotes {
+            noteForSweep(new?.encoded.record, for: old.encoded.key)
         }
     }
 

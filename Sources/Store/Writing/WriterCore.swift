@@ -40,7 +40,8 @@ final class WriterCore {
     {
         try database.prepare(in: room)
         do throws(StoreError) {
-            var transaction = try Transaction(on: database, from: state, context, options)
+            let committed: WriterState = state
+            var transaction = try Transaction(on: database, from: committed, context, options)
             defer { room = transaction.room }
             isUnreadable = transaction.followsOutsideWrite
             try transaction.rebuildDerivedData()
@@ -52,7 +53,7 @@ final class WriterCore {
             let value: Value = try body(&transaction)
             try transaction.finishDerivedData(news.shared)
             try transaction.restoreForeignIndexes()
-            let item: CommitNews.Item = try transaction.commit(over: state, news.shared)
+            let item: CommitNews.Item = try transaction.commit(over: committed, news.shared)
             state = transaction.state
             news.publish(item)
             return value

@@ -200,7 +200,7 @@ package struct MemoryReplica: Replica, Sendable {
         let trust = fence.trust(in: floor)
         var outcome = MergeOutcome(isNews: [])
         for row in incoming {
-            let step: MergeOutcome.Step = merge(row, into: self[row.key].map { ($0, $0) }, trust, at: wall)
+            let step: MergeOutcome.Step = merge(row, into: self[row.key], self[row.key], trust, at: wall)
             outcome.note(step, of: row.header, at: wall)
         }
         return outcome
