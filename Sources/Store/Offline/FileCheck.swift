@@ -42,6 +42,8 @@ package struct FileCheck: Sendable {
     package private(set) var rows: Rows?
     /// `nil`: the file is no backup.
     package private(set) var label: BackupLabel?
+    /// See `SavedTime.confirmed`.
+    package private(set) var confirmedMilliseconds: Int64 = 0
     /// The node has not finished its first sync, so the file lacks rows and the indexes for lists.
     package let isBulkLoading: Bool
     /// The records have only a part of a large write by SQL.
@@ -65,7 +67,7 @@ package struct FileCheck: Sendable {
             let nodeID = NodeID(UInt64(bitPattern: try connection.integer("SELECT node_id FROM node")))
             owner = (nodeID, cluster?.0.name ?? "")
             rows = try Rows(connection, path: path, hasher: cluster?.1.hasher)
-            if schema.version >= 5 { _ = try GCRecord.read(connection) }
+            if schema.version >= 5 { confirmedMilliseconds = try GCRecord.read(connection).time.confirmed }
         } catch .corrupt(_, let reason), .failed(_, _, let reason) {
             integrityFaults.append(reason)
         }

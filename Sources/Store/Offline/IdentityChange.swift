@@ -45,7 +45,10 @@ package enum IdentityChange: Sendable {
             case .detach:
                 try GCRecord.forgetMembers(connection)
                 _ = try connection.rewriteRecords { $0.detached == $0 ? nil : $0.detached }
+                // The saved time shares a row with the deletes. Without it, the next start would believe any clock.
+                let time: SavedTime = (try? GCRecord.read(connection))?.time ?? SavedTime()
                 try GCRecord.forgetDeletes(connection)
+                try GCRecord.change(connection) { $0.time = time }
                 try connection.execute("DELETE FROM cluster")
             case .newCluster:
                 try GCRecord.forgetMembers(connection)

@@ -12,7 +12,8 @@ extension Restamping {
     }
 
     /// Restamps the rows and the clock of a file in one transaction, after it has made a copy beside it. The file then
-    /// belongs to a branch of its cluster, which only files with the same cut share. A backup stays a backup.
+    /// belongs to a branch of its cluster, which only files with the same cut share. It forgets its `SavedTime`, so the
+    /// next start believes the machine's clock. A backup stays a backup.
     ///
     /// Throws `inUse` while a node has the file open, `corrupt` for a damaged backup, and `cannotOpen` if the copy exists
     /// already or if a stamp would still be later than `now`. Nothing has changed then.

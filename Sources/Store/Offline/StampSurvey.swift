@@ -40,6 +40,8 @@ package struct StampSurvey: Sendable {
     package let laterCount: Int
     /// The latest time in the file, that of its clock included.
     package let latest: HybridTime
+    /// See `SavedTime.confirmed`. No start goes back behind it.
+    package let confirmedMilliseconds: Int64
 
     /// Counts rows with stamps later than `limit`. A log beside the file is read too, which may leave its shared memory
     /// (`-shm`) behind. Throws `foreign` for a file that no node has opened yet.
@@ -124,7 +126,9 @@ package struct StampSurvey: Sendable {
                 if time > limit { laterCount += 1 }
             }
         }
-        if schemaVersion >= 5 { latest = max(latest, try GCRecord.read(connection).floor.time) }
+        let gc: GCState = schemaVersion >= 5 ? try GCRecord.read(connection) : GCState()
+        latest = max(latest, gc.floor.time)
+        confirmedMilliseconds = gc.time.confirmed
         (self.rowCount, self.laterCount, self.latest) = (rowCount, laterCount, latest)
         self.groups = Kind.allCases.flatMap { kind in
             (groups[kind] ?? [:]).values.sorted { $0.origin < $1.origin }

@@ -49,6 +49,10 @@ struct CheckCommand: ParsableCommand {
                 "tree       " + (rows.fingerprint.map { "fingerprint \($0)" } ?? "none before the next start"),
             ]
         }
+        if check.confirmedMilliseconds > WallClock.milliseconds() + WallReading.allowedSkewMilliseconds {
+            let saved: String = Timestamp.format(check.confirmedMilliseconds)
+            lines.append("time       saved as \(saved), in the future: see 'auto-cluster-sync clock'")
+        }
         if !derived.sizes.isEmpty {
             lines.append(
                 "derived    " + derived.sizes.map { "\($0.kind) \($0.bytes >> 10) KiB" }.joined(separator: ", "))
@@ -71,6 +75,7 @@ struct CheckCommand: ParsableCommand {
             "invalid_count": count(rows?.invalidCount),
             "first_sync_unfinished": .boolean(check.isBulkLoading),
             "latest_stamp": text(rows.map { Timestamp.format($0.latest.milliseconds) }),
+            "saved_time": text(check.confirmedMilliseconds > 0 ? Timestamp.format(check.confirmedMilliseconds) : nil),
         ]
     }
 }

@@ -17,6 +17,9 @@ struct ClockCommand: ParsableCommand {
             then. Equal rows stay equal. A file that is left out stays apart from the others until it is restamped with \
             that time too. So does every earlier backup: restamp it, or make a new one. A copy is left as \
             FILE.before-restamp. Set this machine's clock right first.
+
+            A node never starts behind the time that its file has saved. --restamp also clears that time, so the next start \
+            believes the machine's clock.
             """, helpNames: CommandLineNames.help)
 
     @Argument(help: ArgumentHelp("Database file of a node, or a backup.", valueName: "file"), completion: .file())
@@ -71,6 +74,7 @@ struct ClockReport {
             "file          \(survey.path), schema version \(survey.schemaVersion)",
             "node id       \(survey.nodeID)",
             "clock bound   \(moment(survey.clockBound))",
+            "saved time    \(savedTime)",
             "stream start  \(survey.streamStart)",
             "wall clock    \(Timestamp.format(now)), of this machine",
             "",
@@ -90,7 +94,14 @@ struct ClockReport {
             ?? "ahead of this machine's clock by more than \(WallReading.allowedSkewMilliseconds / 1_000) s"
         let verb = survey.laterCount == 1 || survey.rowCount == 1 ? "is" : "are"
         lines += ["", "\(survey.laterCount) of \(survey.rowCount.counted("row")) \(verb) stamped \(what)"]
+        if survey.confirmedMilliseconds > now + WallReading.allowedSkewMilliseconds {
+            lines.append("The saved time is ahead of this machine's clock: if the clock is right, --restamp clears it")
+        }
         return lines.joined(separator: "\n")
+    }
+
+    private var savedTime: String {
+        survey.confirmedMilliseconds > 0 ? moment(HybridTime(milliseconds: survey.confirmedMilliseconds)) : "none"
     }
 
     private func moment(_ time: HybridTime) -> String {

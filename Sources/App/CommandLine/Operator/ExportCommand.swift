@@ -130,7 +130,8 @@ struct ExportCommand: AsyncParsableCommand {
         in collection: String, of check: FileCheck, _ begin: (CollectionLayout?) throws -> Void,
         _ take: (ByteBuffer) throws -> Void
     ) throws {
-        let now: Int64 = WallClock.milliseconds()
+        // As at the start of a node, a slow clock brings back no record.
+        let now: Int64 = max(WallClock.milliseconds(), check.confirmedMilliseconds)
         var expiredCount: Int = 0
         let isKnown: Bool = try check.records(in: collection) { rows, layout in
             let living: [Item] = rows.filter { $0.record?.isAlive(at: now) == true }
