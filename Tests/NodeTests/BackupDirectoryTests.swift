@@ -20,7 +20,9 @@ struct BackupDirectoryTests {
     }
 
     /// The files that stay for the node `a` of cluster 1, which keeps two. A file's content is the number of its cluster.
-    private func pruned(_ names: [String], content: String = "1") throws -> [String] {
+    private func pruned(_ names: [String], content: String = "1", unconfirmedAfter confirmed: Int64? = nil) throws
+        -> [String]
+    {
         for name in names { try Data(content.utf8).write(to: URL(fileURLWithPath: "\(nodes.folder)/\(name)")) }
         let directory = BackupDirectory(nodes.folder, nodeName: "a", interval: .seconds(3_600), keepCount: 2) { paths in
             var sources: [String: BackupSource] = [:]
@@ -29,7 +31,7 @@ struct BackupDirectoryTests {
             }
             return sources
         }
-        try directory.prune(of: Self.source(1), at: Self.now)
+        try directory.prune(of: Self.source(1), at: Self.now, unconfirmedAfter: confirmed)
         return try FileManager.default.contentsOfDirectory(atPath: nodes.folder).sorted()
     }
 
@@ -48,6 +50,20 @@ struct BackupDirectoryTests {
     func future() throws {
         #expect(try pruned([name(11), name(20), name(21)]) == [name(11), name(21)])
         #expect(try pruned([name(12)]) == [name(11), name(12)])
+    }
+
+    @Test("Backups of an unconfirmed time displace only each other")
+    func unconfirmed() throws {
+        let confirmed: Int64 = Self.now - 9 * 3_600_000
+        let old: [String] = [name(1), name(2), name(3, ".doubtful")]
+        #expect(try pruned(old + (9...12).map { name($0) }, unconfirmedAfter: confirmed) == old + [name(11), name(12)])
+        #expect(try pruned([]) == [name(11), name(12)])
+    }
+
+    @Test("A slow time takes no later backup for one of a clock that was ahead")
+    func slow() throws {
+        let all: [String] = [name(11), name(12), name(20), name(21)]
+        #expect(try pruned([name(10)] + all, unconfirmedAfter: Self.now) == all)
     }
 
     @Test("The node's own drafts go, and the files of other nodes and of people stay")

@@ -82,11 +82,19 @@ struct BackupDirectory: Sendable {
 
     /// Leaves the newest good backups, and a doubtful one if it is newer than all others. Also removes the drafts of a
     /// node that was killed, so no backup may be under way.
-    func prune(of own: BackupSource, at now: Int64) throws {
+    ///
+    /// `confirmed`: the time that has certainly come, while `now` is in doubt. The files up to it and the later ones then
+    /// rotate separately. So neither kind displaces the other, and at most twice the usual number stay.
+    func prune(of own: BackupSource, at now: Int64, unconfirmedAfter confirmed: Int64? = nil) throws {
         let all: [File] = try files(of: own, at: now)
-        let surplus: [File] = all.filter(\.isGood).dropFirst(keepCount) + all.dropFirst().filter { !$0.isGood }
+        let limit: Int64 = confirmed ?? .max
+        let groups: [[File]] = [all.filter { $0.milliseconds <= limit }, all.filter { $0.milliseconds > limit }]
+        let surplus: [File] = groups.flatMap { (group: [File]) -> [File] in
+            group.filter(\.isGood).dropFirst(keepCount) + group.dropFirst().filter { !$0.isGood }
+        }
         let drafts: [String] = try entries().filter { entry in
-            let isAbandoned: Bool = abs(now - entry.milliseconds) > Self.draftLifeMilliseconds
+            let age: Int64 = confirmed.map { $0 - entry.milliseconds } ?? abs(now - entry.milliseconds)
+            let isAbandoned: Bool = age > Self.draftLifeMilliseconds
             return entry.suffix.hasSuffix(".partial") && (entry.source?.isSameCluster(as: own) ?? isAbandoned)
         }.map(\.path)
         for file in surplus.map(\.path) + drafts {

@@ -21,7 +21,11 @@ struct BackupSchedule: Sendable {
         state = LockedBox(BackupStatus(interval: interval))
     }
 
-    var status: BackupStatus { state.value }
+    func status(at milliseconds: Int64) -> BackupStatus {
+        var status: BackupStatus = state.value
+        status.milliseconds = milliseconds
+        return status
+    }
 
     /// Runs until cancelled.
     func run(for node: Node) async {
@@ -44,8 +48,9 @@ struct BackupSchedule: Sendable {
     private func backUpIfDue(_ node: Node, isStarting: Bool) async throws {
         guard let store = node.store else { return }
         let own: BackupSource = BackupSource(nodeID: store.nodeID, cluster: store.cluster)
-        let files: [BackupDirectory.File] = try await list(of: own)
-        let (lastGood, now): (BackupDirectory.File?, Int64) = (files.first(where: \.isGood), WallClock.milliseconds())
+        let clock: HeldClock = node.clock
+        let files: [BackupDirectory.File] = try await list(of: own, at: clock.milliseconds)
+        let (lastGood, now): (BackupDirectory.File?, Int64) = (files.first(where: \.isGood), clock.milliseconds)
         guard !directory.isRecent(lastGood, at: now) else { return note(nil, node.logger) }
         guard node.isServing else { return }
         if let doubt = await node.doubt {
@@ -62,31 +67,35 @@ struct BackupSchedule: Sendable {
                 throw NodeError(.refused, "the database is empty, and the last good backup is not")
             }
             // A lower number to keep makes room on a full disk. The second call reports a failure.
-            try? directory.prune(of: own, at: now)
+            try? prune(of: own, by: clock)
             try directory.prepare(for: store.path)
             return try directory.path(of: own, at: now)
         }
         let backup: Node.Backup = try await node.backup(to: path, doubtfulSuffix: BackupDirectory.doubtfulSuffix)
-        try await list(of: own)
+        try await list(of: own, at: clock.milliseconds)
         let suffix: String = backup.warning == nil ? "" : BackupDirectory.doubtfulSuffix
         node.logger.log(.info, "Made a backup", [.path: path + suffix, .fingerprint: backup.fingerprint])
         note(backup.warning, node.logger)
-        try await Blocking.run { try directory.prune(of: own, at: WallClock.milliseconds()) }
+        try await Blocking.run { try prune(of: own, by: clock) }
+    }
+
+    private func prune(of own: BackupSource, by clock: HeldClock) throws {
+        let wall: WallReading = clock.reading
+        let isSure: Bool = clock.isConfirmed && wall.confirmedMilliseconds == wall.milliseconds
+        try directory.prune(of: own, at: wall.milliseconds, unconfirmedAfter: isSure ? nil : wall.confirmedMilliseconds)
     }
 
     /// Reads the directory, and updates the status from it.
     @discardableResult
-    private func list(of own: BackupSource) async throws -> [BackupDirectory.File] {
-        let files: [BackupDirectory.File] = try await Blocking.run {
-            try directory.files(of: own, at: WallClock.milliseconds())
-        }
+    private func list(of own: BackupSource, at now: Int64) async throws -> [BackupDirectory.File] {
+        let files: [BackupDirectory.File] = try await Blocking.run { try directory.files(of: own, at: now) }
         state.update { $0.lastGood = files.first(where: \.isGood) }
         return files
     }
 
     /// Logs a fault once, until it changes.
     private func note(_ fault: String?, _ logger: Logger) {
-        guard fault != status.fault else { return }
+        guard fault != state.value.fault else { return }
         state.update { $0.fault = fault }
         if let fault { logger.log(.warning, "Scheduled backups are held up: the good ones stay", [.reason: fault]) }
     }

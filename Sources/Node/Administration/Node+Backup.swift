@@ -26,7 +26,7 @@ extension Node {
     }
 
     /// The state of the scheduled backups; `nil`: there is no schedule.
-    package var backupStatus: BackupStatus? { backupSchedule?.status }
+    package var backupStatus: BackupStatus? { backupSchedule?.status(at: clock.milliseconds) }
 
     /// A backup with a warning gets `doubtfulSuffix` behind its name.
     func backup(to path: String, doubtfulSuffix: String) async throws(NodeError) -> Backup {
