@@ -72,7 +72,8 @@ public struct NodePersistDriver: PersistDriver {
         let items: RecordCollection<Item<Value>> = try items()
         do throws(NodeError) {
             guard let entry = try await items.entry(Self.id(key)) else { return nil }
-            return (entry.record.value, entry.expiresAt.map { .seconds(max($0.timeIntervalSinceNow, 0)) })
+            let now: Double = Double(node.clock.milliseconds) / 1_000
+            return (entry.record.value, entry.expiresAt.map { .seconds(max($0.timeIntervalSince1970 - now, 0)) })
         } catch {
             throw error.code == .undecodable ? PersistError.invalidConversion : error
         }

@@ -25,7 +25,7 @@ final class NodeRoutes: Sendable {
         do {
             tokens = try HTTPTokens(
                 settings.http, files: CredentialFiles(locator: settings.locator, logger: node.logger),
-                logger: node.logger)
+                clock: node.clock, logger: node.logger)
         } catch { throw NodeError(.configuration, "\(error)") }
         let rest: NodeAPI = NodeAPI(
             NodeParts(node, signals: nil), tokens: tokens, limits: settings.http.limits,

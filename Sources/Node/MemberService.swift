@@ -180,7 +180,8 @@ final class MemberService: Sendable {
         replication.memberRetention = cluster.memberRetention
         let core = NodeCore(
             local, start: store.streamStart, membership: membership, replication: replication, keys: keys.configuration,
-            seed: (.random(in: .min ... .max), .random(in: .min ... .max)), at: clock.engine.now)
+            timekeeper: clock.timekeeper, seed: (.random(in: .min ... .max), .random(in: .min ... .max)),
+            at: clock.engine.now)
         logger.log(
             .info, "Starting as a member",
             [

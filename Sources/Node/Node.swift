@@ -30,6 +30,8 @@ public final class Node: Sendable {
     package let logger: Logger
     /// The addresses that the node and its listeners wait for.
     package let addressWaits: AddressWaits
+    /// The node's one time.
+    package let clock: HeldClock = HeldClock()
     let declared: LockedBox<Declarations>
     let life: NodeLife = NodeLife()
     let subscriptions: ChangeSubscriptions = ChangeSubscriptions()
@@ -46,7 +48,6 @@ public final class Node: Sendable {
     /// See `collectionFigures`.
     let survey: CollectionSurvey = CollectionSurvey()
     private let settings: NodeSettings
-    private let clock = HeldClock()
     private let scrubPasses = AtomicCount()
     private let isOpening = AtomicFlag()
     /// Written once, before `hasParts` is set, and read only after that. Each request reads it several times.
@@ -123,8 +124,7 @@ public final class Node: Sendable {
         let schedule = UpkeepSchedule(
             gcInterval: standsAlone ? settings.database.gcInterval : nil,
             tombstoneRetention: settings.database.tombstoneRetention)
-        let upkeep = Upkeep(
-            store: store, schedule: schedule, standsAlone: standsAlone, passes: scrubPasses, logger: logger)
+        let upkeep = Upkeep(store: store, schedule: schedule, passes: scrubPasses, logger: logger)
         async let _ = upkeep.run()
         async let _ = backupSchedule?.run(for: self)
         async let _ = DeclarationCheck(store: store, logger: logger).run(declarations.collections, after: nil)
@@ -137,12 +137,15 @@ public final class Node: Sendable {
         } else {
             // Nobody broadcasts these rows, so they would only fill the queue.
             store.committed.finish()
+            let time = StandaloneTime(clock: clock, store: store, logger: logger)
+            async let _ = time.run()
             publish(Parts(store, nil))
             logger.log(
                 .info, "Node is ready, standing alone",
                 [.path: store.path, .todoCount: store.todoCount, .recordCount: store.recordCount])
             for stall in store.stallsAlone { logger.note(stall) }
             try? await gracefulShutdown()
+            await time.save()
         }
     }
 
@@ -185,6 +188,7 @@ public final class Node: Sendable {
     private func openStore(_ hooks: NodeHooks) async throws -> Store? {
         var configuration = StoreConfiguration(path: settings.database.path)
         configuration.wallClock = { [clock] in clock.reading }
+        configuration.onSavedTime = { [clock] in clock.begin(after: $0, stamps: $1) }
         configuration.synchronous = settings.database.synchronous
         configuration.isCancelled = hooks.isStopping
         configuration.place = settings.cluster.map {

@@ -9,7 +9,6 @@ internal import Transport
 struct Upkeep: Sendable {
     let store: Store
     let schedule: UpkeepSchedule
-    let standsAlone: Bool
     /// Counts the passes of the scrub that have ended.
     let passes: AtomicCount
     let logger: Logger
@@ -107,18 +106,9 @@ struct Upkeep: Sendable {
         while await SecondTick.next() { try? await store.mergeSearchIndexes() }
     }
 
-    /// Reports expiries once a second. A node that stands alone also sweeps, unless its database is that of a cluster.
     /// The next second tries again after a failure, whose cause the other jobs report.
     private func watchExpiries() async {
-        var clock = SteadyClock()
-        while await SecondTick.next() {
-            let now = clock.time(wallMilliseconds: store.wallMilliseconds, at: SecondTick.now)
-            guard let earliest = store.nextSweep else { continue }
-            try? await store.reportExpiries()
-            guard standsAlone, earliest <= now, store.gc.state.roster.replicas.allSatisfy({ $0.nodeID == store.nodeID })
-            else { continue }
-            try? await store.sweep(upTo: now)
-        }
+        while await SecondTick.next() { try? await store.reportExpiries() }
     }
 
     /// Once after the start, when the node is less busy.
@@ -132,12 +122,9 @@ struct Upkeep: Sendable {
     /// number, and when the next one is due.
     private func watchRescued() async {
         var last: (count: Int, nextExpiry: Int64) = (0, .max)
-        var clock: SteadyClock = SteadyClock()
         while await SecondTick.next() {
-            let ownTime: Int64 = clock.time(wallMilliseconds: store.wallMilliseconds, at: SecondTick.now)
-            guard let now = standsAlone ? ownTime : store.confirmedMilliseconds,
-                store.rescuedCount != last.count || last.nextExpiry <= now
-            else { continue }
+            let now: Int64 = store.confirmedMilliseconds
+            guard store.rescuedCount != last.count || last.nextExpiry <= now else { continue }
             let began: ContinuousClock.Instant = .now
             if let next = try? await store.dropRescued(expiredUpTo: now) { last = (store.rescuedCount, next) }
             try? await Task.sleep(for: (.now - began) * 20)

@@ -57,6 +57,7 @@ package struct NodeAPI: Sendable {
         let consistency: Consistency = Consistency(parts: parts, seats: feed.seats, logger: logger)
         common.endpoints = common.endpoints.map { $0.operation.tag == Operation.todosTag ? consistency.around($0) : $0 }
         (common.adminTokens, common.identify) = (tokens.admin, tokens.identify)
+        common.now = { [clock = node.clock] in clock.milliseconds }
         let figures: NodeFigures = NodeFigures(
             http: HTTPMetrics(), commits: CommitMetrics(), transportKind: kind, fetcher: tokens.fetcher)
         let collector: MetricsCollector = MetricsCollector {
@@ -70,8 +71,9 @@ package struct NodeAPI: Sendable {
             let declarations: Declarations = node.declarations
             consistency.throttle.follow(declarations.collections + declarations.views)
             let records: RecordEndpoints = RecordEndpoints(
-                node, resources: feed.follow(declarations.collections, basePath: basePath),
-                views: declarations.views.map { RecordResource($0, basePath: basePath) }, lists: lists,
+                node, resources: feed.follow(declarations.collections, basePath: basePath, clock: node.clock),
+                views: declarations.views.map { RecordResource($0, basePath: basePath, clock: node.clock) },
+                lists: lists,
                 basePath: basePath)
             api.endpoints +=
                 records.all(consistency, imports)

@@ -144,7 +144,7 @@ struct LogTests {
         ]
         for (event, key) in events {
             let recorder = LogRecorder()
-            var log = NodeLog(logger: recorder.logger, cluster: "north")
+            var log = NodeLog(logger: recorder.logger, cluster: "north", clock: HeldClock())
             log.note(event, at: .zero)
             let line = try #require(recorder.events.first)
             #expect(line.level >= .warning && "\(line.message)".contains(key), "\(line.message)")
@@ -156,7 +156,7 @@ struct LogTests {
     func repeated() throws {
         let peer = try #require(PeerAddress("192.0.2.7:7946"))
         let recorder = LogRecorder()
-        var log = NodeLog(logger: recorder.logger, cluster: "north")
+        var log = NodeLog(logger: recorder.logger, cluster: "north", clock: HeldClock())
         for _ in 0..<100 {
             log.note(.dialFailed(peer, .otherKey), at: .zero)
             log.note(.refused(.outOfDescriptors, peer), at: .zero)

@@ -1,4 +1,5 @@
 import ACSRuntime
+import AutoClusterSyncNode
 import Foundation
 import Logging
 import Testing
@@ -24,7 +25,7 @@ struct LoginTests {
     func stalledCopy() async throws {
         let disk = DispatchSemaphore(value: 0)
         let (writes, begun) = AsyncStream<String>.makeStream()
-        let file = KeySetCopy(of: "url", at: "unused", logger: Logger(label: "test")) { data, _ in
+        let file = KeySetCopy(of: "url", at: "unused", clock: HeldClock(), logger: Logger(label: "test")) { data, _ in
             begun.yield(String(decoding: data, as: UTF8.self))
             disk.wait()
         }

@@ -21,6 +21,15 @@ struct RecordTextTests {
         }
     }
 
+    @Test("New ids leave a time that was over a minute ahead")
+    func idsAfterLeap() {
+        var generator: RecordIDGenerator = RecordIDGenerator()
+        let ahead: UInt128 = generator.next(atMilliseconds: 160_000)
+        let following: UInt128 = generator.next(atMilliseconds: 100_000)
+        let corrected: UInt128 = generator.next(atMilliseconds: 99_999)
+        #expect(following > ahead && corrected >> 80 == 99_999)
+    }
+
     @Test("Base64 is that of Foundation")
     func base64() {
         for count in 0...260 {

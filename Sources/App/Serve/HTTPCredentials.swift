@@ -19,9 +19,11 @@ struct HTTPCredentials: Sendable {
     private let trust: LockedBox<LoginTrust>
     private let certificate: LockedBox<(validity: CertificateValidity, isTold: Bool)?>
 
-    /// Blocks. Throws an error whose description is one sentence for the operator.
-    init(_ settings: Settings.HTTP, database: String = "", locator: FileLocator = FileLocator(), logger: Logger) throws
-    {
+    /// Blocks. Throws an error whose description is one sentence for the operator. `clock`: that of the node, if one runs.
+    init(
+        _ settings: Settings.HTTP, database: String = "", locator: FileLocator = FileLocator(),
+        clock: HeldClock = HeldClock(), logger: Logger
+    ) throws {
         self.settings = settings
         self.logger = logger
         let files = CredentialFiles(locator: locator, logger: logger)
@@ -33,7 +35,7 @@ struct HTTPCredentials: Sendable {
         self.trust = trust
         let download: HTTPTokens.Download = { try await HTTPClient.download($0, maximumBytes: $1, trust: trust.value) }
         tokens = try HTTPTokens(
-            settings, database: database, download: download, files: files, logger: logger)
+            settings, database: database, download: download, files: files, clock: clock, logger: logger)
     }
 
     /// Logs a warning if other hosts can use the API without credentials, or can read its tokens.
@@ -120,8 +122,8 @@ struct HTTPCredentials: Sendable {
     /// When the certificate in use ends, in seconds since 1970; `nil` without TLS.
     var certificateEnd: Int? { certificate.value?.validity.end }
 
-    /// Warns once for each certificate that ends soon.
-    func noteCertificateEnd(now: Int = CertificateValidity.now) {
+    /// Warns once for each certificate that ends soon. `now`: seconds since 1970.
+    func noteCertificateEnd(now: Int) {
         guard let (validity, isTold) = certificate.value, !isTold, validity.endsSoon(now) else { return }
         certificate.value = (validity, true)
         logger.log(

@@ -1,5 +1,6 @@
 internal import ACSREST
 internal import ACSRuntime
+internal import AutoClusterSyncNode
 internal import ServiceLifecycle
 internal import UnixSignals
 
@@ -19,7 +20,7 @@ struct ReloadService: Service {
         await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask {
                 while true {
-                    credentials.noteCertificateEnd()
+                    credentials.noteCertificateEnd(now: Int(parts.node.clock.milliseconds / 1_000))
                     try await Task.sleep(for: .seconds(60))
                 }
             }

@@ -49,11 +49,13 @@ func serve(
     logger.noteWarnings(of: settings)
 
     let (http, logging) = (settings.http, logger)
+    let node: Node = Node(settings: settings, logger: logger)
     let credentials = try await Blocking.run {
-        try HTTPCredentials(http, database: settings.database.path, locator: settings.locator, logger: logging)
+        try HTTPCredentials(
+            http, database: settings.database.path, locator: settings.locator, clock: node.clock, logger: logging)
     }
     try await Blocking.run { [path = settings.database.path] in SQLiteProcess.keepTemporaryFiles(beside: path) }
-    let parts = NodeParts(Node(settings: settings, logger: logger), signals: signals)
+    let parts = NodeParts(node, signals: signals)
     do {
         try await run(settings, credentials, parts, signals, tap, logger) { publish in
             ReloadService(

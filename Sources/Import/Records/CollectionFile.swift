@@ -26,6 +26,8 @@ package struct CollectionFile {
     private let layout: CollectionLayout
     private let mode: Mode
     private let schema: Schema
+    /// That of this machine, for new ids.
+    private let clock: HeldClock = HeldClock()
     private var targets: ColumnTargets
     private var conversion: FieldConversion
     private var exported: ExportedLines
@@ -44,7 +46,7 @@ package struct CollectionFile {
         throws
     {
         (reading, layout, self.mode, schema) = (
-            source.reading, declaration.layout, mode, RecordRules(declaration).replace
+            source.reading, declaration.layout, mode, RecordRules(declaration, clock: HeldClock()).replace
         )
         targets = ColumnTargets(layout, reading: reading)
         var names: FieldNames = FieldNames(list: source.collection)
@@ -233,7 +235,7 @@ package struct CollectionFile {
         guard let column, column.value != .null else {
             guard let heading = targets.idHeading ?? reading.idColumn ?? (mode == .skip ? nil : "id") else {
                 hasRecordWithoutID = true
-                return RecordRules.newID()
+                return RecordRules.newID(by: clock)
             }
             let advice: String = targets.idHeading == nil || mode != .skip ? "--id names its column" : idAdvice
             throw RecordFault(record, field: heading, "the id is missing or empty; \(advice)")

@@ -29,7 +29,7 @@ struct ExportedLines {
     /// See `CollectionFile.Mode.replace`.
     init(into declaration: CollectionDeclaration, clearsMissingFields: Bool) {
         (layout, schema, self.clearsMissingFields) = (
-            declaration.layout, RecordRules(declaration).replace, clearsMissingFields
+            declaration.layout, RecordRules(declaration, clock: HeldClock()).replace, clearsMissingFields
         )
         declaredKeys = Set(declaration.layout.columns.map { FieldNames.key($0.name) })
     }

@@ -11,7 +11,7 @@ package struct StoreFigures: Sendable {
 
     /// Each list reads this and `wallMilliseconds`, and a key path is slow.
     package var nextExpiry: Int64? { store.nextExpiry }
-    /// The time of the store's clock.
+    /// The node's time.
     package var wallMilliseconds: Int64 { store.wallMilliseconds }
 
     /// A property of the store.

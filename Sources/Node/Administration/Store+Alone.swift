@@ -16,6 +16,7 @@ extension Store {
         let absent: [String] = holdupsAlone.map(\.replica.name)
         guard !absent.isEmpty else { return [] }
         return Stall.all(
-            absent: absent, replicaCount: absent.count + 1, nextExpiry: nextSweep, wallMilliseconds: wallMilliseconds)
+            absent: absent, replicaCount: absent.count + 1, nextExpiry: nextSweep,
+            wallMilliseconds: confirmedMilliseconds)
     }
 }

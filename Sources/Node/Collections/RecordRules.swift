@@ -39,10 +39,12 @@ package final class RecordRules: Sendable {
     private let suppliable: [CollectionLayout.Column]
     /// A hash of the fields' names and types, which decide what a read shows of a record.
     private let shape: UInt64
+    private let clock: HeldClock
 
-    /// Makes the schemas.
-    package init(_ declaration: CollectionDeclaration) {
+    /// Makes the schemas. `clock` gives the time for new ids and automatic fields.
+    package init(_ declaration: CollectionDeclaration, clock: HeldClock) {
         self.declaration = declaration
+        self.clock = clock
         let fields = declaration.fields
         sets = declaration.layout.sets
         merging = fields.filter { $0.column.kind != .plain }
@@ -128,7 +130,7 @@ package final class RecordRules: Sendable {
         }
         if action == .create || action == .put { try checkSupplied(in: body, besides: kept) }
         let derived: String? = declaration.derivedID(of: body)
-        let key = try key(id ?? given ?? derived ?? Self.newID())
+        let key = try key(id ?? given ?? derived ?? Self.newID(by: clock))
         let isMerge: Bool = (action == .patch || action == .upsert) && mergesObjects(body)
         var write: RecordWrite =
             switch action {
@@ -167,7 +169,7 @@ package final class RecordRules: Sendable {
 
     /// A record that has passed `replace`. `updates`: where it exists, the fields that it names are written if they differ.
     package func imported(_ record: JSONObject, updates: Bool) throws(NodeError) -> RecordWrite {
-        let key = try key(record["id"]?.recordID ?? declaration.derivedID(of: record) ?? Self.newID())
+        let key = try key(record["id"]?.recordID ?? declaration.derivedID(of: record) ?? Self.newID(by: clock))
         // An exported record keeps its expiry. Null stands for none.
         let given = declaration.layout.hasExpiry ? record["expires_at"].flatMap(FieldType.timestamp.content) : nil
         let expiry: [RecordWrite.Value] = given.map { [(UserRecord.expiryName, FieldValue($0))] } ?? []
@@ -240,7 +242,7 @@ package final class RecordRules: Sendable {
         for index in fields.indices {
             let column: CollectionLayout.Column = fields[index].column
             if fields[index].isAutomatic, setsTimes {
-                values.append((column.storedName, FieldValue(.timestamp(milliseconds: WallClock.milliseconds()))))
+                values.append((column.storedName, FieldValue(.timestamp(milliseconds: clock.milliseconds))))
                 continue
             }
             let isReset: Bool = isWhole && column.kind != .counter
@@ -288,9 +290,9 @@ package final class RecordRules: Sendable {
         }
     }
 
-    /// A UUID of version 7. The ids of one process ascend.
-    package static func newID() -> String {
-        let now: Int64 = WallClock.milliseconds()
+    /// A UUID of version 7. The ids of one process ascend, unless the time goes far back.
+    package static func newID(by clock: HeldClock) -> String {
+        let now: Int64 = clock.milliseconds
         return RecordIDGenerator.text(of: ids.update { $0.next(atMilliseconds: now) })
     }
 }

@@ -25,6 +25,7 @@ package actor NodeDriver {
         case adopt(ClusterIdentity)
         case collect(GCRequest)
         case saveKeys(KeyringFile)
+        case shiftExpiries(ExpiryShift)
         case endBulkLoad
         case takeEdits
     }
@@ -79,7 +80,7 @@ package actor NodeDriver {
         self.gate = gate
         watchers = [ObjectIdentifier(gate): onEvent]
         alarm = try WakeTimer(clock: clock.engine)
-        log = NodeLog(logger: logger, cluster: core.membership.local.cluster?.name ?? "")
+        log = NodeLog(logger: logger, cluster: core.membership.local.cluster?.name ?? "", clock: clock)
     }
 
     /// Looks for `seeds` and for the members of an earlier run. Runs until cancelled.
@@ -206,10 +207,10 @@ package actor NodeDriver {
     // MARK: - Inputs
 
     private var moment: Moment {
-        let (time, wall): (EngineInstant, Int64) = (clock.now, WallClock.milliseconds())
+        let (time, wall): (EngineInstant, Int64) = (clock.now, heldClock.machineMilliseconds)
         let state: Store.ReplicaState = store.replicaState
         return Moment(
-            time: time, wallMilliseconds: wall, summary: state.summary, cluster: state.cluster,
+            time: time, clockMilliseconds: wall, summary: state.summary, cluster: state.cluster,
             gc: state.gc, tombstoneCount: state.tombstoneCount, rescuedCount: state.rescuedCount,
             damageCount: state.damageCount, recordVersion: state.recordVersion, nextExpiry: state.nextSweep)
     }
@@ -342,6 +343,7 @@ package actor NodeDriver {
             case .abandon(let id): links[id]?.abandon()
             case .farewellSaid: farewells.append([()])
             case .holdClock(let hold): heldClock.set(hold)
+            case .shiftExpiries(let shift): jobs.append([.shiftExpiries(shift)])
             case .merge(let token, let rows): merges.append(.rows(token, rows))
             case .rebuild(let request): merges.append(.deltas(request))
             case .resolve(let seed): jobs.append([.resolve(seed)])
@@ -361,6 +363,7 @@ package actor NodeDriver {
                     for ends in retirements { ends.append([end]) }
                 }
                 if case .membership(let event) = event { for watcher in watchers.values { watcher(event) } }
+                if case .clock(let state) = event { heldClock.note(state) }
                 log.note(event, at: clock.now)
             }
         }
@@ -419,6 +422,13 @@ package actor NodeDriver {
         case .endBulkLoad:
             do { try await store.endBulkLoad() } catch { log.noteStoreFailure(error, at: clock.now) }
             await feed(.bulkLoadEnded)
+        case .shiftExpiries(let shift):
+            var isDone: Bool = true
+            do { try await store.shiftExpiries(shift) } catch {
+                log.noteStoreFailure(error, at: clock.now)
+                isDone = false
+            }
+            await feed(.expiriesShifted(isDone: isDone))
         case .takeEdits:
             let isForHandOver: Bool = handOver.hasBegun && handOver.editedRowCount == nil
             // The upkeep meets the same failure, and reports it.

@@ -35,7 +35,7 @@ package struct Isolation: Hashable, Sendable {
         unsharedCount = unshared.count + (earlier?.count ?? 0)
         isStuck = earlier != nil || unshared.isStuck(at: moment.time)
         let heard: Int64 =
-            moment.wallMilliseconds - (moment.time - core.replication.heardAt).wholeNanoseconds / 1_000_000
+            core.wallMilliseconds(at: moment) - (moment.time - core.replication.heardAt).wholeNanoseconds / 1_000_000
         guard core.replication.heardAt == .zero else {
             sinceMilliseconds = heard
             return

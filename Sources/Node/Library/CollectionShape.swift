@@ -13,8 +13,8 @@ final class CollectionShape: Sendable {
     /// The index in `columns` for each name.
     let places: [String: Int]
 
-    init(_ declaration: CollectionDeclaration) {
-        (rules, columns) = (RecordRules(declaration), declaration.layout.columns)
+    init(_ declaration: CollectionDeclaration, clock: HeldClock) {
+        (rules, columns) = (RecordRules(declaration, clock: clock), declaration.layout.columns)
         var places: [String: Int] = Dictionary(uniqueKeysWithValues: columns.enumerated().map { ($1.name, $0) })
         for (name, meant) in Self.swiftNames where places[name] == nil { places[name] = places[meant] }
         self.places = places

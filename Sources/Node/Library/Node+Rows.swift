@@ -40,7 +40,7 @@ extension Node {
             throw NodeError(.configuration, "the configuration declares no view \(name.debugDescription)")
         }
         return try await rows(
-            of: CollectionShape(view).selection(conditions, order: order, limit: limit, offset: offset))
+            of: CollectionShape(view, clock: clock).selection(conditions, order: order, limit: limit, offset: offset))
     }
 
     func rows<Row: Decodable>(of selection: RecordSelection) async throws(NodeError) -> [Row] {

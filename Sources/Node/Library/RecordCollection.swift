@@ -19,7 +19,7 @@ extension Node {
                 "the configuration declares no collection \(name.debugDescription), but \(names.isEmpty ? "none" : names)"
             )
         }
-        let shape: CollectionShape = CollectionShape(declaration)
+        let shape: CollectionShape = CollectionShape(declaration, clock: clock)
         shapes.update { $0[name] = shape }
         return RecordCollection(node: self, shape: shape)
     }

@@ -11,10 +11,10 @@ struct NodeLog {
     private var keys: KeyLog
 
     /// - Parameter cluster: the name of this node's cluster.
-    init(logger: Logger, cluster: String) {
+    init(logger: Logger, cluster: String, clock: HeldClock) {
         self.logger = logger
         membership = MembershipLog(logger: logger, cluster: cluster)
-        replication = ReplicationLog(logger: logger)
+        replication = ReplicationLog(logger: logger, clock: clock)
         keys = KeyLog(logger: logger)
     }
 

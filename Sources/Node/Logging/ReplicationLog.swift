@@ -1,3 +1,4 @@
+internal import ACSCluster
 internal import ACSReplication
 internal import ACSRuntime
 internal import ACSStore
@@ -7,14 +8,19 @@ internal import Transport
 /// Logs replication for the operator: the first sync, repairs, and faults.
 struct ReplicationLog {
     private let logger: Logger
+    private let clock: HeldClock
     private var repeated = RepeatedLog()
     private var progress = RepeatedLog(interval: .seconds(5))
     private var isReady = false
     private var isRetiring = false
+    private var clockState: ClockState = .alone
     /// Peers with an obstacle that the log has reported.
     private var obstructed: Set<NodeID> = []
 
-    init(logger: Logger) { self.logger = logger }
+    init(logger: Logger, clock: HeldClock) {
+        self.logger = logger
+        self.clock = clock
+    }
 
     mutating func note(_ event: ReplicationEvent, at now: EngineInstant) {
         switch event {
@@ -86,7 +92,7 @@ struct ReplicationLog {
                 .warning, "Changes are stamped in the future: the clock of the node that made them was ahead",
                 [
                     .nodeID: furthest.origin, .count: count,
-                    .aheadMilliseconds: furthest.time.milliseconds - WallClock.milliseconds(),
+                    .aheadMilliseconds: furthest.time.milliseconds - clock.milliseconds,
                     .repeats: repeats,
                 ])
         case .closed(let closure): note(closure)
@@ -160,20 +166,28 @@ struct ReplicationLog {
     /// Logs a change of state. The state of a clock at the edge of the allowed range changes often, so each state is
     /// logged only now and then.
     mutating func note(_ state: ClockState, at now: EngineInstant) {
+        defer { clockState = state }
+        // The departure of the last peer is no news about the clock.
+        if state == .alone, clockState == .right { return }
         guard repeated.note("clock \(state.name)", at: now) != nil else { return }
         switch state {
-        case .alone: break
+        case .alone: logger.info("Nothing speaks against this machine's wall clock")
         case .right: logger.info("The wall clock agrees with those of the other nodes")
         case .wrong(let difference):
             logger.log(
                 .error,
-                "This node's wall clock is wrong: most other nodes' clocks agree, and changes are stamped by theirs; set it right",
+                "This machine's wall clock is wrong: the node goes by its saved time or that of its peers; set the clock right",
                 [.aheadMilliseconds: difference])
         case .unknown(let difference):
             logger.log(
                 .warning,
-                "The wall clocks of this node and of others differ, and no majority agrees: set the wrong ones right",
+                "The wall clocks of this node and of others differ, and nothing shows which is right: set the wrong ones right",
                 [.aheadMilliseconds: 0 - difference])
+        case .unconfirmed(let leap):
+            logger.log(
+                .warning,
+                "The time is unconfirmed, so the node removes nothing by it: check this machine's wall clock",
+                [.aheadMilliseconds: leap])
         }
     }
 

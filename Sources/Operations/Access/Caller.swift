@@ -54,7 +54,7 @@ package struct Caller: Sendable {
         if api.identify != nil { fault = AccessTokens.refusal(of: request) { _ in false } }
         switch identity {
         case .success(let found)? where !found.isKeyValid(): identityFault = .invalid("its signing key was withdrawn")
-        case .success(let found)? where found.expiry ?? .infinity > Double(WallClock.milliseconds()) / 1_000:
+        case .success(let found)? where found.expiry ?? .infinity > Double(api.now()) / 1_000:
             (fault, subject, roles, claim) = (nil, found.subject, found.roles, found.claim)
             user = found.subject?.hashValue
             roles.insert(Access.authenticated)

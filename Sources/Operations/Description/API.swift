@@ -56,6 +56,8 @@ package struct API: Sendable {
     /// Checks a JWT, but not its end. A JWT opens only operations whose `access` names one of its roles, and no admin
     /// operation. `nil`: no JWT is valid.
     package var identify: (@Sendable (String) async -> Result<Identity, Identity.Fault>)?
+    /// The time by which a JWT ends, in milliseconds since 1970. By default every end has passed.
+    package var now: @Sendable () -> Int64 = { .max }
     /// Members that problems of this API may have besides those of RFC 9457.
     package var problemMembers: [Schema.Property] = []
 

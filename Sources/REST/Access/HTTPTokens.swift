@@ -2,7 +2,7 @@ internal import ACSAPIValues
 package import ACSNodeConfiguration
 package import ACSOperations
 internal import ACSRuntime
-internal import AutoClusterSyncNode
+package import AutoClusterSyncNode
 package import Logging
 
 /// The tokens of the REST API, as the settings and their files give them.
@@ -28,17 +28,17 @@ package struct HTTPTokens: Sendable {
     /// keys are kept beside `database`.
     package init(
         _ settings: Settings.HTTP, database: String = "", download: Download? = nil, files: CredentialFiles,
-        logger: Logger
+        clock: HeldClock, logger: Logger
     ) throws {
         (self.settings, self.files, self.logger) = (settings, files, logger)
         general = try settings.tokens.map { try Self.load($0, "tokens", files, logger) }
         admin = try settings.adminTokens.map { try Self.load($0, "admin_tokens", files, logger) }
-        verifier = settings.jwt.map(JWTVerifier.init)
+        verifier = settings.jwt.map { JWTVerifier($0, clock: clock) }
         if let verifier, case .url(let url)? = settings.jwt?.keys {
             guard let download else {
                 throw StartError("node.http.jwt.jwks_url needs the program auto-cluster-sync; use jwks_file")
             }
-            let file: KeySetCopy = KeySetCopy(of: url, at: database + "-jwks", logger: logger)
+            let file: KeySetCopy = KeySetCopy(of: url, at: database + "-jwks", clock: clock, logger: logger)
             fetcher = KeySetFetcher(url: url, file: file, download: download, for: verifier, logger: logger)
         } else {
             fetcher = nil

@@ -2,6 +2,7 @@ internal import ACSAPIValues
 internal import ACSNodeConfiguration
 internal import ACSOperations
 internal import ACSRuntime
+internal import AutoClusterSyncNode
 internal import Foundation
 
 /// Checks JSON Web Tokens (RFC 7519). A client sends one token many times, and a signature costs more than a read. So the
@@ -17,13 +18,18 @@ final class JWTVerifier: Sendable {
     private static let maximumRememberedBytes: Int = 8 << 20
     /// As in OpenID Connect.
     static let maximumSubjectBytes: Int = 255
-    /// The clock of the login service may be so many seconds ahead.
-    private static let leeway: Double = 5
+    /// The clock of the login service may be so many seconds ahead: a node that is cut off cannot tell that it is slow.
+    /// `exp` has no leeway.
+    private static let leeway: Double = 300
 
     private let settings: Settings.JWT
+    private let clock: HeldClock
     private let state: LockedBox<State> = LockedBox(State())
 
-    init(_ settings: Settings.JWT) { self.settings = settings }
+    init(_ settings: Settings.JWT, clock: HeldClock) {
+        self.settings = settings
+        self.clock = clock
+    }
 
     var keys: [SigningKey] {
         get { state.update { $0.keys } }
@@ -79,7 +85,7 @@ final class JWTVerifier: Sendable {
         guard ["exp", "nbf"].allSatisfy({ claims[$0] == nil || claims.number($0) != nil }) else {
             return refused("a time in it is no number")
         }
-        guard claims.number("nbf") ?? 0 <= Double(WallClock.milliseconds()) / 1_000 + Self.leeway else {
+        guard claims.number("nbf") ?? 0 <= Double(clock.milliseconds) / 1_000 + Self.leeway else {
             return refused("it is not valid yet")
         }
         let subject: String? = claims.string("sub") ?? claims.integer("sub").map(String.init)

@@ -22,28 +22,32 @@ final class KeySetCopy: Sendable {
     private let url: String
     private let path: String
     private let write: @Sendable (Data, URL) throws -> Void
+    private let clock: HeldClock
     private let logger: Logger
     private let state: LockedBox<State> = LockedBox(State())
 
     /// `write` replaces a file, and may block.
     init(
-        of url: String, at path: String, logger: Logger,
+        of url: String, at path: String, clock: HeldClock, logger: Logger,
         write: @escaping @Sendable (Data, URL) throws -> Void = { try $0.write(to: $1, options: .atomic) }
     ) {
         self.write = write
+        self.clock = clock
         (self.url, self.path, self.logger) = (url, path, logger)
     }
 
-    /// Blocks. `nil`: there is no usable copy.
-    func read() -> (keys: [SigningKey], age: Duration)? {
+    /// The keys, and when they were written, in seconds since 1970. Blocks. `nil`: there is no usable copy.
+    func read() -> (keys: [SigningKey], writtenSeconds: Int64)? {
         var status: stat = stat()
         guard let text = try? SmallFile(path, maximumBytes: 2 * SigningKey.maximumSetBytes).text,
             text.hasPrefix(url + "\n"), stat(path, &status) == 0,
             let keys = try? SigningKey.all(in: String(text.dropFirst(url.count + 1)))
         else { return nil }
-        let written: Int64 = max(0, Int64(status.st_mtim.tv_sec))
-        return (keys, .seconds(max(0, WallClock.milliseconds() / 1_000 - written)))
+        return (keys, max(0, Int64(status.st_mtim.tv_sec)))
     }
+
+    /// The age of a copy that `read` has found. The node does not know its time yet when it reads one.
+    func age(since writtenSeconds: Int64) -> Duration { .seconds(max(0, clock.milliseconds / 1_000 - writtenSeconds)) }
 
     /// Returns at once. One write runs at a time.
     func keep(_ text: String, with keys: [SigningKey]) {
@@ -67,7 +71,12 @@ final class KeySetCopy: Sendable {
     private func writeAll() async {
         while let text = takeWaiting() {
             do {
-                try await Blocking.run { [self] in try write(Data((url + "\n" + text).utf8), URL(filePath: path)) }
+                try await Blocking.run { [self] in
+                    try write(Data((url + "\n" + text).utf8), URL(filePath: path))
+                    // The system has dated the file by the machine's clock.
+                    let now: timeval = timeval(tv_sec: Int(clock.milliseconds / 1_000), tv_usec: 0)
+                    _ = utimes(path, [now, now])
+                }
             } catch {
                 logger.log(
                     .warning, "Could not keep a copy of the login service's keys", [.path: path, .reason: "\(error)"])

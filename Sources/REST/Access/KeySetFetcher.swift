@@ -17,6 +17,8 @@ final class KeySetFetcher: Service {
         var isRequested: Bool = false
         /// See `age`.
         var lastSuccess: ContinuousClock.Instant = .now
+        /// When the copy was written, while its keys are in use.
+        var copiedSeconds: Int64?
     }
 
     private static let interval: Duration = .seconds(600)
@@ -41,12 +43,15 @@ final class KeySetFetcher: Service {
         (self.url, self.file, self.verifier, self.logger) = (url, file, verifier, logger)
         guard let kept = file.read() else { return }
         verifier.keys = kept.keys
-        state.update { $0.lastSuccess -= kept.age }
+        state.update { $0.copiedSeconds = kept.writtenSeconds }
     }
 
     var keyCount: Int { verifier.keys.count }
     /// The time since the keys in use were last fetched; without keys, since the start.
-    var age: Duration { state.value.lastSuccess.duration(to: .now) }
+    var age: Duration {
+        let state: State = state.value
+        return state.copiedSeconds.map { file.age(since: $0) } ?? state.lastSuccess.duration(to: .now)
+    }
 
     /// Runs until told to stop.
     func run() async {
@@ -97,7 +102,7 @@ final class KeySetFetcher: Service {
             let keys: [SigningKey] = try SigningKey.all(in: text) { skipped = $0.description }
             let isNews: Bool = keys != verifier.keys || before.failure != nil || before.isRequested
             file.keep(text, with: keys)
-            state.update { ($0.lastSuccess, $0.skipped) = (.now, skipped) }
+            state.update { ($0.lastSuccess, $0.copiedSeconds, $0.skipped) = (.now, nil, skipped) }
             verifier.keys = keys
             if let skipped, isNews || skipped != before.skipped {
                 logger.log(.warning, "Skipped an unusable key of the login service", [.reason: skipped])

@@ -29,11 +29,11 @@ final class EventFeed: Sendable {
 
     /// Makes events for these collections from now on, and returns them. The readers of a changed one are sent away. The
     /// `reset` keeps them from resuming behind events of the old form.
-    func follow(_ collections: [CollectionDeclaration], basePath: String) -> [RecordResource] {
+    func follow(_ collections: [CollectionDeclaration], basePath: String, clock: HeldClock) -> [RecordResource] {
         let old: [String: RecordResource] = resources.value
         let new: [RecordResource] = collections.map { declaration in
             old[declaration.name].flatMap { $0.declaration == declaration ? $0 : nil }
-                ?? RecordResource(declaration, basePath: basePath)
+                ?? RecordResource(declaration, basePath: basePath, clock: clock)
         }
         resources.value = Dictionary(uniqueKeysWithValues: new.map { ($0.declaration.name, $0) })
         let replaced: [RecordResource] = old.values.filter { each in !new.contains { $0 === each } }

@@ -34,11 +34,11 @@ final class RecordResource: Sendable {
     /// A record in an answer. All operations share it.
     let shown: Schema
 
-    init(_ declaration: CollectionDeclaration, basePath: String) {
+    init(_ declaration: CollectionDeclaration, basePath: String, clock: HeldClock) {
         (self.declaration, path) = (declaration, "\(basePath)/api/\(declaration.name)")
         pathBeforeID = path + "/"
         (columns, digest) = (declaration.layout.columns, [declaration].digest ?? "")
-        (form, rules) = (RecordForm(columns.map(\.name)), RecordRules(declaration))
+        (form, rules) = (RecordForm(columns.map(\.name)), RecordRules(declaration, clock: clock))
         rates = LockedBox(declaration.limits?.writes.map(RateLimiter.init))
         var fields: [Schema.Property] = declaration.layout.fields.map { .optional($0.name, $0.schema) }
         if !declaration.layout.references.isEmpty {

@@ -1,5 +1,6 @@
 import ACSAPIValues
 import ACSRuntime
+import AutoClusterSyncNode
 import HTTPTypes
 import Testing
 
@@ -13,7 +14,9 @@ struct RecordBatchTests {
     func teams() throws {
         let cards = "{fields: {board: string}, team: {field: board, claim: groups}, access: {write: [team]}}"
         let yaml = "node: {http: {jwt: {secret_file: secret}}}\ncollections: {a: \(cards), b: \(cards)}"
-        let resources = try readSettings(yaml).settings.collections.map { ($0.name, RecordResource($0, basePath: "")) }
+        let resources = try readSettings(yaml).settings.collections.map {
+            ($0.name, RecordResource($0, basePath: "", clock: HeldClock()))
+        }
         let reads = AtomicCount()
         var identity = Identity(subject: "ann", roles: [], expiry: nil)
         identity.claim = { _ in

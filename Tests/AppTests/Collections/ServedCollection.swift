@@ -53,7 +53,8 @@ struct ServedCollection {
         var configuration = Node.Configuration(yaml: yaml)
         configuration.databasePath = "\(folder)/node.db"
         let node = try Node(configuration, logger: .silent)
-        let tokens = try HTTPTokens(node.configuration.http, files: CredentialFiles(), logger: .silent)
+        let tokens = try HTTPTokens(
+            node.configuration.http, files: CredentialFiles(), clock: node.clock, logger: .silent)
         let rest = NodeAPI(NodeParts(node, signals: NoSignals()), tokens: tokens, limits: HTTPLimits(), basePath: "")
         node.attach(rest.hooks) { [services = rest.services] in
             await withDiscardingTaskGroup { group in
