@@ -278,6 +278,17 @@ tests:
         eval_time: 5m
         exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
 
+  - name: TimeUnconfirmed
+    interval: 1m
+    input_series:
+      - { series: 'acs_trouble{instance="bad", cause="unconfirmed_time"}', values: 1x9 }
+      - { series: 'acs_trouble{instance="joined", cause="unconfirmed_time"}', values: 0x3 1 1 0x3 }
+      - { series: 'acs_trouble{instance="led", cause="clock"}', values: 1x9 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="TimeUnconfirmed", alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+
   - name: CollectionHeldUp
     interval: 1m
     input_series:

@@ -164,7 +164,15 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The clock of {{ $labels.instance }} is off by {{ $value | humanizeDuration }}."
-          description: Correct the clock. A write on a node whose clock is ahead can win over a later write.
+          description: Set the clock. With wrong clocks, the earlier of two concurrent edits may win.
+
+      - alert: TimeUnconfirmed
+        expr: acs_trouble{cause="unconfirmed_time"} > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot confirm its time, and removes nothing by it."
+          description: Check the machine's clock. A peer or a day of running confirms a right one.
 
       - alert: CollectionHeldUp
         expr: time() - min by (job, peer) (acs_replication_holdup_start_time_seconds) > 86400

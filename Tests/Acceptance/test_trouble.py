@@ -44,7 +44,7 @@ def status(node: Endpoint, program: str | None = None) -> str:
 
 def troubles(node: Endpoint) -> list[str]:
     series = re.findall(r'^acs_trouble{cause="(\w+)"} (\d)', node.request("GET", "/metrics")[1].decode(), re.MULTILINE)
-    assert len(series) == 3
+    assert len(series) == 5
     return [cause for cause, value in series if value == "1"]
 
 

@@ -33,7 +33,8 @@ extension Schema {
                     .example(.number("0.000"))),
             .optional(
                 "clock_offset",
-                number.noted("How many seconds its wall clock is ahead of this node's.").example(.number("-0.012"))),
+                number.noted("How many seconds its wall clock is ahead of this node's time.").example(.number("-0.012"))
+            ),
             .optional("rtt", number.noted("The round trip of a probe to it, in seconds.").example(.number("0.000412"))),
             .optional(
                 "fingerprint",
@@ -103,8 +104,11 @@ extension Schema {
                             "the removal of expired records and of old entries in sets and counters: start node-3")
                     )
                     .noted(
-                        "What needs an operator: a failed reload, little disk space, a missing address, repeated crashes, an unreachable majority or a late removal of expired records."
+                        "What needs an operator: a failed reload, little disk space, a missing address, repeated crashes, a wrong clock, an unconfirmed time, an unreachable majority or a late removal of expired records."
                     )),
+                .optional(
+                    "clock",
+                    ClockStatus.schema.noted("Present while the machine's clock is off, or the time is unconfirmed.")),
                 .optional("cut_off", cutOff.noted("Present while the node reaches no other replica.")),
                 .optional(
                     "dial_out_only",

@@ -18,8 +18,8 @@ struct NodeStatus: Sendable, Equatable {
         var lastSeenMilliseconds: Int64?
         /// The age of the member's oldest change that this node lacks; zero: no change is missing; `nil`: unknown.
         var lag: Duration?
-        /// How far the member's wall clock is ahead of this node's; negative: behind. `nil` for this node itself, and
-        /// before the member's first heartbeat.
+        /// How far the member's wall clock is ahead of this node's time; negative: behind. `nil` before the member's
+        /// first heartbeat, and for this node itself unless its clock is wrong.
         var clockOffset: Duration?
         /// The median time of the last three probes; `nil` for this node itself, and for a member that is down.
         var roundTrip: Duration?
@@ -76,6 +76,8 @@ struct NodeStatus: Sendable, Equatable {
     /// Whether the roster is stored and the writer is idle; `nil` for a node that stands alone.
     var isSettled: Bool?
     var links: [LinkStatus] = []
+    /// `nil`: nothing is wrong with the node's time or its machine's clock.
+    var clock: ClockStatus?
 }
 
 extension NodeStatus {
@@ -94,6 +96,7 @@ extension NodeStatus {
             "settled": settled,
             "waits_for": syncWaits.isEmpty ? nil : .array(syncWaits.map(JSONValue.string)),
             "stalls": stalls.isEmpty ? nil : .array(stalls.map(JSONValue.string)),
+            "clock": clock?.json,
             "cut_off": isolation.isCutOff ? cutOff : nil,
             "dial_out_only": isolation.dialOutOnly.isEmpty ? nil : .array(isolation.dialOutOnly.map(JSONValue.string)),
             "cluster_mode": .boolean(isClusterMode),
@@ -142,7 +145,7 @@ extension NodeStatus {
     }
 
     /// Seconds with up to 18 decimal places.
-    private static func seconds(_ duration: Duration, places: Int = 3) -> JSONValue {
+    static func seconds(_ duration: Duration, places: Int = 3) -> JSONValue {
         let (seconds, attoseconds) = (duration < .zero ? .zero - duration : duration).components
         // The 1 in front keeps the leading zeros.
         let fraction = String(1_000_000_000_000_000_000 + attoseconds).dropFirst().prefix(places)

@@ -9,6 +9,9 @@ internal import TransportKit
 
 /// Collects the content of `/health/info`.
 struct StatusReporter: Sendable {
+    /// The most wrong clocks of other members that `stalls` names.
+    private static let maxClockCount: Int = 10
+
     let settings: Settings
     let parts: NodeParts
 
@@ -33,7 +36,7 @@ struct StatusReporter: Sendable {
             View(
                 members: Self.members(core, moment), isSynced: core.isSynced(at: moment),
                 syncWaits: core.syncWaits(at: moment),
-                stalls: core.replication.stalls(wallMilliseconds: moment.wallMilliseconds),
+                stalls: core.replication.stalls(wallMilliseconds: core.replication.confirmedMilliseconds),
                 holdups: core.replication.holdups(at: moment.time), summary: moment.summary,
                 isRosterStored: core.replication.isRosterStored,
                 links: core.membership.links.map { LinkStatus($0, from: core.membership.local) })
@@ -47,15 +50,22 @@ struct StatusReporter: Sendable {
         let stalls: [Stall] = settings.cluster == nil ? figures?.stallsAlone ?? [] : view?.stalls ?? []
         let troubles: [Trouble] = Trouble.all(of: parts, showsFaults: showsFaults)
         let addresses: [String] = node.addressWaits.missing.map { "for \($0)" }
-        let stallTexts: [String] = addresses + troubles.map(\.description) + stalls.map(\.description)
+        let clocks: [String] = (view?.members ?? []).compactMap(ClockStatus.wait).prefix(Self.maxClockCount).map(\.self)
+        let stallTexts: [String] = addresses + troubles.map(\.description) + clocks + stalls.map(\.description)
         let retentionWarning: String? = settings.retentionWarning?.description
         let fingerprint = (view?.summary ?? figures?.summary)?.fingerprint
+        let clock: ClockStatus? = ClockStatus(of: node).flatMap { $0.troubles.isEmpty ? nil : $0 }
+        var members: [NodeStatus.Member] = view?.members ?? [alone(fingerprint)]
+        if case .wrong(let lead)? = clock?.state, let own = members.firstIndex(where: { $0.name == settings.nodeName })
+        {
+            members[own].clockOffset = .milliseconds(lead)
+        }
         return NodeStatus(
             nodeName: settings.nodeName, readiness: readiness,
             unreachableAddress: node.unreachableAddress.map { "\($0)" },
             isSynced: view?.isSynced ?? (waitsAlone == []),
             isClusterMode: settings.cluster != nil, transport: settings.cluster?.transport.kind,
-            members: view?.members ?? [alone(fingerprint)], todoCount: figures?.todoCount, fingerprint: fingerprint,
+            members: members, todoCount: figures?.todoCount, fingerprint: fingerprint,
             gc: figures.map { GCStatus($0, holdups: view?.holdups ?? $0.holdupsAlone, warning: retentionWarning) },
             heldBackCount: figures?.spoiltCount, syncWaits: view?.syncWaits ?? waitsAlone ?? [],
             stalls: stallTexts,
@@ -63,12 +73,14 @@ struct StatusReporter: Sendable {
             mistypedCounts: figures?.mistypedCounts ?? [:], undeclared: figures?.undeclaredCollections ?? [],
             asideTables: figures?.asideTables ?? [],
             dropped: figures?.outsideChanges.dropped ?? [], backup: node.backupStatus, isolation: await node.isolation,
-            collections: collections, waitingEditCount: waitingEditCount, isSettled: isSettled, links: links)
+            collections: collections, waitingEditCount: waitingEditCount, isSettled: isSettled, links: links,
+            clock: clock)
     }
 
     private static func members(_ core: NodeCore, _ moment: Moment) -> [NodeStatus.Member] {
-        func ago(_ age: Duration) -> Int64 { moment.wallMilliseconds - age.wholeNanoseconds / 1_000_000 }
-        let statuses = core.replication.peerStatus(wallMilliseconds: moment.wallMilliseconds, at: moment.time)
+        let wall: Int64 = core.wallMilliseconds(at: moment)
+        func ago(_ age: Duration) -> Int64 { wall - age.wholeNanoseconds / 1_000_000 }
+        let statuses = core.replication.peerStatus(at: moment.time)
         let peers = Dictionary(statuses.map { ($0.nodeID, $0) }) { first, _ in first }
         let (now, roundTrips) = (core.membership.ownTime(at: moment.time), core.membership.roundTrips)
         let faulty: Set<String> = Set(core.membership.linkFaults.map(\.name))
@@ -84,7 +96,7 @@ struct StatusReporter: Sendable {
             shown.roundTrip = roundTrips[member.name]
             guard let peer = member.nodeID.flatMap({ peers[$0] }) else { return shown }
             shown.lag = peer.lag
-            shown.clockOffset = peer.clockOffsetMilliseconds.map { .milliseconds($0) }
+            shown.clockOffset = core.timekeeper.offsetMilliseconds(of: peer.nodeID).map { .milliseconds($0) }
             shown.obstacle = peer.obstacleText
             // The last heartbeat over a faulty link may be of any age.
             guard !faulty.contains(member.name) else { return shown }

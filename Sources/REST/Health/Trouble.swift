@@ -1,4 +1,3 @@
-internal import ACSRuntime
 internal import ACSStore
 internal import AutoClusterSyncNode
 
@@ -9,6 +8,8 @@ struct Trouble: Sendable {
         case reload
         case diskSpace = "disk_space"
         case restarts
+        case clock
+        case unconfirmedTime = "unconfirmed_time"
     }
 
     /// A node keeps restarting from this many crashes within an hour.
@@ -25,9 +26,9 @@ struct Trouble: Sendable {
         let figures: StoreFigures? = parts.node.figures
         let found: [Self?] = [
             reload(parts.reloadFaults, showsFaults: showsFaults), diskSpace(figures?.diskSpace),
-            restarts(figures?.crashTimes ?? []),
+            restarts(figures?.crashTimes ?? [], by: parts.node.clock),
         ]
-        return found.compactMap { $0 }
+        return found.compactMap { $0 } + (ClockStatus(of: parts.node)?.troubles ?? [])
     }
 
     private static func reload(_ faults: [String], showsFaults: Bool) -> Self? {
@@ -43,9 +44,9 @@ struct Trouble: Sendable {
         return Self(cause: .diskSpace, description: "for more disk space: only \(space.freeBytes >> 20) MiB are left")
     }
 
-    private static func restarts(_ crashTimes: [Int64]) -> Self? {
-        let now: Int64 = WallClock.milliseconds()
-        // The clock may have been set back since.
+    private static func restarts(_ crashTimes: [Int64], by clock: HeldClock) -> Self? {
+        // A crash is noted before the node knows its time. The machine's clock may have been set back since.
+        let now: Int64 = clock.machineMilliseconds
         let recent: ClosedRange<Int64> = (now - hourMilliseconds)...(now + hourMilliseconds)
         let count: Int = crashTimes.count { recent.contains($0) }
         guard count >= notableCrashCount else { return nil }

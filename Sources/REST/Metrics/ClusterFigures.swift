@@ -32,7 +32,6 @@ struct ReplicationFigures: Sendable {
     var traffic = ExchangeTraffic()
     /// How far this node is behind each peer.
     var peers: [PeerReplicationStatus] = []
-    var clock = ClockState.alone
     /// Peers that this node cannot sync with, by cause.
     var obstacles: [Obstacle: Int] = [:]
     var holdups: [Holdup] = []
@@ -61,9 +60,9 @@ extension ReplicationFigures {
         self.init(
             stats: core.replication.stats, isSynced: core.isSynced(at: moment),
             openGaps: core.replication.openGapCount, traffic: core.traffic,
-            peers: core.replication.peerStatus(wallMilliseconds: moment.wallMilliseconds, at: moment.time),
-            clock: core.clockState, obstacles: core.replication.obstacles,
+            peers: core.replication.peerStatus(at: moment.time),
+            obstacles: core.replication.obstacles,
             holdups: core.replication.holdups(at: moment.time),
-            stalls: core.replication.stalls(wallMilliseconds: moment.wallMilliseconds))
+            stalls: core.replication.stalls(wallMilliseconds: core.replication.confirmedMilliseconds))
     }
 }

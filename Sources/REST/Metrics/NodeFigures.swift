@@ -20,6 +20,8 @@ struct NodeFigures: Sendable {
     /// `nil`: the node makes no backups by itself.
     var backup: BackupStatus?
     var troubles: [Trouble] = []
+    /// `nil` until the database is read.
+    var clock: ClockStatus?
     var events = EventFigures()
     var isReady = false
     var isSynced = false
@@ -48,6 +50,7 @@ extension NodeFigures {
         figures.replication.stalls = node.standsAlone ? database?.stallsAlone ?? [] : []
         figures.backup = node.backupStatus
         figures.troubles = Trouble.all(of: parts, showsFaults: false)
+        figures.clock = ClockStatus(of: node)
         figures.isReady = parts.isServing
         figures.isSynced = database?.syncWaitsAlone == []
         if !node.standsAlone, database != nil {

@@ -114,8 +114,8 @@ extension NodeMetrics {
         ) { [("sent", $0.replication.traffic.sentBytes), ("received", $0.replication.traffic.receivedBytes)] },
         .metric(
             "acs_replication_clock_error_seconds", .gauge,
-            "How far this node's wall clock is ahead of the clocks of the cluster, where those agree; where they do not, ahead of the one that differs most. 0 for a clock that agrees, and while no other is known."
-        ) { [Sample([], $0.replication.clock.errorInSeconds)] },
+            "How far this machine's wall clock is ahead of the node's time. If nothing shows which nodes are right, how far it is ahead of the time that differs most. 0 while nothing speaks against the clock."
+        ) { [Sample([], Double($0.clock?.errorMilliseconds ?? 0) / 1_000)] },
         .gauges(
             "acs_replication_obstacles", by: "cause",
             "Peers that this node has been unable to sync with for 10 s, by cause. While there is one, this node is not synced."
@@ -275,16 +275,6 @@ extension NodeFigures {
     fileprivate var lags: [Sample] {
         replication.peers.compactMap { peer in
             peer.lag.map { Sample([membership.names[peer.nodeID] ?? "\(peer.nodeID)"], max(0, $0.inSeconds)) }
-        }
-    }
-}
-
-extension ClockState {
-    fileprivate var errorInSeconds: Double {
-        switch self {
-        case .alone, .right: 0
-        case .wrong(let milliseconds): Double(milliseconds) / 1_000
-        case .unknown(let milliseconds): 0 - Double(milliseconds) / 1_000
         }
     }
 }

@@ -32,7 +32,7 @@ enum NodeMetrics {
         ) { [Sample([BuildInfo.version, $0.transportKind ?? "none"], 1)] },
         .gauges(
             "acs_trouble", by: "cause",
-            "1 while the node needs an operator: its last reload has failed (reload), its disk is nearly full (disk_space), or it has crashed 3 times within an hour (restarts). status tells more."
+            "1 while the node needs an operator: its last reload has failed (reload), its disk is nearly full (disk_space), it has crashed 3 times within an hour (restarts), its machine's clock is off (clock), or its time is unconfirmed (unconfirmed_time). status tells more."
         ) { figures in
             Trouble.Cause.allCases.map { cause in (cause.rawValue, figures.troubles.count { $0.cause == cause }) }
         },

@@ -1,6 +1,7 @@
 internal import ACSAPIValues
 internal import ACSCommands
 internal import ACSOperations
+internal import ACSREST
 internal import ACSReplication
 internal import ACSRuntime
 
@@ -25,10 +26,10 @@ struct CollectionsText {
 
     private static func row(_ collection: JSONObject) -> [Cell] {
         let history: JSONObject = collection.object("history")
-        let declared: String = StatusText.age(history.integer("declared") ?? 0)
+        let declared: String = (history.integer("declared") ?? 0).ageText
         let used: String = history.integer("bytes").map { ", \(size($0))" } ?? ""
-        let reach: String? = history.integer("reach").map { "\(StatusText.age($0)) of \(declared)\(used)" }
-        let age: String? = collection.integer("age").map { $0 == 0 ? "now" : "\(StatusText.age($0)) ago" }
+        let reach: String? = history.integer("reach").map { "\($0.ageText) of \(declared)\(used)" }
+        let age: String? = collection.integer("age").map { $0 == 0 ? "now" : "\($0.ageText) ago" }
         let count: String? = collection.integer("records").map { String($0) }
         return [
             Cell(collection.string("name")), Cell(count), Cell(collection.integer("bytes").map(size)),
@@ -40,7 +41,7 @@ struct CollectionsText {
         let (name, history): (String, JSONObject) = (collection.string("name") ?? "", collection.object("history"))
         var lines: [String] = []
         if history.boolean("cut_short") == true, let reach = history.integer("reach") {
-            lines.append("\(name): an undo reaches back only \(StatusText.age(reach)); raise history_size")
+            lines.append("\(name): an undo reaches back only \(reach.ageText); raise history_size")
         }
         if let count = collection.integer("crowded_records"), count > 0, let most = collection.integer("most_entries") {
             lines.append(

@@ -13,7 +13,7 @@ struct StatusCommand: AsyncParsableCommand {
         """
         LINK is how the node reaches a member. \
         RTT is the round trip to it. LAG is the age of its oldest change that the node lacks. CLOCK is how far its \
-        clock is ahead. Equal fingerprints prove equal data. They differ while writes are under way.
+        clock is ahead of the node's time. Equal fingerprints prove equal data. They differ while writes are under way.
         """, failure: "the node does not answer")
 
     /// A watcher learns of a silent node after this many seconds.

@@ -1,6 +1,7 @@
 internal import ACSAPIValues
 internal import ACSCommands
 internal import ACSOperations
+internal import ACSREST
 internal import ACSRuntime
 internal import AutoClusterSyncNode
 
@@ -128,7 +129,7 @@ struct StatusText {
         guard info["backup"] != nil else { return [] }
         let backup: JSONObject = info.object("backup")
         let last: String? = backup.number("age").map {
-            "Last good backup: \(Self.age(Int64(exactly: $0) ?? 0)) ago, \(backup.string("file") ?? "")"
+            "Last good backup: \((Int64(exactly: $0) ?? 0).ageText) ago, \(backup.string("file") ?? "")"
         }
         let fault: [String] = backup.string("fault").map { [terminal.paint("Backups are held up: \($0)", .bad)] } ?? []
         return ["", terminal.paint(last ?? "No good backup yet.", last == nil ? .warning : .plain)] + fault
@@ -176,14 +177,11 @@ struct StatusText {
 
     private static func name(_ object: JSONObject) -> String { object.string("name") ?? "" }
 
-    /// In the largest unit that has passed twice.
-    static func age(_ seconds: Int64) -> String {
-        let units: [(seconds: Int64, noun: String)] = [(86_400, "day"), (3_600, "hour"), (60, "minute")]
-        return units.first { seconds >= 2 * $0.seconds }.map { (seconds / $0.seconds).counted($0.noun) }
-            ?? seconds.counted("second")
-    }
-
     private static func time(_ seconds: Double) -> String {
-        abs(seconds) < 1 ? "\((seconds * 1_000).fixed(1))ms" : "\(seconds.fixed(1))s"
+        let units: [(seconds: Double, name: String)] = [(86_400, "d"), (3_600, "h")]
+        if let unit = units.first(where: { abs(seconds) >= 2 * $0.seconds }) {
+            return (seconds / unit.seconds).fixed(1) + unit.name
+        }
+        return abs(seconds) < 1 ? "\((seconds * 1_000).fixed(1))ms" : "\(seconds.fixed(1))s"
     }
 }
