@@ -91,8 +91,6 @@ def test_an_office_that_is_off_at_night_sweeps(sites):
     # The record expires after 1 s, and a sweep stays 5 s behind the clocks. Only time passes here.
     time.sleep(6)
     for _ in range(3):
-        # The office saves its comparisons with its next heartbeat.
-        time.sleep(3)
         sites.office.stop()
         sites.office.start_ready()
         sites.pass_day()

@@ -126,6 +126,8 @@ class Node(Endpoint):
         self.address = f"127.0.0.1:{free_port()}"
         self.database, self.configuration, self.log = (directory / f"{name}.{kind}" for kind in ["db", "yaml", "log"])
         self.process: subprocess.Popen[bytes] | None = None
+        # Further variables for its processes.
+        self.environment: dict[str, str] = {}
         # Every release has these settings.
         self.settings: dict[str, Any] = {
             "node": {
@@ -147,7 +149,7 @@ class Node(Endpoint):
         self.configuration.chmod(0o600)
         command = [*TETHERED, program or executable(), "-config", str(self.configuration)]
         with self.log.open("a") as log:
-            self.process = subprocess.Popen(command, stdout=log, stderr=log)
+            self.process = subprocess.Popen(command, stdout=log, stderr=log, env=os.environ | self.environment)
         keep_logs(self.log)
 
     def start_ready(self) -> None:
