@@ -45,11 +45,6 @@ struct ChangeIntake: Sendable {
         return now - since < Self.freshness || !hasWaited
     }
 
-    /// Whether a message that is taken now, and was sent after `instant`, has just arrived.
-    func isFresh(since instant: EngineInstant, at now: EngineInstant) -> Bool {
-        now >= staleUntil && now - instant < Self.freshness
-    }
-
     /// Notes the merges that the engine wants for a batch.
     mutating func note(_ effects: [ReplicationEngine.Effect], at now: EngineInstant) {
         for case .merge(let token, _) in effects { merges.insert(token) }

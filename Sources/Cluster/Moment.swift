@@ -5,8 +5,8 @@ package import Transport
 package struct Moment: Hashable, Sendable {
     /// The time of the engines. It never decreases between two inputs.
     package var time: EngineInstant
-    /// The wall clock, in milliseconds since 1970. It may jump.
-    package var wallMilliseconds: Int64
+    /// The machine's clock, in milliseconds since 1970. It may be wrong: see `NodeCore.wallMilliseconds(at:)`.
+    package var clockMilliseconds: Int64
     /// The root and the row count of the store.
     package var summary: TreeSummary
     /// The cluster that the store belongs to.
@@ -26,12 +26,12 @@ package struct Moment: Hashable, Sendable {
 
     /// Creates a moment from its parts.
     package init(
-        time: EngineInstant, wallMilliseconds: Int64, summary: TreeSummary, cluster: ClusterIdentity,
+        time: EngineInstant, clockMilliseconds: Int64, summary: TreeSummary, cluster: ClusterIdentity,
         gc: GCState = GCState(), tombstoneCount: Int = 0, rescuedCount: Int = 0,
         damageCount: Int = 0, recordVersion: UInt8 = 0, nextExpiry: Int64? = nil
     ) {
         self.time = time
-        self.wallMilliseconds = wallMilliseconds
+        self.clockMilliseconds = clockMilliseconds
         self.summary = summary
         self.cluster = cluster
         self.gc = gc

@@ -33,6 +33,8 @@ extension NodeCore {
         case bulkLoadEnded
         /// The result of `.takeEdits`. `isDone`: the rows have all of those writes.
         case editsTaken(isDone: Bool)
+        /// The result of `.shiftExpiries`.
+        case expiriesShifted(isDone: Bool)
         /// The operator's `leave`: stop serving, leave the roster, and hand over. Ends with the event `retirementEnded`.
         case retire
         /// Takes `retire` back.
@@ -83,8 +85,10 @@ extension NodeCore {
         case abandon(ExchangeID)
         /// `.leave` is done. The process may end after `NodeCore.farewell`.
         case farewellSaid
-        /// From now on hold the wall time within these bounds, wherever the node stamps.
+        /// Read the node's time by this value from now on.
         case holdClock(ClockHold)
+        /// Let the store move these expiries, and report `.expiriesShifted`. One such request is under way at a time.
+        case shiftExpiries(ExpiryShift)
         /// Merge the rows, and report `.merged` or `.mergeFailed`.
         case merge(ReplicationEngine.MergeToken, [EncodedRow])
         /// Have the store rebuild these rows from their deltas, and report `.rebuilt`.

@@ -20,6 +20,8 @@ package struct NodeCore: Sendable {
     package private(set) var replication: ReplicationEngine
     /// The key engine, for reading.
     package private(set) var keys: KeyEngine
+    /// The node's time, for reading.
+    package private(set) var timekeeper: Timekeeper
     /// Earliest instant at which `.tick` has work.
     package private(set) var nextDeadline: EngineInstant = .zero
     private var membershipExchanges = MembershipExchanges()
@@ -30,7 +32,7 @@ package struct NodeCore: Sendable {
     private var malformedMessages = 0
     /// As of the last input.
     private var damageCount = 0
-    private var clock = ClockGuard()
+    private var nextClockJudgement: EngineInstant = .zero
     private var founding: ClusterFounding
 
     /// Creates a node that knows no other. Its first input must be `.begin`.
@@ -40,9 +42,10 @@ package struct NodeCore: Sendable {
     package init(
         _ local: LocalMember, start: UInt64, membership: MembershipConfiguration = MembershipConfiguration(),
         replication: ReplicationConfiguration = ReplicationConfiguration(),
-        keys: KeyConfiguration = KeyConfiguration(), seed: (membership: UInt64, replication: UInt64),
-        at now: EngineInstant = .zero
+        keys: KeyConfiguration = KeyConfiguration(), timekeeper: Timekeeper,
+        seed: (membership: UInt64, replication: UInt64), at now: EngineInstant = .zero
     ) {
+        self.timekeeper = timekeeper
         self.membership = MembershipEngine(configuration: membership, local: local, seed: seed.membership, at: now)
         var replication = replication
         replication.isBootstrap = membership.joining.isBootstrap
@@ -100,8 +103,10 @@ package struct NodeCore: Sendable {
         return hasOthers ? now - replication.heardAt : .zero
     }
 
-    /// How this node's wall clock compares with those of other nodes, as of the last relevant change.
-    package var clockState: ClockState { clock.state }
+    /// The node's time, in milliseconds since 1970.
+    package func wallMilliseconds(at moment: Moment) -> Int64 {
+        timekeeper.hold.reading(moment.clockMilliseconds, at: moment.time).milliseconds
+    }
 
     /// Bytes on the exchanges of replication.
     package var traffic: ExchangeTraffic { replicationExchanges.traffic }
@@ -111,7 +116,9 @@ package struct NodeCore: Sendable {
 
     /// Fill level of everything that other nodes can fill.
     package var occupancy: [Occupancy] {
-        membership.occupancy + replication.occupancy + [membershipExchanges.occupancy, keys.occupancy]
+        membership.occupancy + replication.occupancy + [
+            membershipExchanges.occupancy, keys.occupancy, timekeeper.occupancy,
+        ]
             + replicationExchanges.occupancy
     }
 
@@ -186,6 +193,9 @@ package struct NodeCore: Sendable {
         case .editsTaken(let isDone):
             carryOut(replication.editsTaken(isDone: isDone, summary: moment.summary, at: moment.time), moment, &out)
             carryOut(replicationExchanges.serveHeld(&replication, moment, &out), moment, &out)
+        case .expiriesShifted(let isDone):
+            timekeeper.expiriesShifted(isDone: isDone, at: moment.time)
+            judgeClock(moment, isNews: true, &out)
         case .retire: carryOut(replication.retire(at: moment.time), moment, &out)
         case .stay: carryOut(replication.stay(), moment, &out)
         case .evict(let name, let isForced):
@@ -201,6 +211,7 @@ package struct NodeCore: Sendable {
         case .moved(let place): carryOut(membership.move(to: place, at: moment.time), moment, &out)
         case .serf(let command): carryOut(membership.handle(command, at: moment.time), moment, &out)
         case .leave:
+            carryOut(timekeeper.save(at: moment.time), &out)
             if saving.end() { out.append(.saveMembers(knownMembers)) }
             carryOut(replication.beginHandOver(summary: moment.summary, at: moment.time), moment, &out)
         case .tick: tick(moment, &out)
@@ -244,7 +255,6 @@ package struct NodeCore: Sendable {
     private mutating func takeIn(_ effects: [ReplicationEngine.Effect], _ moment: Moment, _ out: inout [Effect]) {
         changes.note(effects, at: moment.time)
         carryOut(effects, moment, &out)
-        out += clock.judge(replication, moment)
     }
 
     private mutating func accept(
@@ -269,7 +279,7 @@ package struct NodeCore: Sendable {
             let effects = membershipExchanges.take(input, of: id, &membership, &keys, at: moment.time, &out)
             carryOut(effects, moment, &out)
         case .replication:
-            let effects = replicationExchanges.take(input, of: id, &replication, changes, moment, &out)
+            let effects = replicationExchanges.take(input, of: id, &replication, moment, &out)
             carryOut(effects, moment, &out)
         }
     }
@@ -293,7 +303,7 @@ package struct NodeCore: Sendable {
         if membership.takeLinkReview() { reviewLinks(at: moment.time, &out) }
         carryOut(replication.advance(to: moment.time, summary: moment.summary), moment, &out)
         carryOut(replicationExchanges.expire(&replication, moment, &out), moment, &out)
-        out += clock.judge(replication, moment)
+        judgeClock(moment, &out)
         if saving.takeDue(at: moment.time) {
             carryOut(membership.forgetAbsent(at: moment.time, where: moment.gc.roster.isOut), moment, &out)
             out.append(.saveMembers(knownMembers))
@@ -307,6 +317,27 @@ package struct NodeCore: Sendable {
             replicas: replicas, silent: replication.silentPeers(at: now))
         for event in events { out.append(.emit(.membership(event))) }
         replication.knownAbsences = Absence.known(of: replicas, by: membership.linkFaults)
+    }
+
+    // MARK: - Time
+
+    /// Judges four times a second, and at once after `isNews`.
+    private mutating func judgeClock(_ moment: Moment, isNews: Bool = false, _ out: inout [Effect]) {
+        guard isNews || moment.time >= nextClockJudgement else { return }
+        nextClockJudgement = moment.time + .milliseconds(250)
+        let effects: [Timekeeper.Effect] = timekeeper.advance(
+            moment.clockMilliseconds, peers: replication.peers, isAlone: !replication.hasOtherReplicas, at: moment.time)
+        for effect in effects { carryOut(effect, &out) }
+        if !effects.isEmpty { noteGC(moment, &out) }
+    }
+
+    private func carryOut(_ effect: Timekeeper.Effect, _ out: inout [Effect]) {
+        switch effect {
+        case .hold(let hold): out.append(.holdClock(hold))
+        case .save(let time): out.append(.collect(.keep(time)))
+        case .shift(let shift): out.append(.shiftExpiries(shift))
+        case .report(let state): out.append(.emit(.clock(state)))
+        }
     }
 
     // MARK: - The cluster
@@ -332,10 +363,10 @@ package struct NodeCore: Sendable {
     }
 
     private mutating func noteGC(_ moment: Moment, _ out: inout [Effect]) {
+        let wall: WallReading = timekeeper.hold.reading(moment.clockMilliseconds, at: moment.time)
         let effects = replication.noteStore(
             moment.gc, tombstoneCount: moment.tombstoneCount, rescuedCount: moment.rescuedCount,
-            wallMilliseconds: moment.wallMilliseconds,
-            at: moment.time)
+            wallMilliseconds: wall.milliseconds, confirmedMilliseconds: wall.confirmedMilliseconds, at: moment.time)
         guard !effects.isEmpty else { return }
         // Replicas have left the roster. The next saving forgets them.
         saving.noteChange()
@@ -478,7 +509,9 @@ package struct NodeCore: Sendable {
             switch effect {
             case .broadcast(let message, let options): out.append(.broadcast(message, on: .replication, options))
             case .heartbeat(var heartbeat, let version):
-                heartbeat.wallMilliseconds = UInt64(clamping: moment.wallMilliseconds)
+                // The reading 0 stands for none.
+                heartbeat.wallMilliseconds = UInt64(max(MachineClock.clamped(moment.clockMilliseconds), 1))
+                heartbeat.others.insert(timekeeper.claim(moment.clockMilliseconds, at: moment.time).head, at: 0)
                 let message = ReplicationMessage.encode(heartbeat, version: version)
                 var options = BroadcastOptions(replacing: "heartbeat", isRepeated: false)
                 if message.first == ReplicationMessage.deltasVersion {
@@ -486,6 +519,10 @@ package struct NodeCore: Sendable {
                         heartbeat, version: ReplicationMessage.livesVersion)
                 }
                 out.append(.broadcast(message, on: .replication, options))
+            case .clockRead(let heartbeat):
+                let claim: ClockClaim? = heartbeat.others.first.flatMap(ClockClaim.init)
+                timekeeper.note(heartbeat.wallMilliseconds, claim, of: heartbeat.stream.origin, at: moment.time)
+                judgeClock(moment, isNews: replication.peers.count <= ClusterSize.maxPromptPeers, &out)
             case .send(let message, let peer): out.append(.send(message, on: .replication, to: peer))
             case .push(let message, let peers): replicationExchanges.push(message, to: peers, &out)
             case .merge(let token, let rows): out.append(.merge(token, rows))

@@ -93,10 +93,9 @@ struct ReplicationExchanges: Sendable {
 
     // MARK: - Inputs
 
-    /// `intake` tells whether a message has just arrived, and so shows its sender's clock.
     mutating func take(
-        _ input: ExchangeInput, of id: ExchangeID, _ engine: inout ReplicationEngine, _ intake: ChangeIntake,
-        _ moment: Moment, _ out: inout [NodeCore.Effect]
+        _ input: ExchangeInput, of id: ExchangeID, _ engine: inout ReplicationEngine, _ moment: Moment,
+        _ out: inout [NodeCore.Effect]
     ) -> [ReplicationEngine.Effect] {
         do throws(WalkError) {
             switch input {
@@ -104,9 +103,7 @@ struct ReplicationExchanges: Sendable {
             case .sent(let byteCount):
                 traffic.sentBytes += byteCount
                 talks.sent(id, at: moment.time)
-            case .received(let message):
-                let isFresh = began[id].map { intake.isFresh(since: $0, at: moment.time) } ?? false
-                return try receive(message, id, &engine, isFresh: isFresh, moment, &out)
+            case .received(let message): return try receive(message, id, &engine, moment, &out)
             case .answered(let answer): return try answered(answer, id, &engine, moment, &out)
             case .storeFailed: return try storeFailed(id, &engine, moment, &out)
             case .ended(let error):
@@ -161,9 +158,7 @@ struct ReplicationExchanges: Sendable {
         switch talks[id] {
         case (_, .dialling(let donor))?:
             var walking = Walking(
-                WalkInitiator(
-                    node: node, wallMilliseconds: UInt64(clamping: moment.wallMilliseconds),
-                    errand: engine.errand(with: donor), limit: walkLimit))
+                WalkInitiator(node: node, errand: engine.errand(with: donor), limit: walkLimit))
             began[id] = moment.time
             let turn = walking.begin()
             return follow(turn, id, walking, with: donor.nodeID, .leading, &engine, moment, &out)
@@ -174,7 +169,7 @@ struct ReplicationExchanges: Sendable {
     }
 
     private mutating func receive(
-        _ bytes: [UInt8], _ id: ExchangeID, _ engine: inout ReplicationEngine, isFresh: Bool, _ moment: Moment,
+        _ bytes: [UInt8], _ id: ExchangeID, _ engine: inout ReplicationEngine, _ moment: Moment,
         _ out: inout [NodeCore.Effect]
     ) throws(WalkError) -> [ReplicationEngine.Effect] {
         traffic.receivedBytes += bytes.count
@@ -184,7 +179,6 @@ struct ReplicationExchanges: Sendable {
             let message = try Self.decode(bytes, engine.versions)
             switch (role, message) {
             case (.leading, .accepted(let wallMilliseconds, let heads)):
-                if isFresh { engine.noteClock(of: other, wallMilliseconds, at: moment.time) }
                 engine.walkAccepted(
                     by: other, heads, wallMilliseconds: wallMilliseconds, summary: moment.summary, at: moment.time)
             case (.leading, .gc(let state)): engine.noteState(state, of: other)
@@ -201,7 +195,6 @@ struct ReplicationExchanges: Sendable {
             switch (talk, message) {
             case (_, .push(let push)): return take(push, id, &engine, moment, &out)
             case (.serving, .open(let open)):
-                if isFresh { engine.noteClock(of: open.node, open.wallMilliseconds, at: moment.time) }
                 if !open.cluster.isForeign(to: moment.cluster) { engine.noteOpened(open, at: moment.time) }
                 guard open.terms.asksForEdits else { return try serve(message, id, &engine, moment, &out) }
                 engine.edits.want(at: moment.time)
@@ -307,7 +300,7 @@ struct ReplicationExchanges: Sendable {
         }
         var walking = Walking(
             WalkResponder(
-                node: node, isSynced: engine.isSynced, wallMilliseconds: UInt64(clamping: moment.wallMilliseconds),
+                node: node, isSynced: engine.isSynced, wallMilliseconds: UInt64(clamping: engine.confirmedMilliseconds),
                 heads: engine.storedHeads(for: leader, at: moment.time), rosterNamesAll: engine.rosterNamesAll,
                 editLagMilliseconds: heldSince.map { engine.edits.lagMilliseconds(at: $0) } ?? 0, limit: walkLimit))
         let turn = try walking.received(open)

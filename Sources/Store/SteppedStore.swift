@@ -32,6 +32,8 @@ package final class SteppedStore {
     package var nodeID: NodeID { opened.nodeID }
     /// See `Store.streamStart`.
     package var streamStart: UInt64 { opened.streamStart }
+    /// See `StoreConfiguration.onSavedTime`.
+    package var stampBound: HybridTime { opened.stampBound }
     /// See `Store.damageCount`.
     package var damageCount: Int { opened.rows.shared.damageCount }
     /// See `Store.rescuedCount`.
@@ -154,6 +156,21 @@ package final class SteppedStore {
                 let sweptCount: Int = transaction.changes.local.count
                 _ = try transaction.compact(transaction.context.compactions.due(upTo: time)[...], upTo: time)
                 attempts += transaction.changes.local[sweptCount...].map { Attempt(before: nil, after: $0) }
+            })
+    }
+
+    /// `Store.shiftExpiries` in one transaction. `reply` also gets the records that it has tried to write.
+    package func shiftExpiries(
+        _ shift: ExpiryShift, then reply: @escaping (Result<Void, StoreError>, [Attempt]) -> Void
+    ) {
+        var attempts: [Attempt] = []
+        opened.queue.submit(
+            LocalWrite(bytes: 0, reply: { reply($0, attempts) }) {
+                (transaction: inout Transaction) throws(StoreError) in
+                let count: Int = transaction.changes.local.count
+                var place: ExpiryPlace? = ExpiryPlace(milliseconds: .max)
+                while let start = place { place = try transaction.shiftExpiries(shift, after: start) }
+                attempts += transaction.changes.local[count...].map { Attempt(before: nil, after: $0) }
             })
     }
 

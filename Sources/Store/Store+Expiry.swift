@@ -1,4 +1,5 @@
-internal import ACSReplication
+package import ACSReplication
+internal import ACSRuntime
 
 /// Records with a time to live. Reads hide them from their expiry on, and a sweep removes them later.
 extension Store {
@@ -9,7 +10,7 @@ extension Store {
     /// The earliest time for which `sweep` has work: an expiry or a compaction. Read from memory.
     package var nextSweep: Int64? { rows.shared.nextSweep }
 
-    /// The wall time by which reads judge expiry.
+    /// The node's time, by which reads judge expiry.
     package var wallMilliseconds: Int64 { wallClock().milliseconds }
 
     /// Reports the records that have expired since the last call to `StoreConfiguration.onChanges`.
@@ -50,10 +51,22 @@ extension Store {
         }
     }
 
-    /// The wall time, if the clocks of other nodes confirm it.
-    package var confirmedMilliseconds: Int64? {
-        let wall: WallReading = wallClock()
-        return wall.isConfirmed ? wall.milliseconds : nil
+    /// The time that has certainly come. Whatever destroys data goes by it.
+    package var confirmedMilliseconds: Int64 { wallClock().confirmedMilliseconds }
+
+    /// Moves the expiries that this node has set by a slow time, and the times of its history. Works in parts: see `Pace`.
+    package func shiftExpiries(_ shift: ExpiryShift) async throws(StoreError) {
+        let unfinished: ExpiryPlace? = unfinishedShift.value.flatMap { $0.shift == shift ? $0.place : nil }
+        var place: ExpiryPlace? = unfinished ?? ExpiryPlace(milliseconds: .max)
+        while let start = place {
+            unfinishedShift.value = (shift, start)
+            guard !Task.isCancelled else { throw .cancelled }
+            let began: ContinuousClock.Instant = .now
+            place = try await write { (transaction) throws(StoreError) in
+                try transaction.shiftExpiries(shift, after: start)
+            }
+            if place != nil { try? await Pace.rest(since: began) }
+        }
     }
 
     /// Discards the rescued records that expired up to `now`. Returns the earliest expiry of the others; `.max`: there is

@@ -68,7 +68,7 @@ extension Store {
             // Otherwise the backup would have a part of another program's transaction.
             try core.takeAllEdits()
             let label = BackupLabel(
-                fingerprint: summary.fingerprint, madeAtMilliseconds: core.context.wallReading.shownMilliseconds,
+                fingerprint: summary.fingerprint, madeAtMilliseconds: core.context.wallReading.milliseconds,
                 doubt: doubt, declarations: declarations)
             return try Snapshot(
                 of: core.database.files, label: label)

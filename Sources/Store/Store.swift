@@ -29,6 +29,8 @@ package final class Store: Sendable {
     let readers: ReaderPool
     let spool: ListSpool = ListSpool()
     let queryNotes: QueryNotes
+    /// Where a shift of expiries that has failed goes on.
+    let unfinishedShift: LockedBox<(shift: ExpiryShift, place: ExpiryPlace)?> = LockedBox(nil)
     /// See `suspectsDamage`.
     let hasMetDamage = AtomicFlag()
 

@@ -31,6 +31,8 @@ package struct StoreConfiguration: Sendable {
     package var caughtUpTo: @Sendable () -> Int64 = { 0 }
     /// The wall time. It may jump.
     package var wallClock: @Sendable () -> WallReading = { WallReading(milliseconds: WallClock.milliseconds()) }
+    /// Tells what the file remembers of the time, and the bound of its stamps. It is called while the file is opened.
+    package var onSavedTime: @Sendable (SavedTime, HybridTime) -> Void = { _, _ in }
     /// Writes that may wait at the same time, and as many reads. Further ones fail with `overloaded`.
     package var maxWaitingRequests = 16_384
     /// Bytes of keys and texts that may wait to be written. A single request that is larger is

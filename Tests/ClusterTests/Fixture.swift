@@ -31,7 +31,9 @@ struct TestedCore {
         configure(&replication)
         core = NodeCore(
             try Self.local(1, at: PeerAddress(host: .v4(0x0a00_0001), port: 7_946)), start: 1,
-            replication: replication, keys: keys, seed: (1, 2))
+            replication: replication, keys: keys,
+            timekeeper: Timekeeper(SavedTime(), stamps: .zero, clockMilliseconds: 1_700_000_000_000, at: .zero),
+            seed: (1, 2))
     }
 
     static func local(_ number: UInt64, at address: PeerAddress) throws -> LocalMember {
@@ -39,7 +41,8 @@ struct TestedCore {
     }
 
     private var moment: Moment {
-        Moment(time: now, wallMilliseconds: wallMilliseconds, summary: summary, cluster: cluster)
+        Moment(
+            time: now, clockMilliseconds: wallMilliseconds + now.wholeMilliseconds, summary: summary, cluster: cluster)
     }
 
     @discardableResult

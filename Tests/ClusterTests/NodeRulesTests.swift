@@ -146,25 +146,6 @@ struct NodeRulesTests {
         intake.noteMerged(token, at: at(10_620))
         intake.noteInput(at: at(11_500))
         check(intake.isFresh(count: 3, at: at(11_500)))
-        // The first message of an exchange.
-        check(intake.isFresh(since: at(11_100), at: at(11_500)) && !intake.isFresh(since: at(10_900), at: at(11_500)))
-    }
-
-    @Test("The first message of a walk shows its sender's clock, unless it may have waited")
-    func clocksOfWalks() throws {
-        for (delay, isHeard) in [(100, true), (700, false)] {
-            var node = try TestedCore()
-            try node.join()
-            let id = ExchangeID.accepted(1, on: .replication)
-            node.feed(.accepted(id, from: peerAddress))
-            _ = node.pass(.milliseconds(delay))
-            let open = WalkMessage.Open(
-                node: NodeID(2), wallMilliseconds: 5_000, cluster: .tested, summary: .empty,
-                topSums: [])
-            node.feed(.exchange(id, .received(WalkMessage.open(open).encoded())))
-            let status = node.core.replication.peerStatus(wallMilliseconds: 4_000, at: node.now)
-            #expect((status.first?.clockOffsetMilliseconds != nil) == isHeard)
-        }
     }
 
     @Test(

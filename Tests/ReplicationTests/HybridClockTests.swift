@@ -92,7 +92,7 @@ struct HybridClockTests {
         _ = clock.next(reading(3_600_000))
         _ = clock.reserve()
         #expect(clock.next(reading(1_000)) > HybridTime(milliseconds: 3_600_000))
-        let confirmed = WallReading(milliseconds: 2_000, isConfirmed: true)
+        let confirmed = WallReading(milliseconds: 2_000, isAgreed: true)
         #expect(clock.next(confirmed) == HybridTime(milliseconds: 2_000))
         #expect(clock.reserve().map { $0.milliseconds < 4_000 } == true)
         // A time that is ahead by a usual amount is followed.

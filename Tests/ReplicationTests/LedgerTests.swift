@@ -21,18 +21,19 @@ struct LedgerTests {
 
     private mutating func compare(_ node: UInt64, at time: Int64) {
         let comparison = PeerComparison(
-            until: second(time), wallMilliseconds: time, loneMilliseconds: time, namesAll: true)
+            until: second(time), wallMilliseconds: time, namesAll: true)
         ledger.note(.comparison(comparison), from: NodeID(node))
     }
 
     /// Begins a new process on the same file.
-    private mutating func restart(_ nodes: [UInt64], under roster: Roster = Roster()) throws {
+    private mutating func restart(_ nodes: [UInt64], under roster: Roster = Roster(), upTo latest: Int64 = .max) throws
+    {
         var (state, read) = (GCState(), GCState())
         state.comparisons = ledger.saved(under: Roster())
         try read.decode(.absences, from: state.stored(.absences))
         ledger = Ledger()
         list(nodes, at: 0)
-        ledger.restore(read.comparisons, under: roster, at: .zero)
+        ledger.restore(read.comparisons, under: roster, upTo: latest)
     }
 
     @Test("a former replica's time counts until all others are compared after its exit")
@@ -68,14 +69,6 @@ struct LedgerTests {
         #expect(unproved == [1] && lacking(.comparison(since: second(2))) == [1] && lacking(.step(1)) == [1, 2])
     }
 
-    @Test("a corrected clock takes the time of a comparison back")
-    mutating func correctedClock() {
-        list([1], at: 0)
-        compare(1, at: 9)
-        ledger.capTimes(epoch: -8_998)
-        #expect(settled == 2)
-    }
-
     @Test("damage voids all comparisons, also one under way")
     mutating func damage() {
         list([1, 2], at: 0)
@@ -93,7 +86,7 @@ struct LedgerTests {
         try restart([1, 2])
         #expect(settled == 7 && lacking(.wholeRoster(mayBeSaved: true)) == [])
         #expect(unproved == [1, 2] && lacking(.comparison(since: second(1))) == [1, 2])
-        ledger.capTimes(epoch: 8)
+        try restart([1, 2], upTo: 8)
         #expect(lacking(.writes(upTo: 1)) == [2])
     }
 

@@ -178,7 +178,7 @@ struct ObstacleTests {
         }
 
         func lag(of node: UInt64) -> Duration {
-            engine.engine.peerStatus(wallMilliseconds: 0, at: now).first { $0.nodeID == NodeID(node) }?.lag ?? .zero
+            engine.engine.peerStatus(at: now).first { $0.nodeID == NodeID(node) }?.lag ?? .zero
         }
     }
 }

@@ -4,7 +4,7 @@ import Transport
 
 @Suite("A create that has not seen an earlier record")
 struct RecordEndTests {
-    private let wall: WallReading = WallReading(milliseconds: 50, isConfirmed: true)
+    private let wall: WallReading = WallReading(milliseconds: 50, isAgreed: true)
     /// It expires at 10. A renewal moves that to 100, and another node creates the id at 20.
     private let old: UserRecord
     private let renewed: UserRecord

@@ -155,7 +155,7 @@ struct ReplicationEngineTests {
                     _ = engine.walkFinished(with: NodeID(2), outcome, at: now)
                 }
             }
-            let lag = engine.engine.peerStatus(wallMilliseconds: 0, at: milliseconds(30_000)).first?.lag
+            let lag = engine.engine.peerStatus(at: milliseconds(30_000)).first?.lag
             #expect(lag == (isWhole ? .zero : .seconds(30)))
         }
     }
@@ -170,7 +170,7 @@ struct ReplicationEngineTests {
             _ = engine.receive([heartbeat(from: 2, head: 0, root: 9)], at: milliseconds(time))
         }
         #expect(difference(from: .empty, at: 2_500) == .milliseconds(1_500))
-        engine.summary = engine.engine.peerStatus(wallMilliseconds: 0, at: milliseconds(2_500)).first?.summary ?? .empty
+        engine.summary = engine.engine.peerStatus(at: milliseconds(2_500)).first?.summary ?? .empty
         #expect(difference(from: engine.summary, at: 2_500) == nil)
         _ = engine.receive([heartbeat(from: 2, head: 0, root: 9)], at: milliseconds(3_000))
         #expect(difference(from: .empty, at: 3_500) == nil && difference(from: .empty, at: 9_000) == .seconds(6))

@@ -21,7 +21,7 @@ struct RetentionTests {
         }
     }
 
-    private let wall = WallReading(milliseconds: 9_000, isConfirmed: true)
+    private let wall = WallReading(milliseconds: 9_000, isAgreed: true)
     private let old: UserRecord
     private let new: UserRecord
     private let tombstone: EncodedRow

@@ -21,11 +21,11 @@ struct SilenceTests {
             }
             #expect(walks.first.map { (50...75).contains($0) } == true, "\(walks)")
             #expect((9...12).contains(walks.count), "\(walks)")
-            let lag = try #require(engine.engine.peerStatus(wallMilliseconds: 0, at: milliseconds(120_000)).first?.lag)
+            let lag = try #require(engine.engine.peerStatus(at: milliseconds(120_000)).first?.lag)
             let lastWalk: Int = try #require(walks.last)
             #expect(lag == .milliseconds(120_000 - lastWalk * 100))
             #expect(
-                engine.engine.peerStatus(wallMilliseconds: 0, at: milliseconds(60_000)).first?.lag
+                engine.engine.peerStatus(at: milliseconds(60_000)).first?.lag
                     == (isHeard ? .zero : nil))
         }
     }
@@ -127,7 +127,7 @@ struct SilenceTests {
             var walks = 0
             for tenth in 0..<300 { walks += engine.advance(to: milliseconds(tenth * 100)).count(where: isWalk) }
             #expect((walks > 0) == (count == 30))
-            let lags = engine.engine.peerStatus(wallMilliseconds: 0, at: milliseconds(30_000)).map(\.lag)
+            let lags = engine.engine.peerStatus(at: milliseconds(30_000)).map(\.lag)
             #expect(lags.allSatisfy { $0 == (count == 30 ? .seconds(30) : nil) })
         }
     }

@@ -230,16 +230,6 @@ struct SyncTokenTests {
         #expect(ends(node.engine.advanceWaits(at: milliseconds(5_000))) == [Wait.End(.timedOut)])
     }
 
-    @Test("a node without other clocks sweeps by a jump of its own only after a day")
-    func steadyClock() {
-        var clock = SteadyClock()
-        let readings: [(wall: Int64, at: Int)] = [
-            (5_000, 0), (9_000_000, 1), (7_000, 2), (9_000_000, 3), (99_000_000, 86_402),
-        ]
-        let times = readings.map { clock.time(wallMilliseconds: $0.wall, at: .zero + .seconds($0.at)) }
-        #expect(times == [5_000, 6_000, 7_000, 8_000, 99_000_000])
-    }
-
     @Test("a write that was dropped before its broadcast keeps a token waiting", arguments: [true, false])
     func dropped(isDropped: Bool) {
         var (origin, receiver) = (engine(node: 1, peers: [2]), engine(node: 2, peers: [1]))

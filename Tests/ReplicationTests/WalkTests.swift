@@ -50,7 +50,7 @@ enum WalkMessageSamples {
         return [
             .open(
                 .init(
-                    node: NodeID(7), wallMilliseconds: 1_234,
+                    node: NodeID(7),
                     cluster: .tested.founded, summary: TreeSummary(root: 99, count: 3),
                     topSums: sums)),
             .open(

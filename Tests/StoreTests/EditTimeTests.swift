@@ -169,7 +169,7 @@ struct EditTimeTests {
     func wrongClocks() {
         func time(_ noted: Int64, own: Int64, after: Int64 = 0) -> Int64 {
             var clock = HybridClock(bound: HybridTime(milliseconds: 9_900))
-            let wall = WallReading(milliseconds: 10_000, isConfirmed: true, ownMilliseconds: own)
+            let wall = WallReading(milliseconds: 10_000, isAgreed: true, ownMilliseconds: own)
             return clock.time(ofEditAt: noted, wall, after: HybridTime(milliseconds: after)).milliseconds
         }
         #expect(time(9_000, own: 10_000) == 9_000 && time(9_000, own: 10_000, after: 9_500) == 9_500)

@@ -8,6 +8,8 @@ import Transport
 struct ExpiryTests {
     private let directory: TemporaryDirectory
     private let time = LockedBox<Int64>(1_800_000_000_000)
+    /// How far the confirmed time is behind.
+    private let doubt = LockedBox<Int64>(0)
     private let events = LockedBox<[String]>([])
 
     init() throws { directory = try TemporaryDirectory() }
@@ -17,7 +19,9 @@ struct ExpiryTests {
             CollectionLayout("products", fields: try Shop.layout().fields + (showsExpiry ? [.expiresAt] : [])))
         var configuration = StoreConfiguration.test(directory.file())
         configuration.collections = [layout]
-        configuration.wallClock = { [time] in WallReading(milliseconds: time.value) }
+        configuration.wallClock = { [time, doubt] in
+            WallReading(milliseconds: time.value, confirmedMilliseconds: time.value - doubt.value)
+        }
         configuration.onChanges = { [events] in events.value += $0[.record]?.map(\.verb) ?? ["reset"] }
         return (try Store.open(configuration), RecordQuery(layout))
     }
@@ -29,6 +33,37 @@ struct ExpiryTests {
         var write = product(action, id)
         write.timeToLive = ttl
         return try await store.write([write])[0]
+    }
+
+    @Test("an unconfirmed time hides a record, and lets no create replace it")
+    func unconfirmed() async throws {
+        let (store, _) = try open()
+        try await write(.create, "a", .milliseconds(1_000), to: store)
+        time.value += 5_000
+        doubt.value = 5_000
+        #expect(try await store.record(productKey("a")) == nil)
+        #expect(try await write(.patch, "a", .never, to: store) == .missing)
+        guard case .exists = try await write(.create, "a", .never, to: store),
+            case .updated = try await write(.upsert, "a", .never, to: store)
+        else { throw TestFailure("the record was replaced") }
+        await store.close()
+    }
+
+    @Test("a step moves each expiry once that the slow time has set, unless it had passed")
+    func shifted() async throws {
+        let (store, _) = try open()
+        try await write(.create, "earlier", .milliseconds(60_000), to: store)
+        time.value += 10_000
+        let since = time.value
+        try await write(.create, "over", .milliseconds(1_000), to: store)
+        for index in 0..<600 { try await write(.create, "slow \(index)", .milliseconds(60_000), to: store) }
+        time.value += 32_000
+        try await write(.create, "later", .milliseconds(60_000), to: store)
+        try await store.shiftExpiries(ExpiryShift(since: since, before: since + 2_000, milliseconds: 30_000))
+        let records = try await store.items(of: .collection("products"), after: nil, maxBytes: 1 << 20)
+        let ends = records.compactMap { $0.record?.expiresAtMilliseconds }.map { $0 - since }
+        #expect(ends == [50_000, 92_000] + Array(repeating: 90_000, count: 600))
+        await store.close()
     }
 
     @Test("no read shows an expired record, whatever the node declares", arguments: [true, false])

@@ -77,6 +77,17 @@ struct StoreHistoryTests {
         #expect(names == [nil, "3", nil, "2", "1"] && times == [5, 4, 3, 2, 1])
     }
 
+    @Test("versions from a slow time stay for their whole age")
+    func slowTime() async throws {
+        let shop = try shop()
+        try await put(["a", "b"], in: shop)
+        let shift = ExpiryShift(since: start, before: clock.milliseconds, milliseconds: 2 * Self.day.milliseconds)
+        clock.milliseconds += shift.milliseconds
+        try await shop.store.shiftExpiries(shift)
+        #expect(try await names(in: shop) == ["b", "a"])
+        await shop.store.close()
+    }
+
     @Test("the history begins with its declaration, and goes with it")
     func declaration() async throws {
         let shop = try shop(nil)

@@ -14,7 +14,7 @@ struct IntentTests {
     private func open(_ name: String, isConfirmed: Bool = true) throws -> Store {
         var configuration = StoreConfiguration.test(directory.file() + name)
         configuration.collections = [try Shop.layout()]
-        configuration.wallClock = { [time] in WallReading(milliseconds: time.value, isConfirmed: isConfirmed) }
+        configuration.wallClock = { [time] in WallReading(milliseconds: time.value, isAgreed: isConfirmed) }
         return try Store.open(configuration)
     }
 

@@ -104,7 +104,7 @@ final class TestClock: @unchecked Sendable {
         set { lock.withLock { confirmed = newValue } }
     }
 
-    var reading: WallReading { WallReading(milliseconds: milliseconds, isConfirmed: isConfirmed) }
+    var reading: WallReading { WallReading(milliseconds: milliseconds, isAgreed: isConfirmed) }
 }
 
 extension StoreConfiguration {

@@ -8,8 +8,6 @@ package protocol RecordWriter {
 
     /// The present wall time.
     var wallReading: WallReading { get }
-    /// The clock of the node.
-    var clock: HybridClock { get }
 
     /// The record with this key, which may be a tombstone.
     func record(_ key: RowKey) throws(Failure) -> (stored: Stored, row: EncodedRow)?
@@ -92,7 +90,11 @@ extension RecordWriter {
 
     /// The outcome of a write, and the row that it makes.
     package func plan(_ write: RecordWrite, over old: EncodedRow?) throws(Failure) -> (RecordOutcome, EncodedRow?) {
-        let living: EncodedRow? = old?.record?.isAlive(at: wallReading.milliseconds) == true ? old : nil
+        // A create ends the old life, so an unconfirmed time must not make room for it.
+        let mayCreate: Bool = write.action != .patch && write.action != .delete && write.action != .compact
+        let isAlive: Bool? = old?.record?.isAlive(
+            at: mayCreate ? wallReading.confirmedMilliseconds : wallReading.milliseconds)
+        let living: EncodedRow? = isAlive == true ? old : nil
         let resolved: RecordWrite
         do { resolved = try write.resolved(over: living) } catch {
             if living == nil, write.action == .delete { return (.missing, nil) }
@@ -221,7 +223,7 @@ extension RecordWriter {
     private func expiring(_ values: [RecordWrite.Value], by write: RecordWrite, notBefore earliest: Int64 = .min)
         -> [RecordWrite.Value]
     {
-        guard let expiry = write.timeToLive?.field(at: wallReading, clock) else { return values }
+        guard let expiry = write.timeToLive?.field(at: wallReading) else { return values }
         if case .timestamp(let end)? = expiry.value.content, end < earliest { return values }
         return values.filter { $0.name != expiry.name } + [expiry]
     }

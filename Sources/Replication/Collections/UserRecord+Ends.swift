@@ -47,8 +47,8 @@ extension UserRecord {
     /// Whether a presumed end in `merged` drops values of this record, which has not expired.
     func isCutShort(in merged: UserRecord, at wall: WallReading) -> Bool {
         guard merged.isEndPresumed, since < merged.since, !Conflict.isKey(key) else { return false }
-        let time: Int64 =
-            wall.isConfirmed ? wall.milliseconds : min(wall.milliseconds, merged.presence.stamp.time.milliseconds)
+        let time: Int64 = min(
+            wall.confirmedMilliseconds, wall.isAgreed ? .max : merged.presence.stamp.time.milliseconds)
         // The registers of a damaged record have the least life.
         return isAlive(at: time) && (fields + entries).contains { $0.life < merged.since && $0.life != .least }
     }
@@ -61,7 +61,7 @@ extension EncodedRow {
     /// Only the holder of the expired version ends it. An arriving one is left out, since its renewal may come next.
     package func meeting(_ stored: EncodedRow?, at wall: WallReading) -> (row: EncodedRow, isWritten: Bool) {
         guard let stored, let ours = stored.record, let theirs = record else { return (self, false) }
-        if theirs.succeeds(ours, at: wall.milliseconds) { return (EncodedRow(theirs.ending(ours)), true) }
-        return (ours.succeeds(theirs, at: wall.milliseconds) ? stored : self, false)
+        if theirs.succeeds(ours, at: wall.confirmedMilliseconds) { return (EncodedRow(theirs.ending(ours)), true) }
+        return (ours.succeeds(theirs, at: wall.confirmedMilliseconds) ? stored : self, false)
     }
 }

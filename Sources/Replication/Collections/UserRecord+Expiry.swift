@@ -5,14 +5,10 @@ package enum TimeToLive: Hashable, Sendable {
     case never
     case milliseconds(Int64)
 
-    /// The field that a write at this time adds. An unconfirmed time may be too early, which would end the record early.
-    /// So the latest of this node's times counts then.
-    package func field(at wall: WallReading, _ clock: HybridClock) -> (name: ArraySlice<UInt8>, value: FieldValue) {
+    /// The field that a write at this time adds. If the time turns out to be slow, an `ExpiryShift` moves it.
+    package func field(at wall: WallReading) -> (name: ArraySlice<UInt8>, value: FieldValue) {
         guard case .milliseconds(let duration) = self else { return (UserRecord.expiryName, .null) }
-        let now =
-            wall.isConfirmed
-            ? wall.milliseconds : max(wall.milliseconds, wall.shownMilliseconds, clock.latest.milliseconds)
-        let time = min(max(now, 0) + duration, Row.createdRange.upperBound)
+        let time = min(max(wall.milliseconds, 0) + duration, Row.createdRange.upperBound)
         return (UserRecord.expiryName, FieldValue(.timestamp(milliseconds: time)))
     }
 }
@@ -43,7 +39,9 @@ extension UserRecord {
     }
 
     /// Whether the last copy of this record is worth keeping. One wrong clock must not end it.
-    package func mayBeAlive(at wall: WallReading) -> Bool { isAlive(at: wall.isConfirmed ? wall.milliseconds : .min) }
+    package func mayBeAlive(at wall: WallReading) -> Bool {
+        isAlive(at: wall.isAgreed ? wall.confirmedMilliseconds : .min)
+    }
 
     /// The tombstone of an expired record. It has the least stamp that ends the record, so it ends no later create.
     package func swept(by node: NodeID) -> UserRecord {

@@ -6,7 +6,6 @@ extension ReplicationEngine {
     struct Sweep: Sendable {
         /// The store's earliest expiry, as of the present input.
         var nextExpiry: Int64?
-        fileprivate var ownClock = SteadyClock()
         /// The wait for nodes with lower ids, before this one walks.
         fileprivate var due = Turn()
         /// The same before it writes tombstones. Several nodes may get their last comparison at once.
@@ -34,10 +33,13 @@ extension ReplicationEngine {
         }
     }
 
-    /// Another replica's time may be at the other end of the allowed skew, and its renewal may wait for its disk.
+    /// Another replica's time may go back by the allowed skew, and its renewal may wait for its disk.
     private static let sweepMarginMilliseconds: Int64 = 3_000
     /// A sweep costs a walk with each replica.
     private static let sweepPause: Duration = .seconds(2)
+
+    /// The time up to which peers may sweep this node's records. A donor tells it.
+    package var confirmedMilliseconds: Int64 { gc.confirmedMilliseconds }
 
     /// Call this before each input. Milliseconds since 1970; `nil`: no record has a time to live.
     package mutating func noteExpiry(_ earliest: Int64?) { sweep.nextExpiry = earliest }
@@ -62,15 +64,13 @@ extension ReplicationEngine {
 
     /// Returns the time up to which the store is to sweep now, or else the peers to walk with.
     mutating func advanceSweep(at now: EngineInstant) -> (upTo: Int64?, open: [ReplicationPeer]) {
-        let ownTime: Int64 = sweep.ownClock.time(wallMilliseconds: gc.wallMilliseconds, at: now)
+        let time: Int64 = gc.confirmedMilliseconds
         guard let earliest = sweep.nextExpiry, isSynced || maySweepUnsynced || !uses(.sweepProof), uses(.sweep),
-            case let time = ledger.isEmpty ? ownTime : agreedTime(at: now) ?? slowestTime(at: now),
             earliest <= Self.sweepLimit(time), case let rank = sweepRank, rank == 0 || uses(.comparedUntil)
         else {
             restSweep()
             return (nil, [])
         }
-        capComparedTimes(at: now)
         let awaited: [NodeID] = awaitedBySweep
         let passTime: Duration = .seconds(5) + .milliseconds(100) * table.count
         let mayWalk: Bool = sweep.due.hasCome(for: earliest, after: passTime * rank, at: now)
@@ -94,12 +94,6 @@ extension ReplicationEngine {
         return (Self.sweepLimit(min(time, ledger.least(\.settledMilliseconds, where: holdsUpSweep))), [])
     }
 
-    /// Call this before the times of comparisons are used or saved.
-    mutating func capComparedTimes(at now: EngineInstant) {
-        let latest: Int64 = (agreedTime(at: now) ?? gc.wallMilliseconds) + WallReading.allowedSkewMilliseconds
-        ledger.capTimes(epoch: latest - now.wholeMilliseconds)
-    }
-
     private mutating func restSweep() {
         sweep.due = Turn()
         sweep.proved = Turn()
@@ -113,17 +107,5 @@ extension ReplicationEngine {
     /// The number of peers that may sweep, and go first.
     private var sweepRank: Int {
         peers.count { $0.nodeID < own.id.origin && (isLarge || table.state($0.nodeID).report.isSynced) }
-    }
-
-    /// The earliest time that any present clock shows. It counts where no majority agrees.
-    func slowestTime(at now: EngineInstant) -> Int64 {
-        let wall: Int64 = gc.wallMilliseconds
-        return wall + peers.reduce(0) { min($0, clocks.offset(of: $1.nodeID, wallMilliseconds: wall, at: now) ?? 0) }
-    }
-
-    /// The earliest time that the clocks of the present nodes allow; `nil`: no majority of them agrees.
-    func agreedTime(at now: EngineInstant) -> Int64? {
-        guard uses(.sweepClock) else { return gc.wallMilliseconds }
-        return clocks.earliestAgreed(wallMilliseconds: gc.wallMilliseconds, at: now) { [table] in table.has($0) }
     }
 }

@@ -68,7 +68,7 @@ extension ReplicationEngine {
     /// Restarts and short cuts cause stalls that are not worth an event.
     private static let stallPatience: Duration = .seconds(5)
 
-    /// What this node cannot do now. `wallMilliseconds`: the reading of its wall clock.
+    /// What this node cannot do now. `wallMilliseconds`: its confirmed time.
     package func stalls(wallMilliseconds: Int64) -> [Stall] {
         guard isReady, !isLeaving else { return [] }
         let replicas: [Roster.Replica] = ledger.replicas
@@ -82,7 +82,7 @@ extension ReplicationEngine {
 
     /// Runs with each regular heartbeat. Reports a lasting stall once, and its end.
     mutating func reportStalls(at now: EngineInstant) -> [Effect] {
-        let stalls: [Stall] = stalls(wallMilliseconds: gc.wallMilliseconds)
+        let stalls: [Stall] = stalls(wallMilliseconds: gc.confirmedMilliseconds)
         return Stall.Work.allCases.compactMap { work in
             guard let stall = stalls.first(where: { $0.work == work }) else {
                 return stalled.removeValue(forKey: work)?.isReported == true && !isLeaving ? .emit(.resumed(work)) : nil

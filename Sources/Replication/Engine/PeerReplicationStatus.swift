@@ -7,8 +7,6 @@ package struct PeerReplicationStatus: Hashable, Sendable {
     /// For how long this node has lacked data of the peer, by the peer's heartbeats and the numbers of its messages;
     /// zero: nothing is missing; `nil`: no heartbeat yet.
     package var lag: Duration?
-    /// How far the peer's wall clock is ahead of this node's; `nil`: no reading yet.
-    package var clockOffsetMilliseconds: Int64?
     /// The root in its last heartbeat; `nil`: no heartbeat yet.
     package var summary: TreeSummary?
     /// Why its data does not arrive; `nil`: nothing is in the way.

@@ -74,13 +74,8 @@ struct PeerReport: Hashable, Sendable {
         return unequalSince.map { now - $0 } ?? (isOverdue ? silence(at: now) : nil)
     }
 
-    /// The earlier difference came from changes in transit. See `RecentRoots`.
+    /// The earlier difference is repaired, or came from changes in transit: see `RecentRoots`.
     mutating func noteInStep() { differsSince = nil }
-
-    /// A walk with the peer has ended well. `isComplete`: all its data is here; otherwise the two still differ.
-    mutating func walkEnded(isComplete: Bool) {
-        if isComplete { differsSince = nil }
-    }
 
     /// Compares a heartbeat with what is known of the peer's stream; `true`: the stream has to be followed anew. A
     /// window that goes beyond the head that its origin tells, or belongs to a start that the origin does not know,

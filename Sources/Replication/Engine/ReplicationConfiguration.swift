@@ -98,7 +98,7 @@ package struct ReplicationConfiguration: Hashable, Sendable {
     package enum Switch: String, Sendable {
         case deltas, recentRoots, startLimit
         case floorDoubt, witnesses, copyWatch, toldHeads, firstPeer, emptyStart, bulkLoad, resume, loneLoad
-        case tokenWait, tokenWalks, catchUp, confirmations, sweep, sweepProof, sweepClock, comparedUntil
+        case tokenWait, tokenWalks, catchUp, confirmations, sweep, sweepProof, clockHold, comparedUntil
         case knownCluster, wholeLoad, earlierStarts, commonVersion, fragments, confirmingWalks, relayedConfirmations
     }
 

@@ -52,7 +52,7 @@ extension ReplicationEngine {
         case .wait(let instant): table.setTimer(node, at: instant)
         case .ask(let ranges):
             table.setTimer(node, at: now + configuration.pullTimeout)
-            return ask(peer, for: ranges)
+            return streams[node].map(\.start).map { pull(ranges, of: StreamID(origin: node, start: $0), from: peer) }
         case nil:
             // Only other peers tell of later changes, and pulls from the origin have brought none.
             if streams.update(node, { $0.forgetHeard() }) == true {
@@ -64,13 +64,6 @@ extension ReplicationEngine {
             }
         }
         return nil
-    }
-
-    private mutating func ask(_ peer: ReplicationPeer, for ranges: [ClosedRange<UInt64>])
-        -> Effect?
-    {
-        guard let followed = streams[peer.nodeID] else { return nil }
-        return pull(ranges, of: StreamID(origin: peer.nodeID, start: followed.start), from: peer)
     }
 
     mutating func pull(_ ranges: [ClosedRange<UInt64>], of stream: StreamID, from peer: ReplicationPeer) -> Effect {

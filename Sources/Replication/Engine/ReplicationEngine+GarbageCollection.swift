@@ -4,11 +4,13 @@ package import Transport
 extension ReplicationEngine {
     /// The engine's values for garbage collection.
     struct GarbageCollection: Sendable {
-        /// The store's state, its numbers of tombstones and of rescued todos, and the wall clock, as of the present input.
+        /// The store's state, its numbers of tombstones and of rescued todos, and the node's time, as of the present input.
         var state = GCState()
         var tombstoneCount = 0
         var rescuedCount = 0
         var wallMilliseconds: Int64 = 0
+        /// See `WallReading.confirmedMilliseconds`.
+        var confirmedMilliseconds: Int64 = 0
         var keeper: RosterKeeper
         var collector: GarbageCollector
         var admission = Admission()
@@ -16,30 +18,32 @@ extension ReplicationEngine {
         var reportedHoldups: Set<NodeID> = []
     }
 
-    /// Call this before each input. `wallMilliseconds`: the reading of this node's wall clock.
+    /// Call this before each input. The confirmed time defaults to the node's time.
     package mutating func noteStore(
         _ state: GCState, tombstoneCount: Int, rescuedCount: Int = 0, wallMilliseconds: Int64,
-        at now: EngineInstant
+        confirmedMilliseconds: Int64? = nil, at now: EngineInstant
     ) -> [Effect] {
+        let before: Int64 = exchange(&gc.confirmedMilliseconds, with: confirmedMilliseconds ?? wallMilliseconds)
+        // The comparisons have the times of clocks that were ahead.
+        if gc.confirmedMilliseconds < before - WallReading.allowedSkewMilliseconds {
+            ledger.capComparisons(at: nil, since: now)
+        }
         (gc.tombstoneCount, gc.wallMilliseconds) = (tombstoneCount, wallMilliseconds)
         gc.rescuedCount = rescuedCount
         defer {
             let old: Roster = exchange(&gc.state, with: state).roster
             if state.roster != old { noteRoster(after: old, at: now) }
         }
-        if state.isFull, !gc.state.isFull { return [.emit(.rosterFull)] + noteChange(to: state, at: now) }
-        return noteChange(to: state, at: now)
-    }
-
-    private mutating func noteChange(to state: GCState, at now: EngineInstant) -> [Effect] {
-        guard state.digest != gc.state.digest else { return [] }
+        let effects: [Effect] = state.isFull && !gc.state.isFull ? [.emit(.rosterFull)] : []
+        guard state.digest != gc.state.digest else { return effects }
         if state.mark != gc.state.mark { own.hastenHeartbeat(to: now + configuration.connectHeartbeatDelay) }
         if state.floor != gc.state.floor {
             gc.collector.floorRose(at: now)
             own.forget(under: state.floor)
         }
         gc.admission.noteRoster(state.roster, own: own.id.origin, at: now)
-        return gc.state.roster.replicas.filter { state.roster.isOut($0.nodeID) }.map { .emit(.leftRoster($0)) }
+        return effects
+            + gc.state.roster.replicas.filter { state.roster.isOut($0.nodeID) }.map { .emit(.leftRoster($0)) }
     }
 
     /// Sets this node, and the members that may hold data: living ones, failed ones, and those of earlier runs.
@@ -78,9 +82,10 @@ extension ReplicationEngine {
     package mutating func collected(
         _ request: GCRequest, _ answer: GCAnswer?, at now: EngineInstant
     ) -> [Effect] {
-        if case .amend = request { return [] }
-        if case .survey = request { return [] }
-        return gc.collector.answered(answer, age: dueAge, at: now).map { [.collect($0)] } ?? advanceRound(at: now)
+        switch request {
+        case .amend, .survey, .keep: []
+        default: gc.collector.answered(answer, age: dueAge, at: now).map { [.collect($0)] } ?? advanceRound(at: now)
+        }
     }
 
     /// Runs with each regular heartbeat.
@@ -89,10 +94,10 @@ extension ReplicationEngine {
         if gc.admission.past != .member, isSynced, peersAgree(at: now), !missesNodes {
             gc.admission.noteAgreement()
         }
-        if !ledger.absent.isEmpty { capComparedTimes(at: now) }
         let amendment = gc.keeper.amendment(
             of: gc.state, table, isSynced: mayLead, hasCompared: lacksOnlyAbsent, versions: seenVersions,
-            comparisons: ledger.saved(under: gc.state.roster), wallMilliseconds: gc.wallMilliseconds, at: now)
+            comparisons: ledger.saved(under: gc.state.roster), time: (gc.wallMilliseconds, gc.confirmedMilliseconds),
+            at: now)
         return (amendment.map { [.collect($0)] } ?? []) + reportHoldups(at: now) + advanceRound(at: now)
     }
 
@@ -118,7 +123,7 @@ extension ReplicationEngine {
     private var dueAge: Duration {
         let retention: Duration = configuration.tombstoneRetention ?? configuration.gcInterval
         guard retention > configuration.gcInterval else { return retention }
-        return gc.state.delays.dueAge(retention: retention, at: gc.wallMilliseconds)
+        return gc.state.delays.dueAge(retention: retention, at: gc.confirmedMilliseconds)
     }
 
     /// A node that may lack rows of a replica must not raise the floor over them.

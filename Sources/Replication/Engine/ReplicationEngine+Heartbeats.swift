@@ -77,7 +77,6 @@ extension ReplicationEngine {
         // Only heartbeats of members count. Those of other nodes would fill the memory.
         guard node != own.id.origin, table.has(node) else { return [] }
         heardAt = now
-        if isFresh, heartbeat.wallMilliseconds > 0 { clocks.note(node, heartbeat.wallMilliseconds, at: now) }
         if heartbeat.summary == summary { unshared.noteCompared(asOf: now, at: now) }
         for told in heartbeat.others where told.stream == own.id { unshared.noteStored(upTo: told.head, at: now) }
         var effects: [Effect] = []
@@ -91,6 +90,7 @@ extension ReplicationEngine {
         }
         noteStart(of: heartbeat, isEqual: heartbeat.summary == summary, at: now)
         guard follow(heartbeat, summary, at: now) else { return effects }
+        if isFresh, heartbeat.wallMilliseconds > 0 { effects.append(.clockRead(heartbeat)) }
         note(heartbeat.others, at: now)
         // With equal roots, all data of the peer is here, even if changes were lost on the way.
         if heartbeat.summary != summary, uses(.toldHeads) { noteTold(heartbeat.others, from: node, at: now) }

@@ -11,8 +11,10 @@ extension ReplicationEngine {
         guard handOver == nil else { return [] }
         handOver = HandOver(at: now)
         edits.want(at: now)
+        let saved: SavedComparisons = ledger.saved(under: gc.state.roster)
+        let saving: [Effect] = saved == gc.state.comparisons ? [] : [.collect(.amend(Roster(), comparisons: saved))]
         // First, this heartbeat tells the other nodes that this one is no longer open or synced.
-        return [heartbeat(summary, at: now)] + advanceHandOver(summary, at: now)
+        return [heartbeat(summary, at: now)] + saving + advanceHandOver(summary, at: now)
     }
 
     /// Walks that began before the hand-over do not count, since they may lack the last writes.

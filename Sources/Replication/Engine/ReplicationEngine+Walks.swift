@@ -15,7 +15,7 @@ extension ReplicationEngine {
     }
 
     /// The peer has accepted the walk that `.walk` asked for. `heads`: how far its answer goes in each stream.
-    /// `wallMilliseconds`: the reading of its clock; 0: there is none.
+    /// `wallMilliseconds`: its confirmed time; 0: there is none.
     package mutating func walkAccepted(
         by node: NodeID, _ heads: [ReplicationMessage.StreamHead], wallMilliseconds: UInt64 = 0, summary: TreeSummary,
         at now: EngineInstant
@@ -66,7 +66,7 @@ extension ReplicationEngine {
         var effects = lookAgain(at: node, at: now)
         count(outcome)
         table.update(node) {
-            $0.report.walkEnded(isComplete: outcome.isWhole)
+            if outcome.isWhole { $0.report.noteInStep() }
             $0.standing.keepsTodos = outcome.keptCount > 0
         }
         if let peer = table[node] { effects.append(.emit(.walkFinished(peer, outcome))) }
@@ -164,11 +164,9 @@ extension ReplicationEngine {
             let isWanted: Bool =
                 walks.wantedComparisons.contains(peer.nodeID) || waits.entries.contains { $0.wait.isCatchUp }
             let offered: Int64 = isWanted ? ledger.least(\.wallMilliseconds) { $0 != peer.nodeID } : .min
-            walks.update(peer.nodeID) {
-                $0.isComparison = isWanted
-                $0.offeredMilliseconds = offered
+            walks.update(peer.nodeID) { [edits, head = own.head] in
+                ($0.isComparison, $0.offeredMilliseconds, $0.edits, $0.ownHead) = (isWanted, offered, edits, head)
             }
-            walks.update(peer.nodeID) { [edits, head = own.head] in ($0.edits, $0.ownHead) = (edits, head) }
         }
         if request.reason != .copy { stats.startedWalks += begun.count }
         return begun

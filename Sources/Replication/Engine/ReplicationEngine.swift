@@ -12,6 +12,8 @@ package struct ReplicationEngine: Sendable {
         case broadcast([UInt8], BroadcastOptions)
         /// Broadcast this heartbeat in this version, with the reading of the wall clock added.
         case heartbeat(ReplicationMessage.Heartbeat, version: UInt8)
+        /// A peer's heartbeat has just shown the reading of its clock.
+        case clockRead(ReplicationMessage.Heartbeat)
         /// Send to one peer, best effort.
         case send([UInt8], to: PeerAddress)
         /// Too large for a broadcast: send it to each of these peers, as the only message of an exchange.
@@ -66,7 +68,6 @@ package struct ReplicationEngine: Sendable {
     var readiness = Readiness()
     var ledger = Ledger()
     var surroundings = Surroundings()
-    var clocks = PeerClocks()
     var handOver: HandOver?
     var walks = WalkScheduler()
     var toldHeads: [NodeID: ToldHeads] = [:]
@@ -109,7 +110,6 @@ package struct ReplicationEngine: Sendable {
             Occupancy("states of peers", table.stateCount, limit: table.count),
             Occupancy("peers with something due", table.timerCount, limit: table.count),
             Occupancy("streams that moved", streams.movedCount, limit: configuration.maxStreams),
-            Occupancy("clocks of others", clocks.count, limit: PeerClocks.limit),
             Occupancy("tellers of hearsay", toldHeads.count, limit: ToldHeads.maxTellers),
             Occupancy("waiting requests", waits.entries.count, limit: Wait.maxCount),
             Occupancy("held heads", heldHeads.count, limit: HeldHeads.limit),
@@ -234,14 +234,11 @@ package struct ReplicationEngine: Sendable {
         return []
     }
 
-    /// Lag and clock offset of each peer, for `/health/info`; sorted by node id. `wallMilliseconds`: the reading of
-    /// this node's wall clock.
-    package func peerStatus(wallMilliseconds: Int64, at now: EngineInstant) -> [PeerReplicationStatus] {
+    /// The state of each peer, for `/health/info`; sorted by node id.
+    package func peerStatus(at now: EngineInstant) -> [PeerReplicationStatus] {
         peers.map { peer in
             PeerReplicationStatus(
                 nodeID: peer.nodeID, lag: lag(of: peer.nodeID, at: now),
-                clockOffsetMilliseconds: clocks.offset(
-                    of: peer.nodeID, wallMilliseconds: wallMilliseconds, at: now),
                 summary: table.state(peer.nodeID).report.summary, obstacle: table.state(peer.nodeID).standing.obstacle,
                 keepsTodos: table.state(peer.nodeID).standing.keepsTodos)
         }
@@ -254,20 +251,6 @@ package struct ReplicationEngine: Sendable {
 
     /// Whether a heartbeat of this node has come.
     package func isHeard(_ node: NodeID) -> Bool { table.state(node).report.isHeard }
-
-    /// The wall clock of a node showed this a moment ago. Zero means no reading, and only peers count.
-    package mutating func noteClock(of node: NodeID, _ wallMilliseconds: UInt64, at now: EngineInstant) {
-        guard table.has(node), wallMilliseconds > 0 else { return }
-        clocks.note(node, wallMilliseconds, at: now)
-    }
-
-    /// Compares this node's wall clock, which shows `wallMilliseconds`, with the clocks of the cluster.
-    package func judgeClock(
-        wallMilliseconds: Int64, at now: EngineInstant
-    ) -> (hold: ClockHold, state: ClockState) {
-        // Captures the table alone, since everything that the closure captures is copied for each clock.
-        clocks.judge(wallMilliseconds: wallMilliseconds, at: now) { [table] in table.has($0) }
-    }
 
     /// Roots differ for moments whenever a node writes, and heartbeats get lost. Only after this time do they show that
     /// something is missing.

@@ -124,12 +124,6 @@ struct Streams: Sendable {
     /// The same for one stream.
     func storedHead(of origin: NodeID, firstUnmerged: [StreamID: UInt64]) -> ReplicationMessage.StreamHead? {
         guard let stream = followed[origin] else { return hasAnswer ? answer?[origin] : nil }
-        return storedHead(of: stream, origin, firstUnmerged: firstUnmerged)
-    }
-
-    private func storedHead(
-        of stream: FollowedStream, _ origin: NodeID, firstUnmerged: [StreamID: UInt64]
-    ) -> ReplicationMessage.StreamHead? {
         // Changes that were given up, or sent before this node followed the stream, may be missing in the store.
         guard !stream.window.isDamaged, !stream.lacksBeginning else { return nil }
         let id = StreamID(origin: origin, start: stream.start)
@@ -161,8 +155,6 @@ struct Streams: Sendable {
         let limit = min(configuration.maxHeads, isEpidemic ? .max : Self.maxDirectHeads)
         var origins = moved.keys.sorted()
         if origins.count > limit { origins.shuffle(using: &generator) }
-        return origins.prefix(limit).compactMap { origin in
-            followed[origin].flatMap { storedHead(of: $0, origin, firstUnmerged: firstUnmerged) }
-        }
+        return storedHeads(of: origins.prefix(limit), firstUnmerged: firstUnmerged)
     }
 }

@@ -75,7 +75,7 @@ package struct Fence: Sendable {
     /// The time that a create of `node` has to follow, since its key may have had a tombstone. A wrong clock may have led
     /// the floor ahead. The create then follows only the stamps of its own node, so that no fence refuses it.
     package func timeBeforeCreate(by node: NodeID, at wall: WallReading) -> HybridTime {
-        func isWrong(_ time: HybridTime) -> Bool { wall.isConfirmed && wall.isAhead(time) }
+        func isWrong(_ time: HybridTime) -> Bool { wall.isAgreed && wall.isAhead(time) }
         let time = isWrong(awaited.time) ? awaited.stamps[node] ?? .zero : awaited.time
         return isWrong(state.proposed) ? time : max(time, state.proposed)
     }
@@ -217,13 +217,14 @@ package struct Fence: Sendable {
             if let prepared, prepared.proposal.floor == peer.floor {
                 return try collect(prepared.proposal, since: prepared.ticket, &rows)
             }
+        case .keep(let time): state.time = time
         case .bury(let buried): state.buried.join(buried)
         case .select(let age): return .selected(try select(age: age, maxCount: Selection.maxCount, rows, at: wall))
         case .survey(let age): _ = try select(age: age, maxCount: 1, rows, at: wall)
         case .prepare(let proposal, let ticket):
             prepared = (proposal, ticket)
             // The round of an earlier proposal may have succeeded elsewhere.
-            let isWrong = wall.isConfirmed && wall.isAhead(state.proposed)
+            let isWrong = wall.isAgreed && wall.isAhead(state.proposed)
             state.proposed = max(isWrong ? .zero : state.proposed, proposal.floor.time)
         case .collect(let proposal, let ticket): return try collect(proposal, since: ticket, &rows)
         case .forget(let named): return try forget(named, &rows, at: wall)
@@ -254,7 +255,7 @@ package struct Fence: Sendable {
         throws(Rows.Failure) -> Selection
     {
         let age: Duration = state.isDiskNearlyFull ? min(age, Self.shortRetention) : age
-        let now: Int64 = min(wall.milliseconds, Stamp.maxMilliseconds - 1)
+        let now: Int64 = min(wall.confirmedMilliseconds, Stamp.maxMilliseconds - 1)
         var selection = Selection(ticket: ticket, wall: wall, timelyBuried: timelyBuried)
         var bytes: Int = 0
         var count: Int = 0

@@ -5,6 +5,8 @@ package enum GCRequest: Hashable, Sendable {
     /// Join this roster with the stored one. Replace the other parts, if they are given.
     case amend(
         Roster, absences: VersionVector? = nil, versions: SeenVersions? = nil, comparisons: SavedComparisons? = nil)
+    /// Remember this for the next start.
+    case keep(SavedTime)
     /// A walk has brought the state of a peer. Collect, if its floor is the prepared one.
     case meet(GCState)
     /// A whole walk has brought all rows of a peer. Join its buried creates with the stored ones.

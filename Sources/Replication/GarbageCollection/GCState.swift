@@ -19,10 +19,12 @@ package struct GCState: Hashable, Sendable {
     /// The time of the floor in the last proposal. Creates follow it, since this node may miss the end of that round.
     /// Other nodes ignore this part.
     package internal(set) var proposed = HybridTime.zero
-    /// The versions of replication that the replicas speak. Walks carry neither them nor the next two.
+    /// The versions of replication that the replicas speak. Walks carry neither them nor the next three.
     var versions = SeenVersions()
     var comparisons = SavedComparisons()
     var delays = DeleteDelays()
+    /// What the last process knew of the time.
+    package var time = SavedTime()
     /// Whether the last look has found a tombstone beyond its retention. It is neither stored nor sent.
     package internal(set) var hasOverdueTombstones: Bool = false
     /// Whether the disk was nearly full at the last request. It is neither stored nor sent.
@@ -48,6 +50,7 @@ package struct GCState: Hashable, Sendable {
     package mutating func moveTimes(_ move: (HybridTime) -> HybridTime) {
         floor.moveTimes(move)
         (buried, proposed, comparisons) = (buried.mapTimes(move), move(proposed), SavedComparisons())
+        time = SavedTime()
     }
 
     /// Whether this part is another in `other`. The answer costs nothing for a copy that has not changed.
@@ -57,7 +60,7 @@ package struct GCState: Hashable, Sendable {
         case .floor: floor != other.floor
         case .buried: buried != other.buried
         case .absences: absences != other.absences || versions != other.versions || comparisons != other.comparisons
-        case .proposed: proposed != other.proposed || delays != other.delays
+        case .proposed: proposed != other.proposed || delays != other.delays || time != other.time
         }
     }
 
@@ -75,12 +78,12 @@ package struct GCState: Hashable, Sendable {
     }
 
     /// The bytes of one part on disk. Earlier releases refuse a file with another part, and ignore the end of a part. So
-    /// `versions` and `comparisons` follow the absences, and `delays` the proposed time.
+    /// `versions` and `comparisons` follow the absences, and `delays` and `time` the proposed time.
     package func stored(_ part: Part) -> [UInt8] {
         switch part {
         case .roster, .floor, .buried: encoded(part)
         case .absences: encoded(part) + versions.encoded + comparisons.encoded
-        case .proposed: encoded(part) + delays.encoded
+        case .proposed: encoded(part) + delays.encoded + time.encoded
         }
     }
 
@@ -89,6 +92,7 @@ package struct GCState: Hashable, Sendable {
         var reader = ByteReader(bytes)
         try decode(part, from: &reader)
         if part == .proposed, !reader.isAtEnd { delays = try DeleteDelays(from: &reader) }
+        if part == .proposed, !reader.isAtEnd { time = try SavedTime(from: &reader) }
         if part == .absences, !reader.isAtEnd { versions = try SeenVersions(from: &reader) }
         if part == .absences, !reader.isAtEnd { comparisons = try SavedComparisons(from: &reader) }
     }

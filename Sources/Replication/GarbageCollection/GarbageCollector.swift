@@ -58,12 +58,10 @@ struct GarbageCollector: Sendable {
             case .stuck:
                 // A replica of a later rank may reach all others, and needs a quiet time to begin.
                 stuckCount = min(stuckCount + 1, 2)
-                rest(at: now)
-                return .wait
-            case .giveUp:
-                rest(at: now)
-                return .wait
+            case .giveUp: break
             }
+            rest(at: now)
+            return .wait
         }
     }
 

@@ -41,7 +41,7 @@ struct RosterKeeper: Sendable {
     /// `hasCompared`: the node knows its cluster, and the data of all peers is here.
     mutating func amendment(
         of state: GCState, _ table: PeerTable, isSynced: Bool, hasCompared: Bool, versions: SeenVersions,
-        comparisons: SavedComparisons, wallMilliseconds: Int64, at now: EngineInstant
+        comparisons: SavedComparisons, time: (wall: Int64, confirmed: Int64), at now: EngineInstant
     ) -> GCRequest? {
         guard let local, now >= notBefore || versions.common.version != state.commonVersion else { return nil }
         notBefore = now + Self.interval / 2
@@ -66,9 +66,9 @@ struct RosterKeeper: Sendable {
         let mayExpire = (isSynced || hasCompared) && running > lost && running >= absent.count
         var absences = VersionVector()
         for replica in absent {
-            let wall = HybridTime(milliseconds: wallMilliseconds)
+            let wall = HybridTime(milliseconds: time.wall)
             let since = min(state.absences[replica.nodeID] ?? wall, wall)
-            let absence = Duration.milliseconds(wall.milliseconds - since.milliseconds)
+            let absence = Duration.milliseconds(time.confirmed - since.milliseconds)
             // A restored node may have the name of one that is only cut off, so it needs a proof to replace that.
             if isSynced || (hasCompared && replica.name != local.name), isRunning(replica.name, table) {
                 roster.retire(replica.nodeID)

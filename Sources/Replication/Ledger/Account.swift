@@ -44,7 +44,7 @@ struct Account: Sendable {
     mutating func move(to new: Standing, isVisit: Bool, at now: EngineInstant) {
         hasGone = hasGone || (stay != nil && new != .peer)
         stay = new == .peer ? stay ?? Stay(since: now, isVisit: isVisit || hasGone, toldAt: now) : nil
-        if new != .peer { comparison?.noteAbsence() }
+        if new != .peer { comparison?.isTogether = false }
         if !new.delivers { comparison = nil }
         standing = new
     }
@@ -58,7 +58,7 @@ struct Account: Sendable {
         case .comparison(let new):
             guard standing.delivers, new.until >= comparison?.until ?? .zero else { return }
             comparison = new
-            if standing != .peer { comparison?.noteAbsence() }
+            if standing != .peer { comparison?.isTogether = false }
         case .receipt(let since, let edits, let mayInherit):
             if since >= receipt?.since ?? .zero { receipt = (since, edits) }
             if mayInherit { heirsReceipt = (since, edits) }

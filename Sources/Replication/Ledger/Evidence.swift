@@ -38,8 +38,6 @@ struct PeerComparison: Sendable {
     let until: EngineInstant
     /// The earliest wall time by which the replica may have written since; `.min`: it is unknown.
     var wallMilliseconds: Int64
-    /// The same by the replica's own clock. That counts once the replica is away, since no majority holds it then.
-    let loneMilliseconds: Int64
     /// This node's roster has every node that the replica waited for.
     let namesAll: Bool
     /// The replica has the writes of all others up to this wall time, and so knows the expiries that they have set.
@@ -54,11 +52,8 @@ struct PeerComparison: Sendable {
     func capped(at other: Self) -> Self {
         Self(
             until: min(until, other.until), wallMilliseconds: min(wallMilliseconds, other.wallMilliseconds),
-            loneMilliseconds: min(loneMilliseconds, other.loneMilliseconds), namesAll: namesAll && other.namesAll,
+            namesAll: namesAll && other.namesAll,
             informedMilliseconds: min(informedMilliseconds, other.informedMilliseconds),
             isTogether: isTogether && other.isTogether)
     }
-
-    /// The replica is no peer.
-    mutating func noteAbsence() { (wallMilliseconds, isTogether) = (min(wallMilliseconds, loneMilliseconds), false) }
 }

@@ -22,7 +22,6 @@ struct Ledger: Sendable {
     var admittedAt: EngineInstant = .zero
     /// A comparison from before this instant proves nothing.
     private var comparedSince: EngineInstant = .zero
-    private var restoredAt: EngineInstant = .zero
 
     var isProved: Bool { proof == .held }
     /// Whether no other node's data is expected.
@@ -110,18 +109,6 @@ struct Ledger: Sendable {
 
     mutating func forgetComparison(with node: NodeID) { accounts[node]?.comparison = nil }
 
-    /// Corrects the times from clocks that were ahead. `epoch`: the latest possible wall time at the engines' zero.
-    mutating func capTimes(epoch: Int64) {
-        for (node, account) in accounts {
-            guard let last = account.comparison else { continue }
-            let latest: Int64 = epoch + max(last.until, restoredAt).wholeMilliseconds
-            // The age of a comparison from before the start is unknown.
-            if last.wallMilliseconds > latest {
-                accounts[node]?.comparison?.wallMilliseconds = last.until > .zero ? latest : .min
-            }
-        }
-    }
-
     /// The comparisons that the next process needs. There are none while all replicas run.
     func saved(under roster: Roster) -> SavedComparisons {
         guard !absent.isEmpty else { return SavedComparisons() }
@@ -131,12 +118,11 @@ struct Ledger: Sendable {
         return saved.isEmpty ? SavedComparisons() : saved
     }
 
-    /// Takes over the comparisons of an earlier process.
-    mutating func restore(_ saved: SavedComparisons, under roster: Roster, at now: EngineInstant) {
-        restoredAt = now
+    /// Takes over the comparisons of an earlier process, unless they are later than the wall time `latest`.
+    mutating func restore(_ saved: SavedComparisons, under roster: Roster, upTo latest: Int64) {
         for node in replicaIDs {
-            guard let comparison = saved.comparison(with: node, under: roster) else { continue }
-            accounts[node]?.note(.comparison(comparison))
+            guard let last = saved[node, roster], last.wallMilliseconds <= latest else { continue }
+            accounts[node]?.note(.comparison(last))
             accounts[node]?.hasGone = true
         }
     }

@@ -34,7 +34,9 @@ extension ReplicationEngine {
         }
         if roster.replicas.contains(where: { !old.knows($0.nodeID) }) { ledger.admittedAt = now }
         listReplicas(at: now)
-        if old == Roster(), uses(.comparedUntil) { ledger.restore(gc.state.comparisons, under: roster, at: now) }
+        guard old == Roster(), uses(.comparedUntil) else { return }
+        ledger.restore(
+            gc.state.comparisons, under: roster, upTo: gc.wallMilliseconds + WallReading.allowedSkewMilliseconds)
     }
 
     /// Whether a walk has to tell this peer of a new replica, which it may never meet. Mostly its heartbeats soon show
@@ -63,13 +65,12 @@ extension ReplicationEngine {
         if outcome.isProof, let step = walk.step { ledger.note(.step(step), from: node) }
         guard isOfPeer, outcome.isComplete, let until = walk.reach(of: outcome) else { return }
         let age: Int64 = now.wholeMilliseconds - until.wholeMilliseconds
-        let agreed: Int64? = agreedTime(at: now)
-        let time: Int64 = (agreed ?? slowestTime(at: now)) - age
-        let lone: Int64 = walk.donorEpoch.map { $0 + until.wholeMilliseconds } ?? .min
-        let wall: Int64 = agreed == nil ? min(time, lone) : time
+        let own: Int64 = gc.confirmedMilliseconds - age
+        let wall: Int64 =
+            uses(.clockHold) ? walk.donorEpoch.map { min(own, $0 + until.wholeMilliseconds) } ?? .min : own
         let comparison = PeerComparison(
-            until: until, wallMilliseconds: outcome.lacksRoster ? .min : wall, loneMilliseconds: lone,
-            namesAll: outcome.namesAll, informedMilliseconds: outcome.isHandedOver ? walk.offeredMilliseconds : .min,
+            until: until, wallMilliseconds: outcome.lacksRoster ? .min : wall, namesAll: outcome.namesAll,
+            informedMilliseconds: outcome.isHandedOver ? walk.offeredMilliseconds : .min,
             isTogether: ledger.absent.isEmpty || !uses(.sweepProof))
         ledger.note(.comparison(comparison), from: node)
     }

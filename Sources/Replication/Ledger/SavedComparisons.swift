@@ -31,7 +31,7 @@ package struct SavedComparisons: Hashable, Sendable {
 
     mutating func add(_ comparison: PeerComparison?, with node: NodeID, upTo limit: Int64) {
         guard var comparison, comparison.namesAll else { return }
-        comparison.noteAbsence()
+        comparison.isTogether = false
         func stamp(_ time: Int64) -> Stamp {
             Stamp(time: HybridTime(milliseconds: max(0, min(time, limit))), origin: node)
         }
@@ -39,10 +39,10 @@ package struct SavedComparisons: Hashable, Sendable {
         informed.raise(to: stamp(comparison.settledMilliseconds))
     }
 
-    func comparison(with node: NodeID, under roster: Roster) -> PeerComparison? {
+    subscript(node: NodeID, roster: Roster) -> PeerComparison? {
         guard let wall = walls[node]?.milliseconds, formerSum == Self(under: roster).formerSum else { return nil }
         return PeerComparison(
-            until: .zero, wallMilliseconds: wall, loneMilliseconds: wall, namesAll: true,
+            until: .zero, wallMilliseconds: wall, namesAll: true,
             informedMilliseconds: informed[node]?.milliseconds ?? 0)
     }
 }

@@ -35,7 +35,7 @@ package struct HybridClock: Sendable {
     /// written row. When the counter of a millisecond is used up, the clock runs ahead of the wall.
     package mutating func next(_ wall: WallReading, after stored: HybridTime = .zero) -> HybridTime {
         let wallTime = HybridTime(milliseconds: min(wall.stampMilliseconds, Stamp.maxMilliseconds))
-        if wall.isConfirmed, wall.lead(of: latest) > Self.maxLeadMilliseconds { latest = .zero }
+        if wall.isAgreed, wall.lead(of: latest) > Self.maxLeadMilliseconds { latest = .zero }
         observe(stored, at: wall)
         latest = wallTime > latest ? wallTime : latest.successor
         return stored < latest ? latest : Self.time(after: stored, wall)

@@ -1,26 +1,27 @@
-/// The wall time as this node uses it, after comparison with the clocks of the cluster.
+/// A node's one time. The `Timekeeper` of its core derives it from the machine's clock, the file and the peers.
 package struct WallReading: Hashable, Sendable {
-    /// How far apart the clocks of a cluster may be. It covers the error that NTP leaves, and
-    /// the time that a message takes.
+    /// Two times agree within this. It covers the error that NTP leaves, and the time that a message takes.
     package static let allowedSkewMilliseconds: Int64 = 2_000
 
-    /// Milliseconds since 1970, held to what the clocks of the other nodes show; see `ClockHold`.
+    /// Milliseconds since 1970.
     package var milliseconds: Int64
-    /// The clocks of the cluster agree on this time. A much later stamp then comes from a wrong clock.
-    package var isConfirmed: Bool
-    /// The time shown to people: the held time where it is confirmed, otherwise the reading of this node's own clock.
-    package var shownMilliseconds: Int64
+    /// The time that has certainly come. Whatever destroys data goes by it.
+    package let confirmedMilliseconds: Int64
+    /// The clocks of several machines agree on this time. A much later stamp then comes from a wrong clock.
+    package var isAgreed: Bool
     /// The time that a write is stamped with: that of its arrival, if it has waited.
     package var stampMilliseconds: Int64 { min(milliseconds, arrivalMilliseconds) }
     private var arrivalMilliseconds = Int64.max
     /// How far this node's own clock is behind `milliseconds`.
     private let lagMilliseconds: Int64
 
-    /// `ownMilliseconds`: the reading of this node's own clock, if it differs.
-    package init(milliseconds: Int64, isConfirmed: Bool = false, ownMilliseconds: Int64? = nil) {
+    /// `ownMilliseconds`: the reading of the machine's clock. It and the confirmed time default to `milliseconds`.
+    package init(
+        milliseconds: Int64, isAgreed: Bool = false, ownMilliseconds: Int64? = nil, confirmedMilliseconds: Int64? = nil
+    ) {
         self.milliseconds = milliseconds
-        self.isConfirmed = isConfirmed
-        shownMilliseconds = isConfirmed ? milliseconds : ownMilliseconds ?? milliseconds
+        self.confirmedMilliseconds = min(confirmedMilliseconds ?? milliseconds, milliseconds)
+        self.isAgreed = isAgreed
         lagMilliseconds = max(milliseconds &- (ownMilliseconds ?? milliseconds), 0)
     }
 

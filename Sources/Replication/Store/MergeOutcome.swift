@@ -48,7 +48,7 @@ package struct MergeOutcome: Hashable, Sendable {
     /// greatest stamp of the row that it replaced. A write over a row that is ahead must itself be ahead, and is not
     /// counted. Nothing is counted while the wall time is unconfirmed, since this node's clock may be the wrong one.
     private mutating func noteNews(_ stamp: Stamp, over stored: Stamp?, at wall: WallReading) {
-        guard wall.isConfirmed, wall.isAhead(stamp.time), !(stored.map { wall.isAhead($0.time) } ?? false) else {
+        guard wall.isAgreed, wall.isAhead(stamp.time), !(stored.map { wall.isAhead($0.time) } ?? false) else {
             return
         }
         aheadCount += 1

@@ -44,7 +44,6 @@ package struct WalkInitiator: Walk {
     }
 
     private let node: NodeID
-    private let wallMilliseconds: UInt64
     private let limit: WalkLimit
     private var state = State.summing
     private var differing: [UInt16] = []
@@ -59,14 +58,10 @@ package struct WalkInitiator: Walk {
     private var visit: WalkVisit
     private var outcome = WalkOutcome()
 
-    /// `node`: this node's id, by which the donor notices a copied database. `wallMilliseconds`: the
-    /// reading of this node's wall clock.
-    package init(
-        node: NodeID, wallMilliseconds: UInt64 = 0, errand: WalkErrand = WalkErrand(), limit: WalkLimit = WalkLimit()
-    ) {
+    /// `node`: this node's id, by which the donor notices a copied database.
+    package init(node: NodeID, errand: WalkErrand = WalkErrand(), limit: WalkLimit = WalkLimit()) {
         (visit, mayResume, pages) = (WalkVisit(errand), errand.mayResume, PageBuffer(limit))
         self.node = node
-        self.wallMilliseconds = wallMilliseconds
         self.limit = limit
     }
 
@@ -189,7 +184,7 @@ package struct WalkInitiator: Walk {
         state = resumeKey == nil ? .calling(isEmpty: isEmpty) : .resuming
         let (terms, messages) = visit.open(top)
         let open = WalkMessage.Open(
-            highestVersion: visit.errand.version, node: node, wallMilliseconds: wallMilliseconds, cluster: top.cluster,
+            highestVersion: visit.errand.version, node: node, cluster: top.cluster,
             summary: top.summary, topSums: isEmpty ? [] : top.sums, terms: terms, resumeKey: resumeKey)
         return WalkTurn(sending: (messages + [.open(open)]).map { $0.encoded() }, then: .receive)
     }

@@ -73,7 +73,7 @@ extension WalkMessage {
             var heads: [ReplicationMessage.StreamHead] = []
             while !reader.isAtEnd {
                 guard heads.count < maxHeads else { throw Failure.malformed }
-                heads.append(.init(stream: try StreamID(from: &reader), head: try reader.integer()))
+                heads.append(try ReplicationMessage.StreamHead(from: &reader))
             }
             message = .accepted(wallMilliseconds: wallMilliseconds, heads: heads)
         case 8:
@@ -110,14 +110,14 @@ extension WalkMessage {
         // Other versions may lay out the rest in another way.
         guard lowest > 1, own.overlaps(lowest...highest) else { return .foreignOpen(lowest...highest) }
         let node = NodeID(try reader.integer())
-        let wallMilliseconds = try reader.integer(UInt64.self)
+        _ = try reader.integer(UInt64.self)
         let cluster = try ClusterIdentity(from: &reader)
         let root = try reader.integer(UInt128.self)
         let count = try reader.integer(UInt64.self)
         let sums = count > 0 ? try readSums(&reader) : []
         var open = Open(
-            highestVersion: highest, node: node, wallMilliseconds: wallMilliseconds,
-            cluster: cluster, summary: TreeSummary(root: root, count: count), topSums: sums,
+            highestVersion: highest, node: node, cluster: cluster, summary: TreeSummary(root: root, count: count),
+            topSums: sums,
             terms: try WalkTerms(from: &reader))
         if lowest >= resumeVersion {
             guard let kind = RowKey.Kind(rawValue: try reader.integer()),

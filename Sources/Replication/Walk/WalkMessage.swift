@@ -3,7 +3,7 @@ package import Transport
 /// Messages of a walk: the exchange in which two replicas find and repair their differences. Integers are big-endian.
 /// Each message begins with the version u8 and the kind u8:
 ///
-///     open      1, its version again u8, highest version u8, node u64, wall clock u64 in ms since 1970, cluster (33
+///     open      1, its version again u8, highest version u8, node u64, unused u64 (up to 0.6.0 a clock), cluster (33
 ///               bytes, see `ClusterIdentity`), root u128, count u64, 256 x u64 sums if count > 0, `WalkTerms`
 ///     sums      2, then per differing top: top u8, 256 x u64
 ///     digests   3, then per bucket: bucket u16, count u32, count x (key hash u64, row hash u64). With bit 31 of count
@@ -15,7 +15,7 @@ package import Transport
 ///                 the initiator's floor, 3: it has stored the initiator's roster)
 ///     refusal   8, reason u8
 ///     push      9, flags u8 (bit 0: it reaches everyone), sender u64, a changes message
-///     accepted 10, wall clock u64 in ms since 1970, then heads of streams, at most 4,097: origin u64, start u64,
+///     accepted 10, confirmed time u64 in ms since 1970, then heads of streams, at most 4,097: origin u64, start u64,
 ///               head u64 each
 ///     cluster  11, cluster (33 bytes)
 ///     collection 12, the parts of a `GCState`
@@ -59,7 +59,7 @@ package enum WalkMessage: Hashable, Sendable {
     case wants([BucketWant])
     case finish
     case done(Done)
-    /// The walk begins. Carries the reading of the donor's wall clock, and how far streams have come, counting only
+    /// The walk begins. Carries the donor's confirmed time, and how far streams have come, counting only
     /// changes in the donor's store.
     case accepted(wallMilliseconds: UInt64, heads: [ReplicationMessage.StreamHead] = [])
     case refusal(Refusal)
@@ -77,8 +77,6 @@ package enum WalkMessage: Hashable, Sendable {
         package var highestVersion = WalkMessage.versions.upperBound
         /// The sender's id.
         package var node: NodeID
-        /// The reading of the sender's wall clock, in milliseconds since 1970.
-        package var wallMilliseconds: UInt64 = 0
         /// The cluster whose key the sums were made with.
         package var cluster: ClusterIdentity
         /// Root and count of the sender's tree.
@@ -211,11 +209,7 @@ package enum WalkMessage: Hashable, Sendable {
         case .accepted(let wallMilliseconds, let heads):
             var bytes = Self.header(10)
             bytes.append(bigEndian: wallMilliseconds)
-            for head in heads.prefix(Self.maxHeads) {
-                bytes.append(bigEndian: head.stream.origin.rawValue)
-                bytes.append(bigEndian: head.stream.start)
-                bytes.append(bigEndian: head.head)
-            }
+            for head in heads.prefix(Self.maxHeads) { head.append(to: &bytes) }
             return bytes
         case .refusal(let refusal): return Self.header(8) + [refusal.rawValue]
         case .push(let push):
@@ -261,7 +255,7 @@ package enum WalkMessage: Hashable, Sendable {
     private static func encode(_ open: Open) -> [UInt8] {
         var bytes = openHeader(open.resumeKey == nil ? 2 : resumeVersion, open.highestVersion)
         bytes.append(bigEndian: open.node.rawValue)
-        bytes.append(bigEndian: open.wallMilliseconds)
+        bytes.append(bigEndian: UInt64(0))
         open.cluster.append(to: &bytes)
         bytes.append(bigEndian: open.summary.root)
         bytes.append(bigEndian: open.summary.count)

@@ -10,7 +10,7 @@ internal import Transport
 ///     cluster         with bit 4: see `ClusterIdentity`
 ///     mark u32        with bit 5; otherwise the mark is 0
 ///     claim           in version 5: the common version u8, the sum of its replicas u64; see `SeenVersions.Claim`
-///     to the end      heads of others: origin u64, start, head
+///     to the end      heads of others: origin u64, start, head. The core puts a `ClockClaim` first.
 extension ReplicationMessage.Heartbeat {
     func append(to bytes: inout [UInt8], version: UInt8) {
         func append(_ numbers: UInt64...) { for number in numbers { bytes.append(varint: number) } }

@@ -35,6 +35,7 @@ final class RecordTable: RowStorage {
     private let putRescued: Statement
     private let markStale: Statement
     private let expiring: Statement
+    private let expiringLast: Statement
     private let firstExpiry: Statement
     private let insertMany: MultiRowStatement = .init(
         into: "acs_records", columns: ["extern_id", "bytes", "checksum", "presence_time"])
@@ -53,6 +54,12 @@ final class RecordTable: RowStorage {
             """
             SELECT id, extern_id, bytes, checksum, presence_time FROM acs_records
               WHERE presence_time BETWEEN ?1 AND ?3 AND (presence_time > ?1 OR id > ?2) ORDER BY presence_time, id
+            """, on: connection)
+        expiringLast = try Statement(
+            """
+            SELECT id, extern_id, bytes, checksum, presence_time FROM acs_records
+              WHERE presence_time BETWEEN ?3 AND ?1 AND (presence_time < ?1 OR id < ?2)
+              ORDER BY presence_time DESC, id DESC
             """, on: connection)
         firstExpiry = try Statement(
             "SELECT min(presence_time) FROM acs_records WHERE presence_time NOTNULL", on: connection)
@@ -126,8 +133,14 @@ final class RecordTable: RowStorage {
     }
 
     /// The first records that expire after `start` and up to `end`: a few milliseconds of work. A damaged one has no
-    /// `record`. Empty at the end.
-    func expiring(after start: ExpiryPlace, upTo end: Int64) throws(StoreError)
+    /// `record`. Empty at the end. `isDescending`: the search goes back in time.
+    func expiring(after start: ExpiryPlace, upTo end: Int64, isDescending: Bool = false) throws(StoreError)
+        -> [(place: ExpiryPlace, record: StoredRow?)]
+    {
+        try isDescending ? Self.read(expiringLast, start, end) : Self.read(expiring, start, end)
+    }
+
+    private static func read(_ expiring: borrowing Statement, _ start: ExpiryPlace, _ end: Int64) throws(StoreError)
         -> [(place: ExpiryPlace, record: StoredRow?)]
     {
         defer { expiring.reset() }

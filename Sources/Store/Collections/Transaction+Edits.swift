@@ -157,7 +157,7 @@ extension Transaction {
         let stamp: Stamp = try stamp(ofEditAt: edit.times.inserted, after: earlier, at: wall)
         let shown: Int64 =
             edit.row?.createdAt ?? old?.createdAtMilliseconds
-            ?? min(wall.shownMilliseconds, stamp.time.milliseconds)
+            ?? min(wall.milliseconds, stamp.time.milliseconds)
         let createdAt: Int64 = min(max(shown, Row.createdRange.lowerBound), Row.createdRange.upperBound)
         let kept: [RecordWrite.Value] =
             old?.isDeleted == false ? old?.values.filter { $0.value.bytes.count <= FieldValue.maxBytes } ?? [] : []

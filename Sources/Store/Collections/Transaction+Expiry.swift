@@ -10,6 +10,21 @@ extension Transaction {
         return found.last?.place
     }
 
+    /// Moves some of the expiries, the latest first, so that none comes twice. Returns where to go on; `nil` at the end.
+    mutating func shiftExpiries(_ shift: ExpiryShift, after start: ExpiryPlace) throws(StoreError) -> ExpiryPlace? {
+        let found = try database.rows.records.expiring(after: start, upTo: shift.before, isDescending: true)
+        for case (_, let listed?) in found {
+            let key: RowKey = listed.encoded.key
+            try takeEdit(of: key)
+            guard let old = try row(key), let record = old.encoded.record,
+                let moved = shift.applied(to: record, by: nodeID, terms(for: key), at: wallReading)
+            else { continue }
+            try writeLocal(EncodedRow(moved), over: old)
+        }
+        if found.isEmpty { try state.history.shift(by: shift, database.connection) }
+        return found.last?.place
+    }
+
     /// Replaces some of the records that expired up to `time` by tombstones. Returns where to go on; `nil` at the end.
     mutating func sweep(after start: ExpiryPlace, upTo time: Int64) throws(StoreError) -> ExpiryPlace? {
         let found = try database.rows.records.expiring(after: start, upTo: time)

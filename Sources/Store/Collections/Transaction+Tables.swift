@@ -39,7 +39,7 @@ extension Transaction {
         try DerivedStatistics.removeUnwanted(database.connection)
         // To remove `history` from a declaration purges the collection's past.
         changes.drops.purged.formUnion(
-            try state.history.reconcile(with: collections, at: wallReading.milliseconds, database.connection))
+            try state.history.reconcile(with: collections, at: wallReading, database.connection))
         try state.tables.open(database.connection)
         try state.search.open(keeping: searched, database.connection)
         try takeEditsBeforeChanges()

@@ -69,9 +69,10 @@ struct HistoryTables {
 
     /// Makes the tables of the declared histories. That of an undeclared collection goes on until it has aged out, since a
     /// gap would make an undo wrong. Drops the others, and returns their collections.
-    mutating func reconcile(with declared: [CollectionLayout], at now: Int64, _ connection: borrowing Connection)
+    mutating func reconcile(with declared: [CollectionLayout], at wall: WallReading, _ connection: borrowing Connection)
         throws(StoreError) -> [String]
     {
+        let now: Int64 = wall.milliseconds
         let found: [String] = try connection.texts(
             "SELECT substr(name, 13) FROM sqlite_schema WHERE type = 'table' AND name GLOB 'acs_history:*'")
         let stored: [String: HistoryRetention] = try HistoryRetention.read(connection)
@@ -87,7 +88,7 @@ struct HistoryTables {
                     last = try .assumed(for: name, at: now, connection)
                 }
                 let end: Int64 = last.end ?? now + last.limits.milliseconds
-                if now < end {
+                if wall.confirmedMilliseconds < end {
                     wanted[name] = HistoryRetention(limits: last.limits, end: end)
                     continue
                 }
@@ -120,6 +121,24 @@ struct HistoryTables {
         nextEnd = wanted.values.compactMap(\.end).min() ?? .max
         caughtUp = [:]
         return dropped
+    }
+
+    /// Dates the changes anew that were noted by a slow time, so that they stay for their whole age.
+    func shift(by shift: ExpiryShift, _ connection: borrowing Connection) throws(StoreError) {
+        let end: Int64 = shift.before + shift.milliseconds
+        func update(_ table: String, _ column: String, where condition: String) throws(StoreError) {
+            try connection.execute(
+                """
+                UPDATE \(table) SET \(column) = min(\(column) + \(shift.milliseconds), \(end))
+                  WHERE \(condition) AND \(column) BETWEEN \(shift.since) AND \(end)
+                """)
+        }
+        for name in tables.keys.sorted() {
+            let first: Int64 = try connection.lastPlace(in: name, upTo: shift.since - 1)
+            try update(Self.table(of: name), "at", where: "place > \(first)")
+            try update(Self.notes(of: name), "at", where: "(place = 0 OR place > \(first))")
+            try update("acs_histories", "complete_since", where: "name = '\(name)'")
+        }
     }
 
     /// Empties a collection's history, if it has one.

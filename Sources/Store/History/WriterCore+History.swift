@@ -4,8 +4,9 @@ internal import ACSRuntime
 extension WriterCore {
     /// Removes the versions that are beyond the limits of their history, and then the histories that have ended.
     func trimHistory() throws(StoreError) {
-        let now: Int64 = context.wallReading.milliseconds
-        let isHeld: Bool = now < news.shared.historyHeldUntil.value
+        let wall: WallReading = context.wallReading
+        let now: Int64 = wall.confirmedMilliseconds
+        let isHeld: Bool = wall.milliseconds < news.shared.historyHeldUntil.value
         guard try !state.history.excess(at: now, isHeld: isHeld, database.connection).isEmpty else {
             guard now >= state.history.nextEnd else { return }
             return try transact { (transaction) throws(StoreError) in try transaction.reconcileCollections() }

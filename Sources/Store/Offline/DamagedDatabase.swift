@@ -58,7 +58,9 @@ package struct DamagedDatabase {
             _ = Ballast.release(of: target, in: configuration.files)
         }
         if let state = try? GCRecord.read(source) {
-            for request in [GCRequest.amend(state.roster, absences: state.absences), .bury(state.buried)] {
+            for request in [
+                GCRequest.amend(state.roster, absences: state.absences), .bury(state.buried), .keep(state.time),
+            ] {
                 try store.commit { store.collect(request, then: $0) }
             }
         } else {

@@ -16,6 +16,8 @@ struct OpenedStore {
     let path: String
     let nodeID: NodeID
     let streamStart: UInt64
+    /// See `HybridClock.bound`.
+    let stampBound: HybridTime
     /// See `Opening`.
     let hasMembersOfOtherSeeds: Bool
     let rows: IndexedRows
@@ -64,11 +66,9 @@ struct OpenedStore {
         committed = BatchQueue<EncodedRow>(
             maxBytes: Self.maxCommittedBytes, maxCount: Self.maxCommittedRows, size: { $0.bytes.count })
         var gc: GCState = try GCRecord.read(connection)
-        if opening.loaded.changes.damaged > 0 {
-            gc.forgetComparisons()
-            // A full disk is no reason to refuse the start.
-            try? GCRecord.change(connection) { $0.forgetComparisons() }
-        }
+        configuration.onSavedTime(gc.time, opening.clock.bound)
+        // A frozen file still has them.
+        if opening.loaded.changes.damaged > 0 { gc.forgetComparisons() }
         var state = WriterState(
             cluster: opening.cluster, fence: Fence(gc),
             recordVersion: try RecordTable.recordVersion(connection), tree: opening.keeper,
@@ -102,6 +102,7 @@ struct OpenedStore {
                 onOutsideChanges: configuration.onOutsideChanges))
         self.rows = IndexedRows(shared: shared)
         streamStart = opening.streamStart
+        stampBound = opening.clock.bound
         shared.noteWork(
             expiry: try? core.database.rows.records.nextExpiry(), compaction: core.context.compactions.earliest)
         if files.isFrozen { try core.showCollectionsAsTheyAre() } else { try core.declareCollections() }

@@ -90,6 +90,7 @@ struct Opening {
         }
     }
 
+    @inline(never)  // Swift 6.3 crashes when it inlines this.
     private static func read(
         _ connection: borrowing Connection, _ configuration: StoreConfiguration, _ path: String, _ wall: WallReading,
         checksIndexes: Bool
@@ -145,6 +146,7 @@ struct Opening {
     private mutating func load(_ loader: borrowing Loader, _ connection: borrowing Connection) throws(StoreError) {
         let before = loaded.changes
         loaded = try loader.load(connection, &clock)
+        if loaded.changes.damaged > 0 { try GCRecord.change(connection) { $0.forgetComparisons() } }
         loaded.changes += before
         try keeper.begin(with: loaded, connection)
         dataVersion = try connection.integer("PRAGMA data_version")

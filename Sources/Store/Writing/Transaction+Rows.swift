@@ -104,7 +104,7 @@ extension Transaction {
     func creation(after earlier: HybridTime?, atMilliseconds: Int64?) throws(StoreError) -> (Int64, Stamp) {
         let wall = wallReading
         let shown = min(
-            max(atMilliseconds ?? wall.shownMilliseconds, Row.createdRange.lowerBound), Row.createdRange.upperBound)
+            max(atMilliseconds ?? wall.milliseconds, Row.createdRange.lowerBound), Row.createdRange.upperBound)
         let time = max(earlier ?? .zero, state.fence.timeBeforeCreate(by: nodeID, at: wall))
         return (shown, try stamp(context.clock.next(wall.forWrite(arrivedAt: arrival), after: time)))
     }

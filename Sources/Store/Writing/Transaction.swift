@@ -60,7 +60,6 @@ struct Transaction {
 
     var path: String { database.files.path }
     var nodeID: NodeID { context.nodeID }
-    var clock: HybridClock { context.clock }
     var collections: [CollectionLayout] { state.tables.declared }
 
     /// Brings histories and derived data into line with the rows that the body has written.
@@ -84,7 +83,7 @@ struct Transaction {
         try GCRecord.write(state.fence.state, over: committed.fence.state, database.connection)
         var news: CommitNews.Item = try news(shared)
         _ = context.clock.reserve()
-        let bound: HybridTime = clock.bound
+        let bound: HybridTime = context.clock.bound
         if bound != database.clockBound.durable || options.readsAllRows { try database.clockBound.store(bound) }
         try database.checkLogLength()
         if let room { try database.checkRoomForCommit(after: room, logBytes: start.logBytes) }

@@ -50,7 +50,7 @@ extension FuzzTarget {
         let columns = FieldType.allCases.compactMap { CollectionLayout.Column("\($0)", $0) }
         guard let layout = CollectionLayout("things", fields: columns) else { preconditionFailure("no layout") }
         let declaration = CollectionDeclaration(layout: layout, fields: columns.map { FieldDeclaration(column: $0) })
-        return RecordResource(declaration, basePath: "")
+        return RecordResource(declaration, basePath: "", clock: HeldClock())
     }()
 
     private static func checkQuery(_ input: [UInt8]) throws {

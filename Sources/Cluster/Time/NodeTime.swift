@@ -1,0 +1,237 @@
+internal import ACSReplication
+internal import Transport
+
+/// The rules that give a node its one time. See DESIGN.md, "Time".
+struct NodeTime: Sendable {
+    /// The longest time for which a node believes to have been off, unless a peer confirms it.
+    static let plausibleMilliseconds: Int64 = 10 * 86_400_000
+    /// The file learns the time at least so often.
+    static let savingMilliseconds: Int64 = 600_000
+    /// A clock that shows no more than this after the saved time may have stood still while the machine was off.
+    private static let resumedMilliseconds: Int64 = savingMilliseconds + 300_000
+    /// A time server sets such a clock within this time after the start.
+    static let settingMilliseconds: Int64 = 3_600_000
+    /// A witness overrules no smaller lead, which a link that is full from the start may feign.
+    private static let overruledLeadMilliseconds: Int64 = 120_000
+    /// A leap that has lasted so long is confirmed.
+    private static let probationMilliseconds: Int64 = 86_400_000
+    private static let skew: Int64 = WallReading.allowedSkewMilliseconds
+
+    let isNewFile: Bool
+    private(set) var clock: MachineClock
+    private(set) var line: Timeline
+    /// The epoch of the time that has certainly come. It is never later than that of `line`.
+    private(set) var confirmedEpoch: Int64
+    private(set) var isConfirmed: Bool
+    /// See `SavedTime`.
+    private(set) var agreed: Int64
+    private(set) var probation: Int64 = 0
+    private(set) var witnesses: Witnesses
+    /// The latest epoch that this process has confirmed.
+    private var peakEpoch: Int64?
+    private var judgedAt: EngineInstant
+
+    /// `stamps`: the durable bound of the node's stamps, which is saved more often than the time.
+    init(_ saved: SavedTime, stamps: HybridTime, clockMilliseconds: Int64, at now: EngineInstant) {
+        let stamped: Int64 = stamps.milliseconds - HybridClock.reservationMilliseconds
+        let isStampConfirmed: Bool = saved.isConfirmed && stamped - saved.confirmed <= Self.resumedMilliseconds
+        let last: Int64 = max(saved.confirmed, isStampConfirmed ? stamped : 0, MachineClock.earliestMilliseconds)
+        let downtime: Int64 = MachineClock.clamped(clockMilliseconds) - last
+        let isResumed: Bool = downtime <= Self.resumedMilliseconds
+        clock = MachineClock(clockMilliseconds, isTrusted: !(saved.wasClockWrong && isResumed), at: now)
+        confirmedEpoch = last - now.wholeMilliseconds
+        agreed = saved.agreed
+        judgedAt = now
+        isNewFile = saved.confirmed == 0 && stamps == .zero
+        witnesses = isNewFile ? .seniors : saved.timeline == 0 ? .none : .timeline(saved.timeline, agreed: saved.agreed)
+        // Stamps follow those of peers, which may be ahead by the skew.
+        let isBehind: Bool = downtime < -2 * Self.skew
+        line = Timeline(epoch: isBehind ? confirmedEpoch : clock.epoch, isResumed: isResumed, at: now)
+        isConfirmed = false
+        if !isBehind, isPlausible(clock.epoch, at: now) {
+            confirm()
+        } else {
+            clock.noteWrong()
+            probation = saved.probation
+        }
+    }
+
+    var usesClock: Bool { line.source == nil && abs(line.epoch - clock.epoch) <= Self.skew }
+
+    /// `peers`: those that are heard now. `isAlone`: the node has no other replica.
+    mutating func advance(_ clockMilliseconds: Int64, peers: [PeerClock], isAlone: Bool, at now: EngineInstant) {
+        if clock.note(clockMilliseconds, at: now) {
+            witnesses = .none
+            line.source = nil
+        }
+        if let witness = overrulingWitness(among: peers, at: now) {
+            clock.noteWrong()
+            follow(witness, at: now)
+            witnesses = .timeline(witness.claim.timeline, agreed: line.epoch + now.wholeMilliseconds)
+        } else if clock.isTrusted || isClockProved(by: peers, isAlone: isAlone, at: now) {
+            clock.trust()
+            takeClock(at: now)
+            confirm()
+        } else if let source = bestSource(among: peers, at: now) {
+            follow(source, at: now)
+        } else if line.source == nil || hasSteppedAlike(peers, at: now) {
+            guess(at: now)
+        }
+        // A member without peers may be cut off from the nodes that would refute its leap.
+        if line.epoch > confirmedEpoch, isAlone || !peers.isEmpty,
+            !peers.contains(where: { $0.claim.isConfirmed && $0.isEarlier(than: line.epoch) })
+        {
+            probation += now.wholeMilliseconds - judgedAt.wholeMilliseconds
+        }
+        if probation >= Self.probationMilliseconds {
+            if usesClock { clock.trust() }
+            confirm()
+        }
+        judgedAt = now
+        if isConfirmed { join(peers, at: now) }
+    }
+
+    // MARK: Evidence
+
+    /// Whether the node may have been off until that time. One that has never had a time believes the first one.
+    private func isPlausible(_ epoch: Int64, at now: EngineInstant) -> Bool {
+        epoch - confirmedEpoch <= Self.plausibleMilliseconds
+            || confirmedEpoch + now.wholeMilliseconds < MachineClock.earliestMilliseconds + 365 * 86_400_000
+    }
+
+    /// Clocks are often slow together, and seldom fast. So going back takes more than going forward.
+    private func mayGoBack(to peer: PeerClock, notBehind time: Int64, at now: EngineInstant) -> Bool {
+        peer.isSettled && !peer.claim.isResumed && !peer.isEarlier(than: time - now.wholeMilliseconds)
+    }
+
+    private mutating func overrulingWitness(among peers: [PeerClock], at now: EngineInstant) -> PeerClock? {
+        if case .none = witnesses { return nil }
+        let present: [PeerClock] = peers.filter { witnesses.include($0, beside: line, at: now) }
+        if present.contains(where: { $0.agrees(with: clock.epoch) }) {
+            witnesses = .none
+            return nil
+        }
+        return present.first { peer in
+            let drift: Int64 = witnesses.drift(of: peer, at: now)
+            return peer.isLater(than: clock.epoch + drift)
+                || (peer.epoch < clock.epoch - drift - Self.overruledLeadMilliseconds
+                    && mayGoBack(to: peer, notBehind: witnesses.agreed, at: now))
+        }
+    }
+
+    /// Whether a clock that the node doubts is right after all.
+    private func isClockProved(by peers: [PeerClock], isAlone: Bool, at now: EngineInstant) -> Bool {
+        guard clock.isPossible(at: now) else { return false }
+        let lead: Int64 = clock.epoch - confirmedEpoch
+        let isPlausible: Bool = isPlausible(clock.epoch, at: now)
+        if clock.hasStepped {
+            // A clock that was wrong or resumed at the start is being set, which is as good as a start.
+            let isFresh: Bool = isAlone && line.isResumed && line.age(at: now) < Self.settingMilliseconds
+            if peakEpoch == nil || isFresh, lead >= 0, isPlausible { return true }
+            // An earlier time destroys nothing.
+            if isAlone, clock.epoch <= (peakEpoch ?? confirmedEpoch) + Self.skew { return true }
+            if isPlausible, hasSteppedAlike(peers, at: now) { return true }
+        }
+        return peers.contains { peer in
+            guard peer.claim.isConfirmed, peer.claim.isShared || peer.usesClock else { return false }
+            if clock.hasStepped { return isSet(to: peer.epoch) }
+            return peer.agrees(with: clock.epoch) && clock.epoch + now.wholeMilliseconds >= agreed - Self.skew
+                && (!peer.claim.isResumed || lead > Self.resumedMilliseconds)
+        }
+    }
+
+    /// Whether this clock has stepped to where that of a peer is.
+    private func hasSteppedAlike(_ peers: [PeerClock], at now: EngineInstant) -> Bool {
+        clock.hasStepped && clock.isPossible(at: now) && peers.contains { isSet(to: $0.clockEpoch) }
+    }
+
+    /// The tolerance is less than the least step, or a clock that stands still would prove itself again and again.
+    private func isSet(to epoch: Int64) -> Bool { abs(epoch - clock.epoch) <= Self.skew / 2 }
+
+    /// The peer whose time a node takes that doubts its clock.
+    private func bestSource(among peers: [PeerClock], at now: EngineInstant) -> PeerClock? {
+        let own: Int64 = line.source == nil ? max(clock.epoch, confirmedEpoch) : line.epoch
+        // A confirmed time that is not resumed needs no clock to go on. One peer that is ahead must not lead it.
+        let isFirm: Bool = isConfirmed && !line.isResumed
+        func isCandidate(_ peer: PeerClock) -> Bool {
+            guard peer.claim.isConfirmed else { return false }
+            if peer.isLater(than: own) {
+                return !isFirm || peer.node == line.source || (peer.claim.isShared && !peer.claim.isResumed)
+            }
+            let hasJustLeapt: Bool = clock.hasStepped && line.source == nil && own - peer.epoch > Self.skew
+            guard peer.isEarlier(than: own) || hasJustLeapt else { return line.source != nil || own > clock.epoch }
+            return peer.node == line.source
+                ? peer.isSettled : peer.claim.isTrusted && mayGoBack(to: peer, notBehind: agreed, at: now)
+        }
+        func rank(_ peer: PeerClock) -> (Int, Int64) {
+            let claim: ClockClaim = peer.claim
+            let merits: [Bool] = [
+                claim.isShared || isPlausible(peer.epoch, at: now), !claim.isResumed, claim.isShared, claim.isTrusted,
+            ]
+            return (merits.reduce(0) { $0 * 2 + ($1 ? 1 : 0) }, peer.epoch)
+        }
+        return peers.filter(isCandidate).max { rank($0) < rank($1) }
+    }
+
+    // MARK: Changes
+
+    private mutating func confirm() {
+        confirmedEpoch = line.epoch
+        peakEpoch = max(peakEpoch ?? line.epoch, line.epoch)
+        isConfirmed = true
+        probation = 0
+    }
+
+    /// Begins a timeline that nothing confirms yet.
+    private mutating func step(to epoch: Int64, at now: EngineInstant) {
+        // A clock without a battery is set each morning, which must not begin the probation anew.
+        if epoch < line.epoch || (line.epoch > confirmedEpoch && epoch - line.epoch > Self.plausibleMilliseconds) {
+            probation = 0
+        }
+        line = Timeline(epoch: epoch, at: now)
+        confirmedEpoch = min(confirmedEpoch, epoch)
+        isConfirmed = false
+    }
+
+    private mutating func takeClock(at now: EngineInstant) {
+        if abs(clock.epoch - line.epoch) > Self.skew { step(to: clock.epoch, at: now) }
+        line.epoch = clock.epoch
+        line.source = nil
+        confirmedEpoch = isConfirmed ? line.epoch : min(confirmedEpoch, line.epoch)
+    }
+
+    /// Without other evidence the clock counts, but not behind the confirmed time.
+    private mutating func guess(at now: EngineInstant) {
+        if clock.epoch >= confirmedEpoch - Self.skew {
+            takeClock(at: now)
+            if clock.hasStepped, clock.epoch <= confirmedEpoch + Self.skew { confirm() }
+        } else if line.epoch > confirmedEpoch {
+            step(to: confirmedEpoch, at: now)
+        }
+    }
+
+    private mutating func follow(_ peer: PeerClock, at now: EngineInstant) {
+        let isCredible: Bool = peer.claim.isShared || isPlausible(peer.epoch, at: now)
+        if !peer.agrees(with: line.epoch) { step(to: peer.epoch, at: now) }
+        // Two nodes that follow each other must not add up their rounding.
+        if peer.epoch - line.epoch > 100 { line.epoch = peer.epoch }
+        if peer.claim.timeline > 0 { line.id = peer.claim.timeline }
+        line.source = peer.node
+        line.isShared = peer.claim.isShared
+        line.isResumed = peer.claim.isResumed
+        if abs(line.epoch - clock.epoch) > Self.skew { clock.noteWrong() }
+        if isCredible || isConfirmed { confirm() }
+        agreed = min(agreed, line.epoch + now.wholeMilliseconds)
+    }
+
+    /// Makes one timeline of those that agree.
+    private mutating func join(_ peers: [PeerClock], at now: EngineInstant) {
+        for peer in peers where peer.claim.isConfirmed && peer.agrees(with: line.epoch) {
+            if peer.claim.timeline > 0 { line.id = min(line.id, peer.claim.timeline) }
+            line.isShared = line.isShared || peer.claim.isShared || (usesClock && peer.usesClock)
+            line.isResumed = line.isResumed && peer.claim.isResumed
+            if line.isShared { agreed = line.epoch + now.wholeMilliseconds }
+        }
+        if line.age(at: now) > Self.plausibleMilliseconds { line.isResumed = false }
+    }
+}
