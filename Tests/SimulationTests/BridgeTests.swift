@@ -69,7 +69,7 @@ struct BridgeTests {
             world.run(until: world.now + .milliseconds(100))
             for index in 0...1 where step % 10 == 0 {
                 guard let core = world.nodes[index].process?.core.replication else { continue }
-                let lags = core.peerStatus(wallMilliseconds: 0, at: world.now).compactMap(\.lag)
+                let lags = core.peerStatus(at: world.now).compactMap(\.lag)
                 if !core.isSynced || lags.contains(where: { $0 > .seconds(10) }) {
                     untruths.append("\(step / 10) s: node \(index) \(core.isSynced) \(lags.max() ?? .zero)")
                 }

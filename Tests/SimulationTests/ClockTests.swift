@@ -5,8 +5,7 @@ import Transport
 
 @testable import ACSSimulation
 
-/// Wrong wall clocks. In a cluster of two no node can tell which clock is wrong. In a cluster of three two clocks show
-/// it.
+/// Wrong wall clocks. `TimekeeperTests` has the rules by which a node judges them.
 @Suite("Wall clocks", .timeLimit(.minutes(5)))
 struct ClockTests {
     private static let hour: Int64 = 3_600_000
@@ -51,7 +50,7 @@ struct ClockTests {
         check(world)
     }
 
-    @Test("Clocks that were all an hour ahead and are set right, with restarts between, hold up no write")
+    @Test("Clocks that were all an hour ahead and are set right hold up no write")
     func allAhead() {
         let world = started(3) { world in
             for node in world.nodes { node.clock.offsetMilliseconds = Self.hour }
@@ -60,8 +59,6 @@ struct ClockTests {
         #expect(world.reach(within: .seconds(2)) { $0.areEqual })
         for node in world.nodes {
             node.clock.offsetMilliseconds = 0
-            world.kill(node.index)
-            world.start(node.index)
             world.run(until: world.now + .seconds(10))
         }
         #expect(world.reach(within: .seconds(10)) { $0.areReady })
@@ -106,12 +103,12 @@ struct ClockTests {
         #expect(world.reach(within: .seconds(2)) { $0.isEverywhere("held") })
         #expect(world.error(of: "held") < 3_000)
         let core = try #require(world.nodes[2].process?.core)
-        guard case .wrong(let difference) = core.clockState else {
-            Issue.record("\(core.clockState)")
+        guard case .wrong(let difference) = core.timekeeper.state else {
+            Issue.record("\(core.timekeeper.state)")
             return
         }
         #expect(abs(difference - 5 * Self.hour) < 100)
-        #expect(world.nodes[0].process?.core.clockState == .right)
+        #expect(world.nodes[0].process?.core.timekeeper.state == .right)
         check(world)
     }
 }

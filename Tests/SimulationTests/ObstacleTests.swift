@@ -65,6 +65,6 @@ struct ObstacleTests {
 
 extension World {
     fileprivate func lags(of index: Int) -> [Duration] {
-        nodes[index].process?.core.replication.peerStatus(wallMilliseconds: 0, at: now).compactMap(\.lag) ?? []
+        nodes[index].process?.core.replication.peerStatus(at: now).compactMap(\.lag) ?? []
     }
 }

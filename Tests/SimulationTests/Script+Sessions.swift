@@ -77,10 +77,44 @@ extension Script {
             world.require("equal replicas") { $0.isWhole && $0.areEqual }
             return world.holds(seconds: 10) { $0.haveAll("things/lease") }
         },
-        Script(.sweepClock, nodes: 3, "a clock that jumps ahead deletes nothing") { world in
+        Script(.clockHold, nodes: 3, "a clock that jumps ahead deletes nothing") { world in
             world.leaseRecord(milliseconds: 600_000)
             world.nodes.min { $0.nodeID < $1.nodeID }?.clock.offsetMilliseconds += World.day
             return world.holds(seconds: 20) { $0.haveAll("things/lease") }
+        },
+        Script(.clockHold, nodes: 3, "two tills in 1970 cost the office's record nothing") { world in
+            world.found(0..<3)
+            for index in 1..<3 {
+                world.kill(index)
+                world.nodes[index].clock.bootMilliseconds = 0
+                world.start(index)
+            }
+            world.require("one cluster") { $0.isWhole && $0.areSynced }
+            world.run(seconds: 5)
+            for index in 0..<3 {
+                world.write(
+                    .create(text: "x"), keys: ["things/\(index)"], on: index, timeToLive: .milliseconds(600_000))
+            }
+            world.require("the records") { $0.haveAll("things/0") && $0.haveAll("things/1") && $0.haveAll("things/2") }
+            for node in world.nodes { node.clock.offsetMilliseconds = 0 }
+            return world.holds(seconds: 30) { world in (0..<3).allSatisfy { world.haveAll(ByteString("things/\($0)")) }
+            }
+        },
+        Script(.expiryShift, nodes: 2, store: .sqlite, "a cart from last night's time has its whole life") { world in
+            for node in world.nodes { node.files?.declaration.next = .whole }
+            world.found(0..<2)
+            world.kill(1)
+            world.nodes[1].clock.bootMilliseconds = world.trueMilliseconds
+            world.cut([1])
+            world.run(seconds: 90)
+            world.start(1)
+            world.require("an open till") { $0.isServing(1) }
+            world.write(.create(text: "x"), keys: ["things/cart"], on: 1, timeToLive: .milliseconds(80_000))
+            world.run(seconds: 2)
+            world.mend([1])
+            world.nodes[1].clock.offsetMilliseconds = 0
+            world.run(seconds: 40)
+            return world.haveAll("things/cart") && world.reach(within: .seconds(70)) { !$0.haveAll("things/cart") }
         },
     ]
 }

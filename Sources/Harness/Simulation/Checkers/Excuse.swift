@@ -34,7 +34,7 @@ package enum Excuse: String, Sendable, CaseIterable {
                 "docs/cluster.md",
                 "even if the cluster has deleted and garbage-collected another record or todo with its id"
             )
-        case .wrongClock: ("README.md", "The nodes' clocks should agree within 2 s.")
+        case .wrongClock: ("README.md", "With wrong clocks, the earlier of two concurrent edits may win")
         case .evictedRenewal: ("docs/collections.md", "The cluster does not wait for an evicted node")
         case .secondCreate:
             ("docs/concurrent-writes.md", "the later create stays, and the earlier record is")

@@ -56,7 +56,7 @@ extension World {
     /// Stamps of a clock that was led ahead may go back from the first write under a confirmed wall time on, even if
     /// that write fails.
     func noteWrite(under wall: WallReading, on node: SimulatedNode) {
-        if wall.isConfirmed, let last = lastTimes[node.index], wall.isAhead(last.time) { lastTimes[node.index] = nil }
+        if wall.isAgreed, let last = lastTimes[node.index], wall.isAhead(last.time) { lastTimes[node.index] = nil }
     }
 
     /// A write has a later stamp than the row that it changes, and than all earlier writes of its node. A stamp that
@@ -76,12 +76,6 @@ extension World {
         lastTimes[node.index] = stamp
     }
 
-    /// The largest error of a stamp, in milliseconds, on a node that hears more than half of all clocks, and those are
-    /// right.
-    private static let longestError = WallReading.allowedSkewMilliseconds + 1_500
-    /// Such a node must have heard those clocks for this long.
-    private static let hearing: Duration = .seconds(8)
-
     /// How far, in milliseconds, a stamp may be ahead of its node's wall time beyond that.
     private static let longestLead: Int64 = 6_000
 
@@ -92,37 +86,10 @@ extension World {
         if error(of: row) > Self.longestError, isFloorAhead(of: WallReading(milliseconds: trueMilliseconds), on: node) {
             return false
         }
-        return abs(error(of: row)) <= Self.longestError + Self.longestLead || hearsMost(node)
-    }
-
-    /// A node that hears more than half of all clocks, and those are right, stamps with the right time even if its own
-    /// clock is wrong.
-    func check(_ wall: WallReading, of node: SimulatedNode) {
-        let error = wall.milliseconds - trueMilliseconds
-        guard abs(error) > Self.longestError, hearsMost(node) else { return }
-        violate(.clock, "\(node.name) stamps \(error) ms off, though most clocks are right")
+        return abs(error(of: row)) <= Self.longestError + Self.longestLead || canKnowTime(node)
     }
 
     private func error(of row: Row) -> Int64 { row.latestStamp.time.milliseconds - trueMilliseconds }
-
-    private func hearsMost(_ node: SimulatedNode) -> Bool {
-        let since = ago(Self.hearing)
-        guard now - .zero > Self.hearing, node.hasBeenWell(since: since), !hasHadCopy(since: since)
-        else { return false }
-        let right = nodes.count { other in
-            guard !astray.contains(other.index) else { return false }
-            return other.index == node.index
-                || (other.hasBeenWell(since: since)
-                    && network.hasConnected(node.index, other.index, since: since)
-                    && node.process?.core.replication.isHeard(other.nodeID) == true)
-        }
-        return right * 2 > nodes.count
-    }
-
-    /// Whether two nodes had one identity since `instant`. The others then took their two clocks for one.
-    private func hasHadCopy(since instant: EngineInstant) -> Bool {
-        nodes.contains { $0.isCopy || ($0.copyEnd.map { $0 > instant } ?? false) }
-    }
 
     // MARK: Data
 

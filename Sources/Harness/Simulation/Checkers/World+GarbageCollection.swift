@@ -182,7 +182,7 @@ extension World {
     /// Whether creates may have to follow a floor that a wrong clock has led ahead.
     func isFloorAhead(of wall: WallReading, on node: SimulatedNode) -> Bool {
         graveyard.graves.values.contains { wall.isAhead($0.floor.time) }
-            || (!wall.isConfirmed && wall.isAhead(node.replica.gc.state.proposed))
+            || (!wall.isAgreed && wall.isAhead(node.replica.gc.state.proposed))
     }
 
     /// After the healing: the operator evicts the nodes that are gone, and all tombstones go. Those of a clock that was

@@ -2,6 +2,16 @@ internal import ACSCluster
 internal import ACSReplication
 internal import Transport
 
+/// A time to live that a client has given a record.
+struct GivenLife {
+    /// That of the expiry.
+    let stamp: Stamp
+    /// The true time at which it ends.
+    let end: Int64
+    /// Its process has ended on a slow time, which nothing had shown to be slow.
+    var isUnknown: Bool = false
+}
+
 /// The open requests of `Sessions`, and what the checkers of tokens, write concern and expiry remember.
 struct SessionLedger {
     /// Sessions draw from a generator of their own, so that their rate changes no other random choice.
@@ -12,6 +22,8 @@ struct SessionLedger {
     var endings: [(World) -> Void] = []
     /// The true time of each write with a time to live.
     var renewals: [Stamp: Int64] = [:]
+    /// For each record, the lives that clients have given it, in their order.
+    var lives: [ByteString: [GivenLife]] = [:]
     /// The tombstones that sweeps have made.
     var sweeps: Set<Graveyard.Create> = []
     /// The nodes that were evicted when a record was swept.
@@ -76,10 +88,25 @@ extension World {
         found?.includes(written) == true || graveyard.hasEnded(written.key.text, written.header.presenceStamp)
     }
 
-    func noteRenewal(_ row: EncodedRow) {
-        if row.record?.renewalStamp == row.header.latestStamp {
-            sessions.renewals[row.header.latestStamp] = trueMilliseconds
-        }
+    func noteRenewal(_ row: EncodedRow, for timeToLive: TimeToLive?, on node: SimulatedNode) {
+        guard let stamp = row.record?.renewalStamp, stamp == row.header.latestStamp else { return }
+        sessions.renewals[stamp] = trueMilliseconds
+        guard case .milliseconds(let length)? = timeToLive else { return }
+        sessions.lives[row.key.text, default: []].append(GivenLife(stamp: stamp, end: trueMilliseconds + length))
+    }
+
+    /// A moved expiry stands for the last life that its node has given.
+    func noteLife(ofShifted row: EncodedRow) {
+        guard let stamp = row.record?.renewalStamp,
+            let last = sessions.lives[row.key.text]?.last(where: { $0.stamp.origin == stamp.origin })
+        else { return }
+        sessions.renewals[stamp] = sessions.renewals[last.stamp]
+        sessions.lives[row.key.text]?.append(GivenLife(stamp: stamp, end: last.end, isUnknown: last.isUnknown))
+    }
+
+    /// No client was told of these writes.
+    func noteShift(of rows: [EncodedRow]) {
+        for row in rows { ledger.noteTime(row.header.latestStamp.time.milliseconds) }
     }
 
     /// The tombstones of a sweep are no invention, and no client was told of them.
@@ -105,17 +132,17 @@ extension World {
             excuses.sweptKeys[record.key.text] = excuse
             violate(.expiry, "\(node.name) sweeps \(record.key)\(detail)", of: EncodedRow(ended), unless: excuse)
         }
-        // A node without other replicas has only its own clock, and two wrong clocks may agree.
-        let count: Int = members.count
-        let isOutvoted: Bool =
-            astray.count * 2 >= count && (astray.count > 1 || (count < 2 && astray.contains(node.index)))
-        if expiry > trueMilliseconds {
-            return fail(" before its time", of: record, unless: isOutvoted ? .wrongClock : nil)
+        // A clock that is ahead at a start looks like a time in which the node was off.
+        let isOutvoted: Bool = isAheadUnnoticed && members.allSatisfy { astray.contains($0.index) }
+        let life: GivenLife? = sessions.lives[record.key.text]?.last { $0.stamp == record.renewalStamp }
+        if life.map({ $0.end - Self.longestError }) ?? expiry > trueMilliseconds {
+            return fail(
+                " before its time", of: record, unless: isOutvoted || life?.isUnknown == true ? .wrongClock : nil)
         }
         for other in present {
             guard let theirs = other.replica.rows[record.key.text]?.record, theirs.presence == record.presence,
                 case let merged = record.merged(with: theirs), merged.isAlive(at: trueMilliseconds),
-                merged.renewalStamp.flatMap({ sessions.renewals[$0] }) ?? .max < expiry
+                merged.renewalStamp.flatMap({ sessions.renewals[$0] }) ?? .max < life?.end ?? expiry
             else { continue }
             let isOld: Bool = other.isCopy || [node, other].contains { excuses.isRewound($0.nodeID) }
             let excuse: Excuse? =
@@ -130,5 +157,5 @@ extension World {
 
 extension UserRecord {
     /// The stamp of the write that has set the record's end.
-    fileprivate var renewalStamp: Stamp? { fields.shown(Self.expiryName)?.stamp }
+    var renewalStamp: Stamp? { fields.shown(Self.expiryName)?.stamp }
 }

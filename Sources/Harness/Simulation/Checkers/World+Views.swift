@@ -84,7 +84,7 @@ extension World {
     }
 
     private func lag(of other: SimulatedNode, at process: SimulatedProcess) -> Duration? {
-        let statuses = process.withCore { $0.replication.peerStatus(wallMilliseconds: 0, at: now) }
+        let statuses = process.withCore { $0.replication.peerStatus(at: now) }
         return statuses.first { $0.nodeID == other.nodeID }?.lag
     }
 

@@ -61,6 +61,8 @@ final class MemoryDatabase: NodeDatabase {
 
     func rescued(_ key: RowKey) -> UserRecord? { replica.rescued[key] }
 
+    var stampBound: HybridTime { replica.clock.bound }
+
     var rescuedCount: Int { replica.rescued.count }
 
     func submit(_ work: DatabaseWork) -> DatabaseResult? {
@@ -72,8 +74,11 @@ final class MemoryDatabase: NodeDatabase {
             }
             locals.append(work)
             localCount += 1
+        // Like the members, the time is saved at once. The real store takes a commit for it.
+        case .collect(.keep(let time), _) where !faults.isFull:
+            _ = replica.collect(.keep(time), at: WallReading(milliseconds: time.confirmed))
         case .save(let members): self.members = members
-        case .merge, .walkMerge, .adopt, .collect, .sweep, .endBulkLoad: merges.append((work, localCount))
+        case .merge, .walkMerge, .adopt, .collect, .sweep, .shift, .endBulkLoad: merges.append((work, localCount))
         }
         return nil
     }
@@ -102,7 +107,7 @@ final class MemoryDatabase: NodeDatabase {
     private static func isGivenUpWhenBegun(_ work: DatabaseWork) -> Bool {
         switch work {
         case .write, .merge, .walkMerge: true
-        case .collect, .save, .adopt, .sweep, .endBulkLoad: false
+        case .collect, .save, .adopt, .sweep, .shift, .endBulkLoad: false
         }
     }
 
@@ -166,6 +171,7 @@ final class MemoryDatabase: NodeDatabase {
         case .collect(let request, _): return .collected(replica.collect(request, at: wall))
         case .save: return .saved
         case .sweep(let time): return .swept(replica.sweep(upTo: time, at: wall))
+        case .shift(let shift): return .shifted(replica.shiftExpiries(shift, at: wall))
         case .adopt(let cluster, _):
             replica.adopt(cluster)
             return .adopted

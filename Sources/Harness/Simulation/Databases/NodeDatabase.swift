@@ -61,6 +61,8 @@ protocol NodeDatabase: Replica, AnyObject {
     var historyMilliseconds: Int64 { get set }
     /// See `Moment.nextExpiry`.
     var nextExpiry: Int64? { get }
+    /// The durable bound of the stamps, as the start has found it.
+    var stampBound: HybridTime { get }
     /// See `Store.isBulkLoading`.
     var isBulkLoading: Bool { get }
     /// The faults of the disk under the database.
@@ -129,6 +131,7 @@ enum DatabaseWork {
     case collect(GCRequest, for: ExchangeID?)
     case save([KnownMember])
     case sweep(upTo: Int64)
+    case shift(ExpiryShift)
     /// Another identity, which a walk or the process itself has asked for.
     case adopt(ClusterIdentity, for: ExchangeID?)
 }
@@ -146,6 +149,8 @@ struct DatabaseResult {
         case indexed
         /// The expired records that have become tombstones.
         case swept([UserRecord])
+        /// The records whose expiries have moved.
+        case shifted([EncodedRow])
         case adopted
         case failed(StoreError)
     }

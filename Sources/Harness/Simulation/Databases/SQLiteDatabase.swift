@@ -64,6 +64,8 @@ final class SQLiteDatabase: NodeDatabase {
         set { disk.faults = newValue }
     }
 
+    var stampBound: HybridTime { store?.stampBound ?? .zero }
+
     // MARK: Processes
 
     func open(_ wall: WallReading, shareWriter: UInt64, forgetsBound: Bool) throws(StoreError) -> UInt64 {
@@ -357,6 +359,12 @@ final class SQLiteDatabase: NodeDatabase {
                 case .success: note(request, .swept(attempts.compactMap { $0.before?.record }))
                 case .failure(let error): note(request, .failed(error), attempts.filter { $0.before != nil })
                 }
+            }
+        case .shift(let shift):
+            store.shiftExpiries(shift) { [unowned self] result, attempts in
+                let rows: [EncodedRow] = attempts.compactMap(\.after)
+                for row in rows { contents.noteChange(of: row.key.text) }
+                note(request, result) { _ in .shifted(rows) }
             }
         case .save(let members):
             store.saveKnownMembers(members) { [unowned self] result in note(request, result) { _ in .saved } }

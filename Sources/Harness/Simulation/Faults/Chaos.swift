@@ -107,6 +107,7 @@ struct Chaos {
             Fault(name: "key rotation", perMinute: faults.keyRotations, strike: rotateKeys),
             Fault(name: "burst", perMinute: faults.bursts, strike: burst),
             Fault(name: "overload", perMinute: faults.overloads, strike: overload),
+            Fault(name: "boot with wrong clocks", perMinute: faults.clockBoots, strike: bootWithWrongClocks),
         ]
     }
 

@@ -3,7 +3,7 @@ extension Faults {
     /// Sets of faults, by their names on the command line.
     package static let presets: [String: Faults] = [
         "none": Faults(), "loss": loss, "cuts": cuts, "crashes": crashes,
-        "pauses": pauses, "distant": distant, "clocks": clocks, "donors": donors, "bridges": bridges,
+        "pauses": pauses, "distant": distant, "clocks": clocks, "tills": tills, "donors": donors, "bridges": bridges,
         "disks": disks, "names": names, "farewells": farewells, "moves": moves, "guests": guests,
         "hangs": hangs, "versions": versions, "procedures": procedures, "outside": outside, "records": records,
         "sessions": sessions, "loads": loads, "chaos": chaos,
@@ -66,6 +66,22 @@ extension Faults {
         $0.crashes = 10
         $0.drift = 200
         $0.clockSpread = .milliseconds(500)
+    }
+
+    /// Clocks fail together, as those of machines without a battery do, under records that expire.
+    private static let tills: Faults = Faults {
+        $0.clockBoots = 3
+        $0.sessions = 400
+        $0.records = 0.3
+        $0.sets = 0.5
+        $0.quickGC = 0.5
+        $0.anyClock = 0.2
+        $0.crashes = 1
+        $0.leaves = 1
+        $0.splits = 1
+        $0.loss = 0.02
+        $0.drift = 100
+        $0.clockSpread = .milliseconds(200)
     }
 
     private static let hangs = Faults {

@@ -64,6 +64,9 @@ package struct Faults: Hashable, Sendable {
 
     /// A wall clock jumps by up to a day in either direction, and is set right after a while.
     package var clockJumps = 0.0
+    /// The machines whose clocks may be wrong lose power together. They boot in 1970, at their last shutdown, or one of them
+    /// a year ahead. Each clock steps to the true time when its link returns.
+    package var clockBoots = 0.0
     /// Probability for each clock that may be wrong that it is wrong for good, by up to a day.
     package var wrongClocks = 0.0
     /// Probability for each run that any clock may be wrong. Otherwise fewer than half may be.
@@ -162,7 +165,7 @@ package struct Faults: Hashable, Sendable {
     package init() {}
 
     /// Whether a wall clock may be far from the true time.
-    var touchClocks: Bool { clockJumps > 0 || clockFreezes > 0 || wrongClocks > 0 }
+    var touchClocks: Bool { clockJumps > 0 || clockFreezes > 0 || wrongClocks > 0 || clockBoots > 0 }
 
     /// Whether packets are lost, late, damaged or doubled, and nothing else goes wrong. Bursts of writes are allowed.
     var onlyTouchPackets: Bool {
@@ -198,7 +201,7 @@ package struct Faults: Hashable, Sendable {
         "power-losses": \.powerLosses, "join-storms": \.joinStorms, "leaves": \.leaves, "departures": \.departures,
         "pauses": \.pauses, "half-open-links": \.halfOpenLinks,
         "donor-deaths": \.donorDeaths, "clock-jumps": \.clockJumps, "clock-freezes": \.clockFreezes,
-        "wrong-clocks": \.wrongClocks, "any-clock": \.anyClock,
+        "clock-boots": \.clockBoots, "wrong-clocks": \.wrongClocks, "any-clock": \.anyClock,
         "bad-disks": \.badDisks, "bit-flips": \.bitFlips, "text-flips": \.textFlips, "slow-disks": \.slowDisks,
         "full-disks": \.fullDisks, "hanging-disks": \.hangingDisks, "outside-writes": \.outsideWrites,
         "copied-databases": \.copiedDatabases,

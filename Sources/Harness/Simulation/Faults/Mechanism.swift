@@ -16,7 +16,7 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case arrivalStamps
     /// Work that waits for a hanging commit fails after seconds.
     case diskWatch
-    /// The wall time of a node is held to what the other clocks show.
+    /// A node judges its machine's clock by its file and its peers, and a sweep goes by every replica's time.
     case clockHold
     /// A leaving node makes sure that the others have all its data.
     case handOver
@@ -154,8 +154,8 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case sweep
     /// A sweep waits for a comparison with every replica.
     case sweepProof
-    /// A sweep goes by the time that most clocks agree on.
-    case sweepClock
+    /// The expiries that a node has set by a slow time move when that time steps forward.
+    case expiryShift
     /// A comparison counts after its peer has gone and after a restart, and any node that has met all others sweeps.
     case comparedUntil
     /// A node that may not know all replicas confirms no majority, and evicts nobody. Its peers tell it of new ones.

@@ -29,7 +29,7 @@ extension World {
     /// nodes that keep todos are evicted by force, and rescue them. If none keeps any, the nodes that refuse some are.
     private func decideDispute() {
         let disputes: [(node: SimulatedNode, peer: SimulatedNode, keeps: Bool)] = present.flatMap { node in
-            (node.process?.core.replication.peerStatus(wallMilliseconds: 0, at: now) ?? []).compactMap { status in
+            (node.process?.core.replication.peerStatus(at: now) ?? []).compactMap { status in
                 guard status.obstacle == .disputedFloor else { return nil }
                 return present.first { $0.nodeID == status.nodeID }.map { (node, $0, status.keepsTodos) }
             }

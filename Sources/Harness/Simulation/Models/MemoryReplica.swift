@@ -95,7 +95,7 @@ package struct MemoryReplica: Replica, Sendable {
         guard visible(key) == nil else { return nil }
         let earlier = max(rows[key]?.row.latestStamp.time ?? .zero, fence.timeBeforeCreate(by: nodeID, at: wall))
         let stamp = Stamp(time: clock.next(wall, after: earlier), origin: nodeID)
-        var row = Row.created(key: key, text: text, atMilliseconds: wall.shownMilliseconds, stamp: stamp)
+        var row = Row.created(key: key, text: text, atMilliseconds: wall.milliseconds, stamp: stamp)
         if let old = rows[key]?.row { row = old.merged(with: row) }
         return put(EncodedRow(row))
     }
@@ -177,6 +177,16 @@ package struct MemoryReplica: Replica, Sendable {
             writtenByMerges.append(put(EncodedRow(new)).withDelta(from: old))
         }
         return expired
+    }
+
+    /// See `Store.shiftExpiries`. Gives the moved records.
+    mutating func shiftExpiries(_ shift: ExpiryShift, at wall: WallReading) -> [EncodedRow] {
+        let moved: [UserRecord] = expiries.keys.sorted().compactMap { key in
+            self[key]?.record.flatMap { shift.applied(to: $0, by: nodeID, terms, at: wall) }
+        }
+        let rows: [EncodedRow] = moved.map { put(EncodedRow($0)) }
+        writtenByMerges += rows
+        return rows
     }
 
     /// Takes over the identity of another cluster where this one gives way to it. With another key all rows are hashed
@@ -270,7 +280,7 @@ private final class Planner: RecordWriter {
     }
 
     func creation(after earlier: HybridTime?, atMilliseconds: Int64?) throws(StoreError) -> (Int64, Stamp) {
-        (atMilliseconds ?? wallReading.shownMilliseconds, try stamp(after: max(earlier ?? .zero, timeBeforeCreate)))
+        (atMilliseconds ?? wallReading.milliseconds, try stamp(after: max(earlier ?? .zero, timeBeforeCreate)))
     }
 
     func tooLarge(bytes: Int, limit: Int) -> StoreError { .tooLarge(bytes: bytes, limit: limit) }

@@ -11,6 +11,12 @@ struct NodeClock: Sendable {
     var drift = 0
     /// The time that it shows while it stands still.
     private(set) var frozenAt: Int64?
+    /// What it shows when the machine next boots; `nil`: it runs on.
+    var bootMilliseconds: Int64?
+
+    mutating func boot(at now: EngineInstant) {
+        if let shown = bootMilliseconds.take() { offsetMilliseconds += shown - milliseconds(at: now) }
+    }
 
     func milliseconds(at now: EngineInstant) -> Int64 {
         if let frozenAt { return frozenAt }

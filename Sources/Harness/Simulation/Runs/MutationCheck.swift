@@ -78,6 +78,7 @@ package struct MutationCheck: Sendable {
         Scene(.arrivalStamps, "hangs", .udp, nodes: 3),
         Scene(.diskWatch, "hangs", .udp, nodes: 3, seconds: 90, writes: 5),
         Scene(.clockHold, "clocks", .udp, seconds: 120),
+        Scene(.expiryShift, "tills", .udp, seconds: 90),
         Scene(.handOver, "farewells", .udp, nodes: 3, seconds: 60, writes: 300),
         Scene(.refutation, "pauses", .udp, seconds: 90),
         Scene(.suspicion, "pauses", .udp, seconds: 60),

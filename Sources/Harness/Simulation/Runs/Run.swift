@@ -75,6 +75,7 @@ package struct Run {
             world.run(until: min(end, world.now + .seconds(1)))
             world.checkBounds()
             world.checkStarts()
+            for node in world.present { world.checkTime(of: node) }
             world.checkVersions()
             world.checkViews()
         }
@@ -82,6 +83,7 @@ package struct Run {
         world.checkTombstones()
         world.checkViews()
         world.checkData()
+        world.checkLives()
         world.checkFiles()
         world.checkSpread()
         world.checkRotation()

@@ -51,6 +51,8 @@ final class SimulatedNode {
     /// What clients have seen of the current database.
     var view = NodeView()
     var clock = NodeClock()
+    /// The database with which this machine has last had the true time beside right clocks.
+    var rightFile: (any NodeDatabase)?
     var disk = SimulatedDisk()
     var keys = SimulatedKeys()
     /// The result of its last hand-over.

@@ -10,17 +10,20 @@ extension World {
     func moment(_ node: SimulatedNode) -> Moment {
         let (gc, tombstoneCount) = node.replica.gc
         return Moment(
-            time: now, wallMilliseconds: node.clock.milliseconds(at: now), summary: node.replica.summary,
+            time: now, clockMilliseconds: node.clock.milliseconds(at: now), summary: node.replica.summary,
             cluster: node.replica.cluster, gc: gc, tombstoneCount: tombstoneCount,
             rescuedCount: node.rescuedCount, damageCount: node.replica.damageCount,
             recordVersion: options.without.contains(.recordVersion) ? 0 : node.replica.recordVersion,
             nextExpiry: node.replica.nextExpiry)
     }
 
-    /// The wall time that a node stamps with: that of its own clock, within the hold that its core has asked for.
+    /// The node's time: that of its machine's clock, as its core has judged it.
     func reading(_ node: SimulatedNode) -> WallReading {
-        let hold = options.without.contains(.clockHold) ? .none : node.process?.clockHold ?? .none
-        return hold.reading(node.clock.milliseconds(at: now), at: now)
+        let clock: Int64 = node.clock.milliseconds(at: now)
+        guard let hold = node.process?.clockHold, !options.without.contains(.clockHold) else {
+            return WallReading(milliseconds: clock)
+        }
+        return hold.reading(clock, at: now)
     }
 
     /// Hands one input to the core of a node. The input waits while the effects of an earlier one are carried out. All
@@ -111,6 +114,9 @@ extension World {
         case .abandon(let id): abandon(id, on: index)
         case .farewellSaid: perform(in: NodeCore.farewell, whileRunning: index) { $0.end(index, .closed) }
         case .holdClock(let hold): node.process?.clockHold = hold
+        case .shiftExpiries where options.without.contains(.expiryShift):
+            feed(.expiriesShifted(isDone: true), to: index)
+        case .shiftExpiries(let shift): commit(.shift(shift), on: index)
         case .merge(let token, let rows): commit(.merge(token, rows, from: trusted(.unknown, by: node)), on: index)
         case .rebuild(let request): rebuild(request, on: index)
         case .collect(let request):

@@ -156,11 +156,12 @@ extension World {
         case (.write(let write), .written(let encoded, let before)):
             let wall = reading(node)
             check(encoded.todo, after: before, isInBatch: !write.batch.isEmpty, on: node, wall)
-            check(wall, of: node)
+            checkTime(of: node)
             checkUnnamedFields(of: write, before, encoded.todo, on: node)
             ledger.noteTime(encoded.todo.latestStamp.time.milliseconds)
             spread?.committed(encoded.key.text, at: now)
-            noteRenewal(encoded)
+            noteRenewal(encoded, for: write.timeToLive, on: node)
+        case (.shift, .shifted(let rows)): for row in rows { noteLife(ofShifted: row) }
         case (.sweep, .swept(let records)): for record in records { checkSweep(of: record, on: node) }
         case (.merge(_, let rows, _), .merged(let outcome)), (.walkMerge(_, let rows, _, _), .merged(let outcome)):
             for (row, isNews) in zip(rows, outcome.isNews) where isNews { spread?.merged(row.todo.key, at: now) }
@@ -217,6 +218,8 @@ extension World {
         case (.endBulkLoad, let outcome):
             if case .failed = outcome { nodes[index].process?.hasFailedIndexing = true }
             feed(.bulkLoadEnded, to: index)
+        case (.shift, .shifted): feed(.expiriesShifted(isDone: true), to: index)
+        case (.shift, _): feed(.expiriesShifted(isDone: false), to: index)
         case (.write, _), (.save, _), (.sweep, _), (.adopt(_, for: nil), _): break
         }
     }
@@ -225,6 +228,7 @@ extension World {
     /// no answer.
     func note(_ result: DatabaseResult, isAcknowledged: Bool, on node: SimulatedNode) {
         guard options.hasCheckers else { return }
+        if case .shifted(let rows) = result.outcome { return noteShift(of: rows) }
         if case .sweep = result.work { return noteSweep(result, on: node) }
         guard case .write(let write) = result.work else { return }
         tallies.note(write, result, isAcknowledged: isAcknowledged)

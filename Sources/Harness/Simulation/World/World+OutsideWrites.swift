@@ -25,7 +25,7 @@ extension World {
         guard !database.hasOutsideWrite(to: row.key) else { return }
         writeCount += 1
         let (key, text) = (row.key.string, "outside \(writeCount)")
-        let (created, target) = (Timestamp.format(reading(node).shownMilliseconds), "extern_id = '\(key)'")
+        let (created, target) = (Timestamp.format(reading(node).milliseconds), "extern_id = '\(key)'")
         let replace = "REPLACE INTO todos (id, extern_id, todo, created_at)"
         let record = Things.key(row.key)
         let column = database.declaration.made.textColumn

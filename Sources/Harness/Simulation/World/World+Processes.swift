@@ -12,6 +12,7 @@ extension World {
     /// Starts a process on the node's database. Does nothing where one runs already or the node is gone for good.
     package func start(_ index: Int) {
         let node = nodes[index]
+        if node.process == nil { node.clock.boot(at: now) }
         guard node.process == nil, !node.isGone, let number = openDatabase(of: node),
             let start = makeProcess(node, number)
         else { return }
@@ -130,13 +131,18 @@ extension World {
         if hasShortRetention { replication.memberRetention = .seconds(2) }
         if options.without.contains(.roster) { replication.memberRetention = .zero }
         if options.without.contains(.heads) { replication.maxHeads = 0 }
+        let timekeeper = Timekeeper(
+            options.without.contains(.clockHold) ? SavedTime() : node.replica.gc.state.time,
+            stamps: node.replica.stampBound, clockMilliseconds: node.clock.milliseconds(at: now), at: now)
         let core = NodeCore(
             local, start: start,
             membership: node.profile.map { MembershipConfiguration($0) } ?? membershipConfiguration,
             replication: replication,
-            keys: loadKeys(of: node),
+            keys: loadKeys(of: node), timekeeper: timekeeper,
             seed: (generator.next(), generator.next()), at: now)
-        return SimulatedProcess(core: core, transport: model, startedAt: now)
+        let process = SimulatedProcess(core: core, transport: model, startedAt: now)
+        process.clockHold = timekeeper.hold
+        return process
     }
 
     /// The settings for membership, adapted to short memories and to mechanisms that are off.
@@ -171,6 +177,7 @@ extension World {
         stats.crashes += 1
         trace.note(2, UInt64(index), now.nanoseconds)
         say("\(node.name) dies: \(end)")
+        noteEndOfTime(on: node)
         node.process = nil
         node.epoch += 1
         node.disk.isCommitting = false

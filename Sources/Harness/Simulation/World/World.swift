@@ -112,7 +112,7 @@ package final class World {
     var dismissed: Set<NodeID> = []
     /// All faults have ended.
     var isMended = false
-    /// Nodes whose wall clocks may be wrong: fewer than half, unless `Faults.anyClock` allows more.
+    /// Nodes whose wall clocks may be wrong: see `chooseAstray`.
     private(set) var astray: Set<Int> = []
     /// Number of writes that clients have tried.
     var writeCount = 0
@@ -176,12 +176,13 @@ package final class World {
         }
     }
 
-    /// Chooses the clocks that may be wrong. Fewer than half of them, so that the others can show which; in some runs
+    /// Chooses the clocks that may be wrong. They are fewer than half, or all but one if they boot together; in some runs
     /// any.
     private func chooseAstray() {
         guard options.faults.touchClocks else { return }
         let all = Array(nodes.indices).shuffled(using: &generator)
-        astray = Set(chance(options.faults.anyClock) ? all[...] : all.prefix((all.count - 1) / 2))
+        let mostCount: Int = options.faults.clockBoots > 0 ? all.count - 1 : (all.count - 1) / 2
+        astray = Set(chance(options.faults.anyClock) ? all[...] : all.prefix(mostCount))
         for index in all where astray.contains(index) && chance(options.faults.wrongClocks) {
             nodes[index].clock.offsetMilliseconds = Int64.random(in: -Self.day...Self.day, using: &generator)
         }
