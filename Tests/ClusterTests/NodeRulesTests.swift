@@ -158,7 +158,7 @@ struct NodeRulesTests {
         node.feed(.leave)
         #expect(node.effects.contains { if case .farewellSaid = $0 { true } else { false } })
         #expect(node.effects.events.contains(.replication(.handedOver(knowsAnother ? .unsure : .alone))))
-        #expect(node.feed(.leave).isEmpty)
+        #expect(node.feed(.leave).allSatisfy { if case .collect(.keep) = $0 { true } else { false } })
     }
 
     @Test("A leaving node asks its peer, and goes after a while if the peer does not answer")

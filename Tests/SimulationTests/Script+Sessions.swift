@@ -77,10 +77,14 @@ extension Script {
             world.require("equal replicas") { $0.isWhole && $0.areEqual }
             return world.holds(seconds: 10) { $0.haveAll("things/lease") }
         },
-        Script(.clockHold, nodes: 3, "a clock that jumps ahead deletes nothing") { world in
+        Script(.clockHold, nodes: 3, "a clock that jumps ahead hides and deletes nothing") { world in
             world.leaseRecord(milliseconds: 600_000)
             world.nodes.min { $0.nodeID < $1.nodeID }?.clock.offsetMilliseconds += World.day
-            return world.holds(seconds: 20) { $0.haveAll("things/lease") }
+            return world.holds(seconds: 20) { world in
+                world.nodes.allSatisfy {
+                    $0.replica.rows["things/lease"]?.record?.isAlive(at: world.reading($0).milliseconds) == true
+                }
+            }
         },
         Script(.clockHold, nodes: 3, "two tills in 1970 cost the office's record nothing") { world in
             world.found(0..<3)
