@@ -12,11 +12,12 @@ extension ReplicationEngine {
 
     /// Whether this node stays closed, however long that takes. It would tell clients that the records which it lacks do
     /// not exist. The operator ends the wait by evicting the replicas that may have them.
-    var awaitsRestOfLoad: Bool {
+    func awaitsRestOfLoad(_ own: TreeSummary) -> Bool {
         guard readiness.isHalfLoaded, uses(.wholeLoad) else { return false }
         let missesSeeds: Bool = surroundings.seeds != .met && !gc.state.roster.hasFormerReplicas
         return missesSeeds || !ledger.absent.isEmpty || surroundings.isAsking
             || readiness.sync?.hasDonor(table) ?? !table.isEmpty
+            || peers.map { table.state($0.nodeID).report }.contains { $0.isBlank && $0.summary?.count ?? 0 > own.count }
     }
 
     /// Whether a whole walk with this donor has brought the rest. An unsynced donor that misses a node may have opened

@@ -23,7 +23,7 @@ extension ReplicationEngine {
 
     /// Opens without a first sync, since no other node is there. Only the first call of this or `beginFirstSync` counts.
     package mutating func open(summary: TreeSummary, at now: EngineInstant) -> [Effect] {
-        if awaitsRestOfLoad { return beginFirstSync(summary: summary, at: now) }
+        if awaitsRestOfLoad(summary) { return beginFirstSync(summary: summary, at: now) }
         return readiness.phase == .joining ? becomeReady(summary, at: now) : []
     }
 
@@ -37,7 +37,7 @@ extension ReplicationEngine {
     /// Why the node has not opened yet.
     package func startClosure(_ summary: TreeSummary) -> Closure {
         if readiness.sync?.isIdle(table, configuration) == false || readiness.phase == .indexing { return .syncing }
-        return mismatch(summary) ?? (awaitsRestOfLoad ? .halfLoaded : .awaitingSeeds)
+        return mismatch(summary) ?? (awaitsRestOfLoad(summary) ? .halfLoaded : .awaitingSeeds)
     }
 
     /// The walk has merged or skipped rows, so it makes progress.
@@ -101,7 +101,7 @@ extension ReplicationEngine {
     /// does one in a bulk load.
     private func endOfWait(_ summary: TreeSummary, at now: EngineInstant) -> EngineInstant {
         // This wait has no end. Each heartbeat of this node moves it on.
-        if mismatch(summary) != nil || awaitsRestOfLoad { return now + configuration.heartbeatInterval * 2 }
+        if mismatch(summary) != nil || awaitsRestOfLoad(summary) { return now + configuration.heartbeatInterval * 2 }
         let end = surroundings.isAsking ? table.since.map { $0 + configuration.hearsayWait } ?? .zero : .zero
         // In a large cluster the last heartbeat of a peer may be old.
         guard isEmpty(summary) || readiness.isBulkLoading,

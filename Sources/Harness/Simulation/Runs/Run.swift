@@ -177,12 +177,13 @@ struct Workload {
 }
 
 extension World {
-    /// Ends all faults: the network is whole, disks work, and all nodes run. Clocks stay as they are.
+    /// Ends all faults: the network is whole, disks work, and all nodes run. Only clocks that boot wrong are set.
     func mend() {
         isMended = true
         network.mendAll(at: now)
         cancelActions()
         for node in present {
+            if options.faults.clockBoots > 0 { (node.clock.bootMilliseconds, node.clock.offsetMilliseconds) = (nil, 0) }
             node.fillDisk(false)
             node.setFaults { ($0.failedReads, $0.failedWrites, $0.failedSyncs) = (0, 0, 0) }
             node.disk.slowUntil = .zero
