@@ -11,21 +11,27 @@ extension Cluster {
         var numbers = NumberSet()
         /// Seconds from the start to the last new message.
         var lastArrival = 0.0
+        /// One more than the highest number.
+        var reach: Int = 0
     }
 
     /// `run` marks the messages of this flow, to tell them from those of earlier flows in the same cluster; not 0.
+    ///
+    /// A flow to another host goes on after a loss. Waiting for `patience` would measure that wait, and not the link.
     func flow(_ request: FlowRequest, run: UInt32, patience: Duration = .milliseconds(100)) async throws -> FlowResult {
         let targets = request.mode == .unicast ? Array(receivers.prefix(1)) : receivers
         let window = FlowWindow(size: request.window, receivers: targets.count, patience: patience)
+        let detectsLosses: Bool = isRemote
         let before = ResourceUse.now
         let watch = Stopwatch()
         let counting = targets.enumerated().map { index, target in
-            Task { await Self.count(target, index, run, window, watch) }
+            Task { await Self.count(target, index, run, window, watch, detectsLosses: detectsLosses) }
         }
         let ticker = Task {
             while !Task.isCancelled {
                 try await Task.sleep(for: .milliseconds(50))
                 window.forgiveLosses()
+                if detectsLosses { window.probe() }
             }
         }
         defer {
@@ -44,8 +50,10 @@ extension Cluster {
             task.cancel()
             receipts.append(await task.value)
         }
+        // A throttled link may pass a first burst and then nothing, so the last arrival can be early.
+        let lastArrival: Double = receipts.map(\.lastArrival).max() ?? 0
         return FlowResult(
-            seconds: receipts.map(\.lastArrival).max() ?? 0, handed: handed,
+            seconds: max(lastArrival, request.seconds), handed: handed,
             gotByAll: NumberSet.commonCount(receipts.map(\.numbers)),
             total: receipts.reduce(0) { $0 + $1.numbers.count }, use: use)
     }
@@ -80,17 +88,21 @@ extension Cluster {
     }
 
     private static func count(
-        _ receiver: any Transport, _ index: Int, _ run: UInt32, _ window: FlowWindow, _ watch: Stopwatch
+        _ receiver: any Transport, _ index: Int, _ run: UInt32, _ window: FlowWindow, _ watch: Stopwatch,
+        detectsLosses: Bool
     ) async -> Receipt {
         var receipt = Receipt()
         while let batch = await receiver.arrivals(on: channel).next() {
             let before = receipt.numbers.count
             for arrival in batch {
-                if let number = Message.number(arrival.message, run: run) { receipt.numbers.insert(number) }
+                guard let number = Message.number(arrival.message, run: run) else { continue }
+                receipt.numbers.insert(number)
+                receipt.reach = max(receipt.reach, number + 1)
             }
             guard receipt.numbers.count > before else { continue }
             receipt.lastArrival = watch.seconds
-            window.note(receiver: index, count: receipt.numbers.count)
+            let lost: Int? = detectsLosses ? receipt.reach - receipt.numbers.count : nil
+            window.note(receiver: index, count: receipt.numbers.count, lost: lost)
         }
         return receipt
     }

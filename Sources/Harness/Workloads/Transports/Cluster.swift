@@ -10,6 +10,8 @@ final class Cluster: Sendable {
     let receivers: [any Transport]
     /// Where the unicasts of a flow go.
     let target: PeerAddress
+    /// Whether `target` is on another host. The link to it may lose messages at any rate.
+    let isRemote: Bool
     private let runs: [Task<Void, any Error>]
 
     private static let settleLimit: Duration = .seconds(10)
@@ -37,6 +39,7 @@ final class Cluster: Sendable {
         sender = transport
         receivers = [transport]
         target = peer
+        isRemote = true
         runs = []
     }
 
@@ -45,6 +48,7 @@ final class Cluster: Sendable {
         sender = endpoints[0]
         receivers = Array(endpoints.dropFirst())
         target = endpoints[1].boundAddress
+        isRemote = false
         sender.setPeers(receivers.map { Peer(address: $0.boundAddress) })
         for receiver in receivers { receiver.setPeers([Peer(address: sender.boundAddress)]) }
         runs = endpoints.map { endpoint in Task { try await endpoint.run() } }

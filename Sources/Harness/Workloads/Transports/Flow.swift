@@ -28,7 +28,7 @@ package struct FlowRequest: Sendable {
 
 /// What became of the messages.
 package struct FlowResult: Sendable {
-    /// From the first sent message to the last arrival.
+    /// From the first sent message to the last arrival, and at least the requested time.
     var seconds: Double
     /// Number of sent messages, each meant for all receivers.
     var handed: Int

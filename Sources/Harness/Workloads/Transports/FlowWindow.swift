@@ -4,6 +4,9 @@ internal import class Foundation.NSLock
 ///
 /// `@unchecked Sendable`: the state is touched under `lock` only.
 final class FlowWindow: @unchecked Sendable {
+    /// After this time without an arrival, `probe` lets one more message go.
+    static let probeSilence: Duration = .milliseconds(25)
+
     /// After this time without an arrival, the messages on their way count as lost.
     let patience: Duration
 
@@ -22,10 +25,12 @@ final class FlowWindow: @unchecked Sendable {
         counts = [Int](repeating: 0, count: receivers)
     }
 
-    /// A receiver has received `count` messages in total.
-    func note(receiver: Int, count: Int) {
+    /// A receiver has received `count` messages in total. `lost`: how many of the messages up to its newest one it
+    /// lacks. Give that only for a single receiver whose messages arrive in order.
+    func note(receiver: Int, count: Int, lost: Int?) {
         update {
             counts[receiver] = count
+            if let lost { forgiven = lost }
             lastProgress = .now
         }
     }
@@ -40,6 +45,17 @@ final class FlowWindow: @unchecked Sendable {
     /// Must be called regularly: lets the sender continue after messages were lost.
     func forgiveLosses() {
         update { if sender != nil, .now - lastProgress > patience { forgiven += onTheWay } }
+    }
+
+    /// Lets a stalled sender send one message, whose arrival shows that the earlier ones are lost. TCP's tail loss probe
+    /// does the same (RFC 8985). Probes at most double the messages on their way.
+    func probe() {
+        let ready: CheckedContinuation<Int, Never>? = lock.withLock {
+            let isStalled: Bool = ContinuousClock.now - lastProgress > Self.probeSilence
+            guard isStalled, onTheWay < 2 * size else { return nil }
+            return sender.take()
+        }
+        ready?.resume(returning: 1)
     }
 
     /// Whether every message has arrived at every receiver.
