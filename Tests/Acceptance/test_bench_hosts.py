@@ -189,16 +189,29 @@ def test_a_faulty_link_gets_its_cause_and_advice(link: str) -> None:
 
 @pytest.mark.measured
 @pytest.mark.isolated("net")
-def test_delay_and_loss_are_measured_and_keep_the_default() -> None:
-    make_link("numgen random mod 100 < 2 drop")
+@pytest.mark.parametrize(("milliseconds", "percent"), [(40, 2), (20, 7)])
+def test_delay_and_loss_are_measured_and_keep_the_default(milliseconds: int, percent: int) -> None:
+    """Both figures are for each direction."""
+    make_link(f"numgen random mod 100 < {percent} drop")
     for port in PORTS:
         run("ip", "link", "set", port, "nomaster")
-    with started(sys.executable, str(ROOT / "Tests/ProcessTests/delay.py"), "40", *PORTS, "switch") as switch:
+    delay = [sys.executable, str(ROOT / "Tests/ProcessTests/delay.py"), str(milliseconds)]
+    with started(*delay, *PORTS, "switch") as switch:
         line_with("carrying", switch)
         answer = measure()
     assert answer["advice"][0].startswith("Take udp, the default")
-    assert 80 <= figures(answer, "linkTripP50")[0] < 100
-    assert 0 < figures(answer, "loss")[0] < 10
+    assert 0 <= figures(answer, "linkTripP50")[0] - 2 * milliseconds < 20
+    assert 0 < figures(answer, "loss")[0] < 5 * percent
+
+
+@pytest.mark.measured
+@pytest.mark.isolated("net")
+def test_the_rate_of_throttled_udp_is_near_its_limit() -> None:
+    """A packet holds up to five messages."""
+    make_link("meta l4proto udp limit rate over 100/second burst 5 packets drop", ["listener"])
+    answer = measure()
+    assert 200 < figures(answer, "throughput")[0] < 700
+    assert answer["advice"][0].startswith("Take zmq")
 
 
 @pytest.mark.measured

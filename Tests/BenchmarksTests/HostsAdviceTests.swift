@@ -22,6 +22,13 @@ struct HostsAdviceTests {
         #expect(Self.choice(Self.link(loss: 20), Self.link(trip: 200)).hasPrefix("Take a"))
     }
 
+    @Test("The default stays where the other transport has the same losses, and repairs them slowly")
+    func hiddenLosses() {
+        var repairing: HostsFindings = Self.link()
+        repairing.roundTripMilliseconds = [[20, 20, 20, 20, 20, 20, 20, 60, 250, 250]]
+        #expect(Self.choice(Self.link(loss: 13.5), repairing).hasPrefix("Take a"))
+    }
+
     @Test("Another transport is advised if the default is blocked, lossy, delayed or throttled")
     func changing() {
         for usual in [HostsFindings(fault: "blocked"), Self.link(loss: 20), Self.link(trip: 40), Self.link(rate: 500)] {

@@ -45,13 +45,16 @@ extension TransportsAnswer {
             let lead = Lead([row.measured[one], row.measured[other]], goal: measure.goal)
             if case .ahead([0], _) = lead { return lead.isLarge } else { return false }
         }
-        let trip: Double = figure(.linkTripP50, one)
-        let otherTrip: Double = figure(.linkTripP50, other)
-        guard trip < otherTrip * Lead.largeFactor + Self.noticeableMilliseconds else { return nil }
-        if figure(.loss, other) - figure(.loss, one) >= Self.noticeableLoss {
+        func keepsUp(_ measure: Measure) -> Bool {
+            figure(measure, one) < figure(measure, other) * Lead.largeFactor + Self.noticeableMilliseconds
+        }
+        guard keepsUp(.linkTripP50) else { return nil }
+        // TCP hides the link's losses in its slowest round trips, and nodes repair a loss sooner than TCP does.
+        if keepsUp(.linkTripP99), figure(.loss, other) - figure(.loss, one) >= Self.noticeableLoss {
             return "\(transports[other]) loses too many messages on this link"
         }
-        if leads(.linkTripP50), otherTrip - trip >= Self.noticeableMilliseconds {
+        let gain: Double = figure(.linkTripP50, other) - figure(.linkTripP50, one)
+        if leads(.linkTripP50), gain >= Self.noticeableMilliseconds {
             return "its round trips are clearly shorter on this link"
         }
         if leads(.throughput), figure(.throughput, other) < min(Self.sufficientRate, figure(.throughput, one) / 2) {
