@@ -3,7 +3,7 @@ import json
 from pathlib import Path
 
 from . import protobuf
-from .cluster import JOINER, NODES, MajorityCluster
+from .cluster import JOINER, MajorityCluster
 from .connection import Connection
 from .grpc import GRPCClient, with_prefix
 from .load import NUMBER, Request
@@ -48,10 +48,12 @@ class Etcd(MajorityCluster):
         self._clients: dict[int, GRPCClient] = {}
         self._peer_urls: dict[int, str] = {}
         self._joiner_id = 0
+        # Of the last batch.
+        self._revision: int = 0
 
     def start(self) -> None:
-        self._peer_urls = {node: f"http://{HOST}:{free_port()}" for node in NODES}
-        for node in NODES:
+        self._peer_urls = {node: f"http://{HOST}:{free_port()}" for node in self.nodes}
+        for node in self.nodes:
             self._start_node(node, "new")
         self.prepare()
 
@@ -62,10 +64,11 @@ class Etcd(MajorityCluster):
     def version(self) -> str:
         return self._call(0, STATUS, b"").string(2).decode()
 
-    def fill(self, catalogue: Catalogue) -> None:
+    def add(self, catalogue: Catalogue) -> None:
         for batch in catalogue.batches(MAX_TXN_OPERATIONS):
             operations = [protobuf.encode({2: _put(_key(key, batch[key]), batch[key])}) for key in batch]
-            self._call(0, TXN, b"".join(protobuf.encode({2: operation}) for operation in operations))
+            answer = self._call(0, TXN, b"".join(protobuf.encode({2: operation}) for operation in operations))
+            self._revision = answer.message(1).integer(3)
 
     def count(self, node: int) -> int | None:
         return self._call(node, RANGE, _range(PREFIX, is_count_only=True)).integer(4)
@@ -112,6 +115,17 @@ class Etcd(MajorityCluster):
         self._discard(JOINER)
         self._change_members(MEMBER_REMOVE, protobuf.encode({1: self._joiner_id}))
 
+    def resume_joiner(self) -> None:
+        self.start_joiner()
+
+    def joiner_connection(self) -> Connection:
+        return self._clients[JOINER].connection
+
+    def joiner_has(self, count: int) -> bool:
+        """A count visits every key, while the header of any answer has the member's revision."""
+        revision = self._call(JOINER, RANGE, _range(LARGE_KEY)).message(1).integer(3)
+        return revision >= self._revision and super().joiner_has(count)
+
     @staticmethod
     def _page_range(category: str) -> bytes:
         return _range(f"{PREFIX}{category}/", limit=PAGE_SIZE)
@@ -131,7 +145,7 @@ class Etcd(MajorityCluster):
         return answers[0]
 
     def _claim_leadership(self) -> bool:
-        statuses = [self._call(node, STATUS, b"") for node in NODES]
+        statuses = [self._call(node, STATUS, b"") for node in self.nodes]
         member_ids = [status.message(1).integer(2) for status in statuses]
         leader_id = statuses[0].integer(4)
         if leader_id in member_ids[1:]:

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import TypeVar
 
-from .cluster import JOINER, NODES, Cluster, MajorityCluster
+from .cluster import JOINER, NODES, Cluster, MajorityCluster, rest
 from .load import LoadClient, Request
 from .machine import loopback_bytes
 from .ours import Ours
@@ -20,8 +20,6 @@ PAGE_CONNECTIONS = 16
 # With fewer categories, a system could repeat an answer that it has just given.
 MIN_CATEGORIES = 2 * PAGE_CONNECTIONS
 WARM_UP_SECONDS = 0.5
-# The servers are at rest when all of them together use less than this share of one core.
-REST_CORES = 0.2
 # The changes of a turn whose bytes are counted.
 COUNTED_CHANGES = 500
 ROWS = ["create", "majority", "change", "visible", "page", "sync", "memory"]
@@ -53,7 +51,7 @@ class Measurements:
         for cluster in self._clusters:
             print(f"loading {self._catalogue.count:,} records into {cluster.name}", file=sys.stderr)
             cluster.fill(self._catalogue)
-            self._drain(cluster, self._catalogue.count)
+            cluster.drain(self._catalogue.count, self._patience_seconds)
         steps = {"sync": self._first_sync, "page": self._pages, "visible": self._visible}
         others = [measure() for name, measure in steps.items() if name in chosen]
         creates = [self._creates(count, is_majority=name == "majority")
@@ -75,24 +73,7 @@ class Measurements:
                 yield round_index, cluster
 
     def _rest(self) -> None:
-        """Waits until no system has work left from an earlier turn."""
-        def cpu_seconds() -> float:
-            return sum(server.cpu_seconds() for cluster in self._clusters for server in cluster.servers.values())
-
-        def is_at_rest() -> bool:
-            before, start = cpu_seconds(), time.monotonic()
-            time.sleep(0.25)
-            return cpu_seconds() - before < REST_CORES * (time.monotonic() - start)
-
-        wait_until("all servers are at rest", is_at_rest, self._patience_seconds, pause_seconds=0)
-
-    def _drain(self, cluster: Cluster, least_count: int) -> None:
-        """Requests that were under way at the end of a turn may add to the count."""
-        def has_drained() -> bool:
-            counts = {cluster.count(node) or 0 for node in NODES}
-            return len(counts) == 1 and counts.pop() >= least_count
-
-        cluster.wait(f"all nodes have {least_count:,} records", has_drained, self._patience_seconds, pause_seconds=0.2)
+        rest(self._clusters, self._patience_seconds)
 
     def _memory(self, name: str) -> Row:
         row = Row(name, "MB")
@@ -117,7 +98,7 @@ class Measurements:
     def _write(self, cluster: Cluster, request: Request, connection_count: int, seconds: float) -> float:
         before = cluster.count(0) or 0
         answer_count = self._client.run([request], connection_count, seconds).answer_count
-        self._drain(cluster, before + answer_count)
+        cluster.drain(before + answer_count, self._patience_seconds)
         return answer_count / seconds
 
     def _changes(self) -> list[Row]:

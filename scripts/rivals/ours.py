@@ -1,8 +1,10 @@
 """Three nodes of auto-cluster-sync, with a declared collection."""
+import base64
+import secrets
 from dataclasses import replace
 from pathlib import Path
 
-from .cluster import JOINER, NODES, MajorityCluster
+from .cluster import JOINER, MajorityCluster
 from .connection import Connection
 from .http1 import HTTPClient
 from .load import NUMBER, Request
@@ -16,7 +18,7 @@ CONFIGURATION = """\
 log_level: error
 node:
   name: {name}
-  transport: {{kind: {transport}, bind_addr: "{host}:{peer_port}"}}
+  transport: {{kind: {transport}, bind_addr: "{peer_host}:{peer_port}"}}
   http: {{host: {host}, port: {port}}}
   database: {{path: node.db, synchronous: full}}
 cluster:
@@ -28,6 +30,20 @@ collections:
 """
 # The index has every column of a record, so a page does not read the table.
 COVERING_CONFIGURATION: str = CONFIGURATION.replace("[category, price]", "[category, price, name, note, created_at]")
+
+
+def new_key() -> str:
+    return base64.b64encode(secrets.token_bytes(32)).decode()
+
+
+def count_of(client: HTTPClient, path: str) -> int | None:
+    answer = client.request("GET", f"{path}?limit=1&count=true").require(200, 503)
+    return int(answer.headers["x-total-count"]) if answer.status == 200 else None
+
+
+def is_synced(client: HTTPClient) -> bool:
+    answer = client.request("GET", "/health/info")
+    return answer.status == 200 and answer.json().get("synced") is True
 
 
 class Ours(MajorityCluster):
@@ -42,24 +58,29 @@ class Ours(MajorityCluster):
         self._clients: dict[int, HTTPClient] = {}
         self._seed_ports: list[int] = []
         self._start_count = 0
+        self._peer_host: str = HOST
+
+    def use_address(self, host: str) -> None:
+        """The nodes will reach each other at this address. Outside 127.0.0.0/8 they need a cluster key."""
+        self._peer_host = host
+        self.configuration = self.configuration.replace("cluster:\n", f'cluster:\n  encrypt_key: "{new_key()}"\n')
 
     def start(self) -> None:
-        self._seed_ports = [free_port() for _ in NODES]
-        for node in NODES:
+        self._seed_ports = [free_port() for _ in self.nodes]
+        for node in self.nodes:
             self._start_node(node, self._seed_ports[node])
-        self.wait("the nodes are synced", lambda: all(self._is_synced(node) for node in NODES))
+        self.wait("the nodes are synced", lambda: all(self._is_synced(node) for node in self.nodes))
 
     def version(self) -> str:
         return output_of([self.program, "--version"]).strip()
 
-    def fill(self, catalogue: Catalogue) -> None:
+    def add(self, catalogue: Catalogue) -> None:
         for batch in catalogue.batches(1000):
             requests = [{"method": "POST", "url": PATH, "body": {"id": key, **batch[key]}} for key in batch]
             self._clients[0].request("POST", "/api/_batch", encode({"requests": requests})).require(200)
 
     def count(self, node: int) -> int | None:
-        answer = self._clients[node].request("GET", f"{PATH}?limit=1&count=true").require(200, 503)
-        return int(answer.headers["x-total-count"]) if answer.status == 200 else None
+        return count_of(self._clients[node], PATH)
 
     def create(self, record_id: str) -> None:
         self._clients[0].request("POST", PATH, encode({"id": record_id, **NEW})).require(201)
@@ -104,16 +125,26 @@ class Ours(MajorityCluster):
         output_of([self.program, "leave", "--url", f"http://{HOST}:{self._ports[JOINER]}"])
         self._discard(JOINER)
 
+    def pause_joiner(self) -> None:
+        self.wait("the new node is synced", lambda: self._is_synced(JOINER))
+        super().pause_joiner()
+
+    def resume_joiner(self) -> None:
+        self._clients[JOINER] = HTTPClient(self._ports[JOINER])
+        self._launch(JOINER, ["-config", "node.yaml"])
+
+    def joiner_connection(self) -> Connection:
+        return self._clients[JOINER].connection
+
     def _start_node(self, node: int, peer_port: int) -> None:
         self._start_count += 1
         self._ports[node] = free_port()
         self._clients[node] = HTTPClient(self._ports[node])
-        seeds = [f"{HOST}:{port}" for port in self._seed_ports]
+        seeds = [f"{self._peer_host}:{port}" for port in self._seed_ports]
         (self._node_directory(node) / "node.yaml").write_text(self.configuration.format(
             name=f"node-{self._start_count}", host=HOST, peer_port=peer_port, port=self._ports[node], seeds=seeds,
-            transport=self._transport))
+            peer_host=self._peer_host, transport=self._transport))
         self._launch(node, ["-config", "node.yaml"])
 
     def _is_synced(self, node: int) -> bool:
-        answer = self._clients[node].request("GET", "/health/info")
-        return answer.status == 200 and answer.json().get("synced") is True
+        return is_synced(self._clients[node])

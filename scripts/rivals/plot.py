@@ -1,7 +1,7 @@
-"""The results as an SVG image: a panel of bars for each row."""
+"""The results as an SVG image: a panel of bars for each row of the main table."""
 from html import escape
 
-from .results import Results, Row, number
+from .results import MAIN_TABLE, Results, Row, number
 
 COLUMN_COUNT = 2
 MARGIN, PANEL_WIDTH, LABEL_WIDTH, BAR_WIDTH = 20, 420, 122, 220
@@ -25,8 +25,9 @@ def svg(results: Results) -> str:
     versions = ", ".join(f"{system.name} {system.version}" for system in results.systems)
     parts = [_text(MARGIN, MARGIN + 10, f"Three nodes each, on one machine: {versions}", "faint")]
     top = MARGIN + HEAD_HEIGHT
-    for start in range(0, len(results.rows), COLUMN_COUNT):
-        rows = results.rows[start:start + COLUMN_COUNT]
+    shown = [row for row in results.rows if row.table == MAIN_TABLE]
+    for start in range(0, len(shown), COLUMN_COUNT):
+        rows = shown[start:start + COLUMN_COUNT]
         for column, row in enumerate(rows):
             parts += _panel(results, row, MARGIN + column * PANEL_WIDTH, top)
         top += TITLE_HEIGHT + BAR_PITCH * max(len(row.samples) for row in rows) + PANEL_GAP

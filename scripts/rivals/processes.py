@@ -97,6 +97,11 @@ class Server:
     def cpu_seconds(self) -> float:
         return sum(int(fields[11]) + int(fields[12]) for fields in self._family().values()) / os.sysconf("SC_CLK_TCK")
 
+    def written_bytes(self) -> int:
+        """The bytes that the server has sent to a disk; 0 in a tmpfs. `wchar` would include sockets."""
+        counts = dict(line.split(": ") for line in Path(f"/proc/{self._process.pid}/io").read_text().splitlines())
+        return int(counts["write_bytes"])
+
     def is_asleep(self) -> bool:
         """Whether no thread runs, or waits for a core or a disk."""
         for path in Path(f"/proc/{self._process.pid}/task").glob("*/stat"):
@@ -104,6 +109,11 @@ class Server:
                 if path.read_text(errors="replace").rpartition(")")[2].split()[0] != "S":
                     return False
         return True
+
+    def shut_down(self) -> None:
+        """Asks the server to end, as an operator would, and waits for that."""
+        self._process.terminate()
+        wait_until(f"{self._log.parent.name} has ended", lambda: self._process.poll() is not None, 60)
 
     def stop(self) -> None:
         """Kills the server and its descendants. Their data is thrown away, so they need no clean shutdown."""

@@ -16,6 +16,12 @@ def fields(category: str, price: int) -> Fields:
             "note": "Loose leaves from the first harvest, in a tin of 100 g."}
 
 
+def sale(shop: int, chance: random.Random) -> Fields:
+    return {"shop": shop, "product": f"Green tea no. {chance.randrange(100, 1000)}", "quantity": chance.randint(1, 5),
+            "price": chance.randrange(100, 5000),
+            "note": f"Paid by card at the first till, receipt {chance.randrange(10**12):012}."}
+
+
 def encode(value: object) -> bytes:
     return json.dumps(value, separators=(",", ":")).encode()
 
@@ -31,10 +37,13 @@ class Catalogue:
     """The records that are loaded before the timed work. Records of one category are not neighbours by id."""
 
     count: int
+    # The number of the first record.
+    first: int = 0
 
     def batches(self, size: int) -> Iterator[dict[str, Fields]]:
-        for start in range(0, self.count, size):
-            yield {f"r{index:08}": self._record(index) for index in range(start, min(start + size, self.count))}
+        end = self.first + self.count
+        for start in range(self.first, end, size):
+            yield {f"r{index:08}": self._record(index) for index in range(start, min(start + size, end))}
 
     def category(self, index: int) -> str:
         return f"c{index % self.category_count:06}"

@@ -5,7 +5,7 @@ from dataclasses import asdict
 from pathlib import Path
 
 from .processes import Failure
-from .results import Results, number
+from .results import MAIN_TABLE, Results, number
 
 RATIOS = "A ratio above 1 means that auto-cluster-sync is ahead by that factor."
 UNEQUAL = ("etcd is called through gRPC. Its page is a range of keys with a limit, since it has no filters. "
@@ -13,14 +13,15 @@ UNEQUAL = ("etcd is called through gRPC. Its page is a range of keys with a limi
 
 
 def terminal(results: Results) -> str:
-    table = _table(results)
-    widths = [max(map(len, column)) for column in zip(*table, strict=True)]
-    lines = ["  ".join([name.ljust(widths[0]), *map(str.rjust, cells, widths[1:])]) for name, *cells in table]
+    tables = [_columns(table) for table in _tables(results)]
     promises = [_wrap(f"{one.name} {one.version}: {one.promise}".replace("`", ""), "  ") for one in results.systems]
     behind = [f"  {row.name}, against {rival}" for row in results.rows for rival in results.rivals
               if (ratio := row.ratio(rival)) is not None and ratio <= 1]
     verdict = ["Not ahead in:", *behind] if behind else ["Ahead in every row."]
-    blocks = [["At the answer to a write:", *promises], lines, [RATIOS, *verdict], [_wrap(UNEQUAL)], _notes(results)]
+    blocks = [["At the answer to a write:", *promises], *tables, [RATIOS, *verdict]] if results.rivals else tables
+    if results.rivals and any(row.table == MAIN_TABLE for row in results.rows):
+        blocks.append([_wrap(UNEQUAL)])
+    blocks.append(_notes(results))
     return "\n\n".join("\n".join(block) for block in blocks)
 
 
@@ -37,16 +38,16 @@ def blocks(results: Results, plot: Path) -> list[str]:
     promises = [[one.name, one.version, one.promise] for one in results.systems]
     return [
         f"![auto-cluster-sync beside CouchDB and etcd]({plot.name})",
-        _markdown(_table(results), "---:"), RATIOS, *_notes(results),
+        *(_markdown(table, "---:") for table in _tables(results)), RATIOS, *_notes(results),
         _markdown([["system", "version", "at the answer to a write"], *promises], "---"),
     ]
 
 
 def ratio_blocks(results: Results) -> list[str]:
     """Only our figures and the ratios, as Markdown, for a page that has the rivals' figures already."""
-    table = [[*cells[:2], *cells[1 + len(results.systems):]] for cells in _table(results)]
+    tables = [_markdown(table, "---:") for table in _tables(results, shows_rivals=False)]
     versions = ", ".join(f"{one.name} {one.version}" for one in results.systems)
-    return [_markdown(table, "---:"), *_notes(results), f"Versions: {versions}."]
+    return [*tables, *_notes(results), f"Versions: {versions}."]
 
 
 def split_page(page: Path, transport: str) -> tuple[str, str]:
@@ -64,14 +65,25 @@ def fill_page(page: Path, transport: str, content: list[str]) -> None:
     page.write_text("\n\n".join([before, *content, after]), encoding="utf-8")
 
 
-def _table(results: Results) -> list[list[str]]:
-    names = [system.name for system in results.systems]
-    rows = [
-        [f"{row.name} ({row.unit})", *(number(row.median(name)) for name in names),
-         *(number(row.ratio(rival)) for rival in results.rivals)]
-        for row in results.rows
-    ]
-    return [["three nodes", *names, *(f"ratio to {rival}" for rival in results.rivals)], *rows]
+def _tables(results: Results, shows_rivals: bool = True) -> list[list[list[str]]]:
+    """The cells of each table. A table has no columns for a rival that is in none of its rows."""
+    tables: list[list[list[str]]] = []
+    for heading in dict.fromkeys(row.table for row in results.rows):
+        rows = [row for row in results.rows if row.table == heading]
+        rivals = [rival for rival in results.rivals if any(rival in row.samples for row in rows)]
+        names = [results.systems[0].name, *(rivals if shows_rivals else [])]
+        cells = [
+            [f"{row.name} ({row.unit})", *(number(row.median(name)) for name in names),
+             *(number(row.ratio(rival)) for rival in rivals)]
+            for row in rows
+        ]
+        tables.append([[heading, *names, *(f"ratio to {rival}" for rival in rivals)], *cells])
+    return tables
+
+
+def _columns(table: list[list[str]]) -> list[str]:
+    widths = [max(map(len, column)) for column in zip(*table, strict=True)]
+    return ["  ".join([name.ljust(widths[0]), *map(str.rjust, cells, widths[1:])]) for name, *cells in table]
 
 
 def _notes(results: Results) -> list[str]:

@@ -4,11 +4,17 @@ from dataclasses import dataclass, field
 
 from .ours import Ours
 
+MAIN_TABLE: str = "three nodes"
+
 
 @dataclass
 class Row:
     name: str
     unit: str
+    # The heading of the row's table.
+    table: str = MAIN_TABLE
+    # Whether a ratio to the rivals has a meaning.
+    is_compared: bool = True
     # For each system in this row, the figure of each round.
     samples: dict[str, list[float]] = field(default_factory=dict)
 
@@ -25,7 +31,7 @@ class Row:
     def ratio(self, rival: str) -> float | None:
         """Above 1 where auto-cluster-sync is ahead: it has the higher rate, or the lower time or size."""
         ours, theirs = self.median(Ours.name), self.median(rival)
-        if ours is None or theirs is None:
+        if not ours or not theirs or not self.is_compared:
             return None
         return ours / theirs if self.is_rate else theirs / ours
 
@@ -42,7 +48,7 @@ class Results:
     # auto-cluster-sync is the first.
     systems: list[System]
     rows: list[Row]
-    # The settings of the run and its machine, as a sentence.
+    # The settings of the run and its machine, as sentences.
     origin: str
     warnings: list[str]
 
