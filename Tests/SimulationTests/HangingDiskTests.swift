@@ -45,6 +45,27 @@ struct HangingDiskTests {
         }
     }
 
+    @Test("A conflict that a hanging merge finds does not advance the clock", arguments: StoreKind.allCases)
+    func behindConflict(store: StoreKind) {
+        let world = cluster(store)
+        world.write(.create(text: "first"), key: "edited", on: 0)
+        world.write(.create(text: "first"), key: "things/one", on: 0)
+        world.run(until: world.now + .milliseconds(300))
+        world.cut([1])
+        for index in 0...1 { world.write(.update(text: "by \(index)", completed: nil), key: "things/one", on: index) }
+        world.run(until: world.now + .milliseconds(20))
+        world.hangDisk(of: 0, for: .milliseconds(800))
+        world.mend([1])
+        world.run(until: world.now + .milliseconds(350))
+        world.write(.update(text: "second", completed: nil), key: "edited", on: 0)
+        world.run(until: world.now + .milliseconds(200))
+        world.write(.update(text: "final", completed: nil), key: "edited", on: 1)
+        world.run(until: world.now + .seconds(1))
+        #expect(world.reach(within: .seconds(20)) { $0.areEqual && $0.isQuiet })
+        #expect(world.nodes[0].replica.rows.values.contains { Conflict.isKey($0.key) })
+        #expect(world.nodes[0].replica.visible("edited")?.text?.value == ByteString("final"))
+    }
+
     @Test("The checker sees a write that was stamped at its commit and has won", arguments: StoreKind.allCases)
     func checker(store: StoreKind) {
         let world = cluster(store, without: [.arrivalStamps])

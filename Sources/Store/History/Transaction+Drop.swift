@@ -98,7 +98,9 @@ extension Transaction {
         for name in changes.drops.arrived.sorted() {
             guard let drop = try lastDrop(of: name) else { continue }
             try state.history.clear(name, at: wallReading.milliseconds, database.connection)
-            arrival = nil
+            // A later stamp would advance the clock before the writes that wait.
+            arrival = drop.milliseconds
+            defer { arrival = nil }
             try database.connection.conflictRecords(of: name) { (record) throws(StoreError) in
                 if Conflict.lostStamp(in: record).time <= drop { try delete(record.key) }
             }

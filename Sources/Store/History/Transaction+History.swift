@@ -27,7 +27,7 @@ extension Transaction {
     }
 
     /// See `RowMerger`.
-    mutating func keep(_ conflicts: [Conflict], of sides: [UserRecord], at _: WallReading) throws(StoreError) {
+    mutating func keep(_ conflicts: [Conflict], of sides: [UserRecord], at wall: WallReading) throws(StoreError) {
         guard let name = sides.first?.key.collection else { return }
         // A node that does not declare the collection may be the only one that meets the conflict.
         let layout: CollectionLayout? = collections.first { $0.name == name }
@@ -44,7 +44,8 @@ extension Transaction {
                 changes.conflictCount += 1
                 continue
             }
-            arrival = nil
+            arrival = wall.stampMilliseconds
+            defer { arrival = nil }
             conflict.ownership = owners.reduce(owners.first ?? Ownership()) { $0.intersection($1) }
             conflict.bindOwnership(owner: layout?.owner, team: layout?.team)
             if let row = try plan(conflict.create(forMilliseconds: life), over: nil).1 {

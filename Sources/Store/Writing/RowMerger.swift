@@ -79,7 +79,10 @@ extension RowMerger {
         {
             let found: [Conflict] = ours.conflicts(
                 with: theirs, in: both, fence.state.floor, missed: fence.pendingFloor)
-            if !found.isEmpty { try keep(found, of: [ours, theirs], at: wall) }
+            if !found.isEmpty {
+                // A stamp of now would advance the clock before the writes that wait behind this merge.
+                try keep(found, of: [ours, theirs], at: wall.forWrite(arrivedAt: both.latestStamp.time.milliseconds))
+            }
         }
         note(row, replacedBy: merged)
         guard isNews else { return .known }
