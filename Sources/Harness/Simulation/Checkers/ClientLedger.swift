@@ -56,6 +56,18 @@ package struct ClientLedger: Sendable {
             todo.completed.removeAll { $0.field.map { $0.life < end } ?? false }
             return todo
         }
+
+        /// Without the writes that these rescued records have. A create that never saw them may be later.
+        func without(_ rescued: [RowHeader]) -> Todo {
+            func isRescued(_ field: UserRecord.Field?) -> Bool {
+                guard let field else { return false }
+                return rescued.contains { $0.presenceStamp == field.life && $0.latestStamp >= field.stamp }
+            }
+            var todo: Todo = self
+            todo.text.removeAll { isRescued($0.field) }
+            todo.completed.removeAll { isRescued($0.field) }
+            return todo
+        }
     }
 
     private(set) var todos: [ByteString: Todo] = [:]
@@ -184,7 +196,8 @@ extension ClientLedger {
             {
                 continue
             }
-            if let fault = Self.loss(todo.living, rows[key]?.todo) { report(fault, "\(key)") }
+            let expected: Todo = todo.living.without(graveyard.rescued[key] ?? [])
+            if let fault = Self.loss(expected, rows[key]?.todo) { report(fault, "\(key)") }
             if let record = rows[key]?.record, !record.isDeleted,
                 record.fields.contains(where: {
                     $0.life < todo.ends.certain && $0.life != .least && !graveyard.isContested(key, $0.life)
@@ -204,7 +217,7 @@ extension ClientLedger {
         let rows: [ByteString: EncodedRow] = replica.rows
         return graveyard.contested.flatMap { key, contest -> [(ExcuseLedger.Write, Excuse)] in
             guard let todo = todos[key], case let presence = Self.latest(todo.presence)?.stamp ?? .least,
-                graveyard.isContested(key, presence),
+                graveyard.isContested(key, presence) || graveyard.rescued[key] != nil,
                 rows[key]?.todo.isDeleted == false || !graveyard.hasEnded(key, presence),
                 Self.loss(todo.living, rows[key]?.todo) != nil
             else { return [] }

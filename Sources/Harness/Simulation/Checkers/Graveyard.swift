@@ -19,6 +19,8 @@ struct Graveyard {
     private(set) var contested: [ByteString: (upTo: Stamp, excuse: Excuse)] = [:]
     /// The keys whose collected delete went with a disk or a snapshot. No other contest lets deleted values return.
     private(set) var lostDeletes: Set<ByteString> = []
+    /// The living rows that guests have rescued.
+    var rescued: [ByteString: [RowHeader]] = [:]
     /// Each round: its floor, the keys of its tombstones, and the databases that took part and have not been damaged or
     /// replaced since.
     var rounds: [(floor: Floor, keys: Set<ByteString>, databases: Set<NodeID>)] = []

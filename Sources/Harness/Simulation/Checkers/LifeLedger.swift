@@ -63,7 +63,7 @@ struct LifeLedger {
 /// A create erases nothing that nobody has deleted.
 extension World {
     func noteRescues(among rows: [EncodedRow], on node: SimulatedNode) {
-        for row in rows where row.record?.isEndPresumed == true || row.record?.marks.isEmpty == false {
+        for row in rows where row.record?.isEndPresumed == true || row.record?.marks.isEmpty == false || row.hasNotes {
             if let copy = node.replica.rescued(row.key) { lives.rescued[row.key.text, default: []].insert(copy) }
         }
     }

@@ -144,7 +144,10 @@ extension World {
     /// A guest has given up a row. A node that every round has waited for has no todo to give up.
     private func noteForgotten(_ row: RowHeader, by node: SimulatedNode) {
         node.view.forget(row.key.text)
-        if !row.isDeleted { node.rescuedCount += 1 }
+        if !row.isDeleted {
+            node.rescuedCount += 1
+            graveyard.rescued[row.key.text, default: []].append(row)
+        }
         let isEnded = graveyard.hasEnded(row.key.text, row.presenceStamp)
         guard !row.isDeleted || !isEnded else { return }
         if node.rescued.insert(row.key.text).inserted { stats.rescued += 1 }
