@@ -30,6 +30,7 @@ struct SimulateRunCommand: AsyncParsableCommand {
             "A mechanism to switch off: \(Mechanism.allCases.map(\.rawValue).joined(separator: ", ")).",
             valueName: "mechanism")
     ) var without: [String] = []
+    @Flag(help: "Give all nodes the profile wan.") var wan: Bool = false
     @Flag(help: "Print every seed, not only those that fail.") var verbose = false
     @Flag(help: "With one seed: print whatever happens in it.") var watch = false
 
@@ -90,6 +91,7 @@ struct SimulateRunCommand: AsyncParsableCommand {
         plan.options.store = try SimulateCommand.choice(store, of: "store")
         plan.chaosTime = .milliseconds(Int64(minutes * 60_000))
         plan.writesPerSecond = writes
+        if wan { plan.useWideAreaProfile() }
         plan.options.without = try SimulateCommand.mechanisms(without)
         return plan
     }
@@ -139,7 +141,7 @@ struct SimulateRunCommand: AsyncParsableCommand {
 
     private func replayArguments(seed: UInt64) -> String {
         var words = ["--nodes \(nodes)", "--seed \(seed)", "--minutes \(minutes)", "--faults \(faults)"]
-        words += rate.map { "--rate \($0)" }
+        words += rate.map { "--rate \($0)" } + (wan ? ["--wan"] : [])
         words +=
             ["--transport \(transport)", "--store \(store)", "--writes \(writes)"] + without.map { "--without \($0)" }
         return words.joined(separator: " ")

@@ -21,6 +21,12 @@ package struct Run {
 
         /// Three nodes, a minute, 20 writes a second, no faults.
         package init() {}
+
+        /// Gives all nodes the profile `wan`, whose failures take a minute to show.
+        package mutating func useWideAreaProfile() {
+            (options.membership, options.replication) = (.init(.wan), .init(.wan))
+            (options.replication.gcInterval, healTime) = (.seconds(10), .seconds(300))
+        }
     }
 
     /// The result of one run.
@@ -103,6 +109,8 @@ package struct Run {
         world.mend()
         world.repairKeys()
         let start = world.now
+        // A node that has just started moves its slow expiries within its first second.
+        if plan.options.faults.clockBoots > 0 { world.run(until: start + .seconds(1)) }
         var nextLook = start + World.operatorPatience
         while world.now < start + plan.healTime {
             world.upgradeIfExcluded()
