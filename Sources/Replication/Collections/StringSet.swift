@@ -16,18 +16,26 @@ package struct StringSet: Equatable, Sendable {
 
     /// Reads a JSON array of strings in any order and spelling; `nil` for any other value.
     package init?(_ value: FieldValue) {
-        var rest: ArraySlice<UInt8> = value.bytes
+        guard let sorted = Self.sortedElements(of: value) else { return nil }
+        elements = Set(sorted)
+    }
+
+    /// As `init`, without hashing: the elements in ascending order, each once.
+    package static func sortedElements(of value: FieldValue) -> [ArraySlice<UInt8>]? {
+        var (rest, found): (ArraySlice<UInt8>, [ArraySlice<UInt8>]) = (value.bytes, [])
         func take(_ symbol: Unicode.Scalar) -> Bool {
-            rest = rest.drop { $0 <= 0x20 }
+            while let first = rest.first, first <= 0x20 { rest.removeFirst() }
             guard rest.first == UInt8(ascii: symbol) else { return false }
             rest.removeFirst()
             return true
         }
         guard value.type == .json, take("[") else { return nil }
         while !take("]") {
-            guard elements.isEmpty || take(","), take("\""), let element = Self.string(&rest) else { return nil }
-            elements.insert(element)
+            guard found.isEmpty || take(","), take("\""), let element = string(&rest) else { return nil }
+            found.append(element)
         }
+        let isSorted: Bool = found.indices.dropFirst().allSatisfy { found[$0 - 1].order(to: found[$0]) < 0 }
+        return isSorted ? found : Set(found).sorted { $0.order(to: $1) < 0 }
     }
 
     /// Its approximate size in memory.
@@ -40,9 +48,12 @@ package struct StringSet: Equatable, Sendable {
     }
 
     /// Equal sets have equal values.
-    package var value: FieldValue {
+    package var value: FieldValue { Self.value(ofSorted: elements.sorted { $0.order(to: $1) < 0 }) }
+
+    /// The value of a set whose elements are in ascending order already.
+    package static func value(ofSorted elements: [ArraySlice<UInt8>]) -> FieldValue {
         var text: [UInt8] = [UInt8(ascii: "[")]
-        for element in elements.sorted(by: { $0.lexicographicallyPrecedes($1) }) {
+        for element in elements {
             if text.count > 1 { text.append(UInt8(ascii: ",")) }
             text.append(Self.quote)
             for byte in element {

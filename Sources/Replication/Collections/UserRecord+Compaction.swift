@@ -12,10 +12,7 @@ extension UserRecord {
 
     /// What tells two versions apart, and stays the same in a compaction.
     package var lastingBytes: [UInt8] {
-        let names: Set<ArraySlice<UInt8>> = Set(entries[..<entryCount].map { $0.fieldName })
-        let shown: [Field] = names.sorted { $0.lexicographicallyPrecedes($1) }.map {
-            Field(name: $0, value: self[$0], stamp: latestStamp)
-        }
+        let shown: [Field] = entryFieldNames.map { Field(name: $0, value: self[$0], stamp: latestStamp) }
         return RowCodec.encode(
             UserRecord(key: key, presence: presence, since: since, validFields: fields, entries: shown, marks: marks))
     }

@@ -30,21 +30,49 @@ extension UserRecord {
         return share.value.count &- (applies ? offset?.value.count ?? 0 : 0)
     }
 
+    /// The fields that have entries, in ascending order.
+    var entryFieldNames: [ArraySlice<UInt8>] {
+        var (names, next): ([ArraySlice<UInt8>], Int) = ([], 0)
+        while next < entries.count, !entries[next].isNote, let kind = entries[next].entryKind {
+            let name: ArraySlice<UInt8> = entries[next].fieldName
+            if names.last != name { names.append(name) }
+            next = max(next + 1, entries.range(of: kind, name).upperBound)
+        }
+        return names
+    }
+
+    /// Whether the field's value is a set in its one spelling. One that was also declared as a counter shows the later kind.
+    package func showsElements(of name: ArraySlice<UInt8>) -> Bool {
+        let (base, elements): (Field?, ArraySlice<Field>) = (fields.shown(name), entries.shown(.element, of: name))
+        guard let last = elements.indices.lazy.map({ elements[$0].stamp }).max(), last >= base?.stamp ?? .least
+        else { return false }
+        return entries.shown(.share, of: name).allSatisfy { $0.stamp < last } || change(of: name, base: base) == 0
+    }
+
     /// The base with its entries. A sum stops at the ends of 64 bits.
     func value(of name: ArraySlice<UInt8>, base: Field?) -> FieldValue {
         let plain: FieldValue = base?.value ?? .null
-        let shares: ArraySlice<Field> = entries.shown(.share, of: name)
-        let summed = Int128(summedContribution(to: name, base: base))
-        let change: Int128 = shares.reduce(summed) { $0 + Int128(contribution(of: $1, base: base)) }
-        let elements: [Field] = entries.shown(.element, of: name).filter { $0.stamp >= base?.stamp ?? .least }
-        // A field that was declared with both types shows the one that was written last.
-        if let last = elements.lazy.map({ $0.stamp }).max(), change == 0 || shares.allSatisfy({ $0.stamp < last }) {
-            var set: StringSet = StringSet(plain) ?? StringSet()
-            for element in elements { set[element.suffix] = element.value != .null }
-            return set.value
+        guard showsElements(of: name) else {
+            let change: Int128 = change(of: name, base: base)
+            return change == 0 ? plain : FieldValue(.integer(Int64(clamping: Int128(plain.count) + change)))
         }
-        guard change != 0 else { return plain }
-        return FieldValue(.integer(Int64(clamping: Int128(plain.count) + change)))
+        // Both the entries and the assigned elements ascend, so one pass merges them.
+        let (edits, since): (ArraySlice<Field>, Stamp) = (entries.shown(.element, of: name), base?.stamp ?? .least)
+        var assigned: ArraySlice<ArraySlice<UInt8>> = (StringSet.sortedElements(of: plain) ?? [])[...]
+        var elements: [ArraySlice<UInt8>] = []
+        for index in edits.indices where edits[index].stamp >= since {
+            let element: ArraySlice<UInt8> = edits[index].name.dropFirst(name.count + 1)
+            while let first = assigned.first, first.order(to: element) <= 0 {
+                if assigned.removeFirst() != element { elements.append(first) }
+            }
+            if edits[index].value != .null { elements.append(element) }
+        }
+        return StringSet.value(ofSorted: assigned.isEmpty ? elements : elements + assigned)
+    }
+
+    private func change(of name: ArraySlice<UInt8>, base: Field?) -> Int128 {
+        let summed = Int128(summedContribution(to: name, base: base))
+        return entries.shown(.share, of: name).reduce(summed) { $0 + Int128(contribution(of: $1, base: base)) }
     }
 }
 
@@ -60,8 +88,14 @@ extension UserRecord.Field {
 
     var isValidEntry: Bool {
         guard !isNote else { return EntryNote(self)?.admits(value) == true }
-        guard let kind = entryKind, RowKey.isFieldName(fieldName), value.bytes.count <= 8 else { return false }
-        return kind == .element ? suffix.count <= StringSet.maxElementBytes : suffix.count == 8
+        return value.bytes.count <= 8
+            && name.withUnsafeBufferPointer { name in
+                guard let end = name.firstIndex(where: { UserRecord.EntryKind(rawValue: $0) != nil }),
+                    RowKey.isFieldName(UnsafeBufferPointer(rebasing: name[..<end]))
+                else { return false }
+                let (kind, length): (UserRecord.EntryKind?, Int) = (.init(rawValue: name[end]), name.count - end - 1)
+                return kind == .element ? length <= StringSet.maxElementBytes : length == 8
+            }
     }
 }
 

@@ -73,15 +73,20 @@ extension [UserRecord.Field] {
 
     /// The first register of each entry of this kind and field.
     func shown(_ kind: UserRecord.EntryKind, of field: ArraySlice<UInt8>) -> ArraySlice<Element> {
+        let all: Range<Int> = range(of: kind, field)
+        let repeatsName: Bool = all.dropFirst().contains { self[$0 - 1].name.order(to: self[$0].name) == 0 }
+        return repeatsName ? Array(self[all]).shown[...] : self[all]
+    }
+
+    /// The places of the entries of this kind and field.
+    func range(of kind: UserRecord.EntryKind, _ field: ArraySlice<UInt8>) -> Range<Int> {
         func order(_ name: ArraySlice<UInt8>) -> Int {
             let order: Int = name.prefix(field.count).order(to: field)
             guard order == 0 else { return order }
             return name.count == field.count ? -1 : Int(name[name.startIndex + field.count]) - Int(kind.rawValue)
         }
-        guard let first = firstIndex(by: order) else { return [] }
-        let end: Int = (first + 1..<count).first { order(self[$0].name) != 0 } ?? count
-        let repeatsName: Bool = (first + 1..<end).contains { self[$0 - 1].name.order(to: self[$0].name) == 0 }
-        return repeatsName ? Array(self[first..<end]).shown[...] : self[first..<end]
+        guard let first = firstIndex(by: order) else { return 0..<0 }
+        return first..<(firstIndex(by: { order($0) > 0 ? 0 : -1 }) ?? count)
     }
 
     var latestStamp: Stamp { indices.reduce(.least) { Swift.max($0, self[$1].latestStamp) } }
@@ -125,7 +130,7 @@ extension [UserRecord.Field] {
 
 extension ArraySlice<UInt8> {
     /// Negative if these bytes come first, and 0 if both are equal.
-    fileprivate func order(to other: Self) -> Int {
+    func order(to other: Self) -> Int {
         withUnsafeBufferPointer { own in
             other.withUnsafeBufferPointer { other in
                 for index in 0..<Swift.min(own.count, other.count) where own[index] != other[index] {

@@ -120,9 +120,7 @@ package final class UserRecord: Hashable, Sendable {
     /// The values that are not null, by name.
     package var values: [RecordWrite.Value] {
         var names: [ArraySlice<UInt8>] = fields.shown.map(\.name)
-        if !entries.isEmpty {
-            names = Set(names + entries[..<entryCount].map(\.fieldName)).sorted { $0.lexicographicallyPrecedes($1) }
-        }
+        if !entries.isEmpty { names = Set(names + entryFieldNames).sorted { $0.lexicographicallyPrecedes($1) } }
         return names.map { ($0, self[$0]) }.filter { $0.value != .null }
     }
 

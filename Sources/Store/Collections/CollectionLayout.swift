@@ -75,13 +75,13 @@ package struct CollectionLayout: Hashable, Sendable {
             switch kind {
             case .plain: value.content(as: type)
             case .counter: .integer(value.count)
-            case .set: (StringSet(value) ?? StringSet()).value.content ?? .json("[]")
+            case .set: StringSet.value(ofSorted: StringSet.sortedElements(of: value) ?? []).content ?? .json("[]")
             }
         }
 
         /// Whether the column does not show this value, since it has another type.
         package func hides(_ value: FieldValue) -> Bool {
-            kind == .set ? value != .null && StringSet(value) == nil : value.isHidden(as: type)
+            kind == .set ? value != .null && StringSet.sortedElements(of: value) == nil : value.isHidden(as: type)
         }
     }
 
@@ -213,6 +213,9 @@ package struct CollectionLayout: Hashable, Sendable {
 extension UserRecord {
     /// What a column shows of a living record.
     package func content(of column: CollectionLayout.Column) -> FieldValue.Content {
+        if column.kind == .set, showsElements(of: column.storedName) {
+            return self[column.storedName].content ?? .json("[]")
+        }
         guard column.storedName.isEmpty else { return column.content(of: self[column.storedName]) }
         return column.type == .string
             ? .string(key.id) : createdAtMilliseconds.map { .timestamp(milliseconds: $0) } ?? .null

@@ -153,7 +153,10 @@ final class CollectionTable {
     /// The number of the record's values that the table hides, since they have another type than their column.
     func mistypedCount(in record: UserRecord?) -> Int {
         guard let record, !record.isDeleted else { return 0 }
-        return layout.fields.indices.count { layout.fields[$0].hides(record[layout.fields[$0].storedName]) }
+        return layout.fields.indices.count {
+            (layout.fields[$0].kind != .set || !record.showsElements(of: layout.fields[$0].storedName))
+                && layout.fields[$0].hides(record[layout.fields[$0].storedName])
+        }
     }
 
     /// Reads records of about `maxBytes` from the key `start` on, and adds the wanted ones. Damaged ones are left out; their

@@ -39,6 +39,8 @@ enum ColumnValue: SQLValue {
         let value: FieldValue = record[field.storedName]
         if field.kind == .plain, value.type == field.type, value.isText {
             self = .text(value.bytes)
+        } else if field.kind == .set, record.showsElements(of: field.storedName) {
+            self = .other(value.content ?? .json("[]"))
         } else {
             self = .other(field.content(of: value))
         }
