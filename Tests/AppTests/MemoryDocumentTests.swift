@@ -55,7 +55,9 @@ struct MemoryDocumentTests {
                 "`DeltaInbox.maxParkedBytes` + `Rebuilding.maxRowBytes` + `ReplacedRegisters.maxBytes`",
                 DeltaInbox.maxParkedBytes + Rebuilding.maxRowBytes + ReplacedRegisters.maxBytes),
             Bound("`PushQueues.maxBytes`", PushQueues.maxBytes),
-            Bound("\(walks) × 2 × `WalkLimit.maxBytes`", walks * 2 * WalkLimit().maxBytes),
+            Bound(
+                "\(walks) × (2 × `WalkLimit.maxBytes` + `WalkLimit.sortedBytes`)",
+                walks * (2 * WalkLimit().maxBytes + WalkLimit().sortedBytes)),
             Bound("\(walks) × 8 MiB + 32 MiB", (walks * 8 + 32) << 20),
         ]
     }

@@ -5,6 +5,9 @@ struct RecentRoots: Sendable {
     private var ring: [TreeSummary] = []
     private var latest: Int = -1
 
+    /// The number of rows that this node has.
+    var latestCount: UInt64 { ring.isEmpty ? 0 : ring[latest].count }
+
     mutating func note(_ summary: TreeSummary) {
         guard ring.isEmpty || ring[latest] != summary else { return }
         latest = (latest + 1) % Self.maxCount

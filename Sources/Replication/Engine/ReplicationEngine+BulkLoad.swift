@@ -33,9 +33,14 @@ extension ReplicationEngine {
         readiness.phase == .indexing && !isLeaving ? becomeReady(summary, at: now) : []
     }
 
-    /// Whether a peer is getting all of its data now. A walk that this node led would send it the same rows again, in the
-    /// random order of the buckets.
+    /// Whether a peer is fetching all of its data now, or much of it. A walk that this node led would send it the same rows
+    /// again. A peer that is far behind gets only so much time, since it may be unable to dial or to store.
     func isLoading(_ node: NodeID, at now: EngineInstant) -> Bool {
-        table.state(node).report.isBlank && !isOverdue(node, at: now) && uses(.loneLoad)
+        let report: PeerReport = table.state(node).report
+        guard !isOverdue(node, at: now), uses(.loneLoad) else { return false }
+        guard !report.isBlank, !report.isSynced, !report.isReady || configuration.startLimit != nil,
+            let theirs = report.summary?.count, let since = ledger[node]?.stay?.since
+        else { return report.isBlank }
+        return theirs < max(roots.latestCount, 1_024) - 1_024 && now - since < configuration.syncTimeout * 10
     }
 }

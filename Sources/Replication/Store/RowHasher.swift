@@ -8,8 +8,11 @@ package struct RowHasher: Sendable {
     package init(key0: UInt64, key1: UInt64) { sipHash = SipHash(key0: key0, key1: key1) }
 
     /// The digest of a row, from the bytes that are kept with it.
-    package func digest(_ row: EncodedRow) -> RowDigest {
-        RowDigest(keyHash: keyHash(row.key), rowHash: row.bytes.withUnsafeBytes { sipHash.hash($0) })
+    package func digest(_ row: EncodedRow) -> RowDigest { row.bytes.withUnsafeBytes { digest(of: $0, key: row.key) } }
+
+    /// The digest of the row with this encoding.
+    package func digest(of encoding: UnsafeRawBufferPointer, key: RowKey) -> RowDigest {
+        RowDigest(keyHash: keyHash(key), rowHash: sipHash.hash(encoding))
     }
 
     /// The part of the digest that depends on the key alone. The text of a record's key is hashed after the byte 0xFF,

@@ -13,6 +13,9 @@ package struct WalkLimit: Hashable, Sendable {
     package var pageBytes: Int = WalkMessage.targetBytes
     /// Bytes of the pages that a donor reads at once. The more rows it reads, the more of them are neighbours in its file.
     package var readAheadBytes: Int = 32 * WalkMessage.targetBytes
+    /// The memory for the rows of a comparison that an initiator gathers and sorts. A donor takes a quarter of it, since it
+    /// cannot keep its peer patient while it stores them.
+    package var sortedBytes: Int = 32 << 20
 
     /// The limits of all walks but those of tests.
     package init() {}

@@ -21,6 +21,9 @@ struct WalkHosting: Sendable {
     /// Whether the donor lacks the initiator's floor.
     var isBehind: Bool { !own.floor.includes(peerFloor) }
 
+    /// Whether the initiator has opened as a guest.
+    var hasGuest: Bool { terms?.isGuest == true }
+
     /// Whether the donor has stored the initiator's roster.
     var hasRoster: Bool { meeting != .failed }
 

@@ -36,7 +36,7 @@ package struct WalkInitiator: Walk {
     }
 
     private enum AfterMerge {
-        case filling, resuming, batch
+        case filling, resuming, batch, finishing
         /// The pages have ended, and the walk with them.
         case ending(WalkMessage.Done)
         /// The pages have ended, and a comparison follows.
@@ -60,7 +60,8 @@ package struct WalkInitiator: Walk {
 
     /// `node`: this node's id, by which the donor notices a copied database.
     package init(node: NodeID, errand: WalkErrand = WalkErrand(), limit: WalkLimit = WalkLimit()) {
-        (visit, mayResume, pages) = (WalkVisit(errand), errand.mayResume, PageBuffer(limit))
+        (visit, mayResume) = (WalkVisit(errand), errand.mayResume)
+        pages = PageBuffer(pageBytes: limit.pageBytes, maxMemoryBytes: limit.sortedBytes)
         self.node = node
         self.limit = limit
     }
@@ -103,10 +104,13 @@ package struct WalkInitiator: Walk {
             return WalkTurn(then: .receive)
         case (.merging(let after), .merge(let merge)):
             outcome.note(merge)
+            // An empty message tells the donor that the walk goes on.
+            if pages.hasSorted { return storeSorted(then: after, sending: [WalkMessage.rows([]).encoded()]) }
             switch after {
             case .filling: state = .opened(isEmpty: true)
             case .resuming: state = .resuming
             case .batch: state = .batchSent
+            case .finishing: return nextBatch()
             case .ending(let done): return end(done)
             case .reopening: return reopen()
             }
@@ -165,8 +169,9 @@ package struct WalkInitiator: Walk {
         case (.batchSent, .rows(let rows)):
             // The donor has found no difference so far, and goes on.
             guard !rows.isEmpty else { return WalkTurn(then: .receive) }
-            state = .merging(then: .batch)
-            return WalkTurn(then: .ask(.merge(rows, from: visit.donorFloor)))
+            pages.append(rows)
+            // A guest forgets refused rows between its merges.
+            return pages.isDueForSorting || visit.isGuest ? storeSorted(then: .batch) : WalkTurn(then: .receive)
         case (.batchSent, .wants(let wants)):
             // The donor may want only rows whose digests it has got.
             guard wants.count <= Self.maxBatchBuckets,
@@ -198,6 +203,11 @@ package struct WalkInitiator: Walk {
     private mutating func storePages(then next: AfterMerge) -> WalkTurn {
         state = .merging(then: next)
         return WalkTurn(then: .ask(pages.take(from: visit.donorFloor)))
+    }
+
+    private mutating func storeSorted(then next: AfterMerge, sending messages: [[UInt8]] = []) -> WalkTurn {
+        state = .merging(then: next)
+        return WalkTurn(sending: messages, then: .ask(pages.takeSorted(from: visit.donorFloor)))
     }
 
     private mutating func end(_ done: WalkMessage.Done) -> WalkTurn {
@@ -232,6 +242,7 @@ package struct WalkInitiator: Walk {
                 hasToldOfSkip = true
                 return sendDigests()
             }
+            guard pages.isEmpty else { return storeSorted(then: .finishing) }
             state = .finishing
             return WalkTurn(sending: [WalkMessage.finish.encoded()], then: .receive)
         }

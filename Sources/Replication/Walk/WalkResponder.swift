@@ -19,7 +19,7 @@ package struct WalkResponder: Walk {
         case serving
         /// The store compares these buckets, after the rows that did not fit into its last answer.
         case comparing(ArraySlice<BucketDigests>)
-        case merging
+        case merging(isLast: Bool)
         /// The store notes the initiator's GC state.
         case meeting
         /// The store tells its GC state, or keeps what the initiator has told.
@@ -42,6 +42,7 @@ package struct WalkResponder: Walk {
     /// One of the two sides was already asked to take over the other's cluster.
     private var hasAgreed = false
     private var hasResumed: Bool = false
+    private var pages: PageBuffer
     private var hosting = WalkHosting()
     private var outcome = WalkOutcome()
 
@@ -58,6 +59,7 @@ package struct WalkResponder: Walk {
         self.isSynced = isSynced
         self.wallMilliseconds = wallMilliseconds
         self.limit = limit
+        pages = PageBuffer(pageBytes: limit.pageBytes, maxMemoryBytes: limit.sortedBytes / 4)
     }
 
     /// Waits for the initiator.
@@ -93,9 +95,9 @@ package struct WalkResponder: Walk {
             return compare(buckets[...])
         case (.serving, .rows(let rows)):
             guard !rows.isEmpty else { return WalkTurn(then: .receive) }
-            state = .merging
-            return WalkTurn(then: .ask(.merge(rows, from: hosting.peerFloor)))
-        case (.serving, .finish): return done()
+            pages.append(rows)
+            return pages.isDueForSorting || hosting.hasGuest ? storeSorted(isLast: false) : WalkTurn(then: .receive)
+        case (.serving, .finish): return pages.isEmpty ? done() : storeSorted(isLast: true)
         default: throw .malformed
         }
     }
@@ -148,11 +150,10 @@ package struct WalkResponder: Walk {
             wanted += comparison.wanted
             return send(comparison.ours, theirs.dropFirst(comparison.ours.bucketCount))
         case (.comparing(let theirs), .rest(let batch)): return send(batch, theirs)
-        case (.merging, .merge(let merge)):
-            state = .serving
+        case (.merging(let isLast), .merge(let merge)):
             outcome.note(merge)
             hosting.note(merge)
-            return WalkTurn(then: .receive)
+            return goOn(isLast: isLast)
         default: throw .malformed
         }
     }
@@ -169,10 +170,20 @@ package struct WalkResponder: Walk {
             hosting.meetingFailed()
             return WalkTurn(then: .receive)
         }
-        guard case .merging = state else { return nil }
-        state = .serving
+        guard case .merging(let isLast) = state else { return nil }
         outcome.failedMergeCount += 1
-        return WalkTurn(then: .receive)
+        return goOn(isLast: isLast)
+    }
+
+    private mutating func goOn(isLast: Bool) -> WalkTurn {
+        if pages.hasSorted { return storeSorted(isLast: isLast) }
+        state = .serving
+        return isLast ? done() : WalkTurn(then: .receive)
+    }
+
+    private mutating func storeSorted(isLast: Bool) -> WalkTurn {
+        state = .merging(isLast: isLast)
+        return WalkTurn(then: .ask(pages.takeSorted(from: hosting.peerFloor)))
     }
 
     /// Brings both sides to one cluster, since sums of two keys do not compare.
