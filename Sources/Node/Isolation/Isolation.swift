@@ -33,7 +33,9 @@ package struct Isolation: Hashable, Sendable {
         let earlier: UnsharedNote? = unshared.hasCompared ? nil : earlier
         (isCutOff, isCountComplete) = (core.replication.isCutOff, unshared.isComplete)
         unsharedCount = unshared.count + (earlier?.count ?? 0)
-        isStuck = earlier != nil || unshared.isStuck(at: moment.time)
+        // An idle peer shows the writes only with its next heartbeat.
+        let pause: Duration = isCutOff ? .zero : core.replication.idleInterval ?? .zero
+        isStuck = earlier != nil || unshared.isStuck(at: moment.time, after: pause)
         let heard: Int64 =
             core.wallMilliseconds(at: moment) - (moment.time - core.replication.heardAt).wholeNanoseconds / 1_000_000
         guard core.replication.heardAt == .zero else {

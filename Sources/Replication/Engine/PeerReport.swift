@@ -26,7 +26,7 @@ struct PeerReport: Hashable, Sendable {
     /// Since when the peer's root has differed from this node's although all its changes are here; `nil`: it does not.
     private(set) var differsSince: EngineInstant?
     /// Since when each heartbeat has shown another root, for any reason.
-    private var unequalSince: EngineInstant?
+    private(set) var unequalSince: EngineInstant?
     private var lastHead: UInt64?
     private var contradictions = 0
 
@@ -62,15 +62,15 @@ struct PeerReport: Hashable, Sendable {
         versionClaim.flatMap { $0.replicaSum == sum ? $0.version : nil } ?? 0
     }
 
-    /// Whether the peer's last heartbeat has shown the same state as `own`.
+    /// Whether the peer's last heartbeat has shown the same state as `own`, apart from its rows.
     func agrees(with own: ReplicationMessage.Heartbeat) -> Bool {
-        summary == own.summary && mark == own.mark && isReady == own.isReady && isSynced == own.isSynced
+        mark == own.mark && isReady == own.isReady && isSynced == own.isSynced
     }
 
     /// For how long the peer has shown another root than `own`. A change since the last heartbeat counts only if the next
-    /// heartbeat `isOverdue`.
-    func difference(from own: TreeSummary, isOverdue: Bool, at now: EngineInstant) -> Duration? {
-        guard isHeard, summary != own else { return nil }
+    /// heartbeat `isOverdue`. Where heartbeats `areRare`, neither does a single one, which may have crossed a change.
+    func difference(from own: TreeSummary, isOverdue: Bool, areRare: Bool, at now: EngineInstant) -> Duration? {
+        guard isHeard, summary != own, isOverdue || !areRare || unequalSince != lastSign else { return nil }
         return unequalSince.map { now - $0 } ?? (isOverdue ? silence(at: now) : nil)
     }
 

@@ -10,21 +10,29 @@ extension ReplicationEngine {
         return .heartbeat(heartbeat, version: table.versions.spoken)
     }
 
-    /// The heartbeat that is due. It is left out for up to `idleInterval` if it repeats the last one, and every peer has shown
-    /// this node's state. So a lost message is repaired as soon as without that rule.
+    /// The heartbeat that is due. See DESIGN.md, "Idle heartbeats", for when it is left out.
     mutating func regularHeartbeat(_ summary: TreeSummary, at now: EngineInstant) -> [Effect] {
         let last: (heartbeat: ReplicationMessage.Heartbeat, at: EngineInstant)? = own.told
         let effect: Effect = heartbeat(summary, at: now)
-        guard let idleInterval, let last, now - last.at < idleInterval, last.heartbeat == own.told?.heartbeat,
-            isReady, peers.allSatisfy({ table.state($0.nodeID).report.agrees(with: last.heartbeat) })
+        guard let idleInterval, var last, now - last.at < idleInterval, isReady, let new = own.told?.heartbeat
+        else { return [effect] }
+        let reports: [PeerReport] = peers.map { table.state($0.nodeID).report }
+        // Where all hear all, the changes that this node has merely received are no news to the others.
+        let isMesh: Bool = new.witness != nil && reports.allSatisfy { $0.witness == new.witness }
+        if isMesh, !new.others.isEmpty { last.heartbeat.summary = new.summary }
+        if isMesh { last.heartbeat.others = new.others }
+        guard last.heartbeat == new, reports.allSatisfy({ $0.agrees(with: new) && (isMesh || $0.summary == summary) }),
+            !(isMesh && unshared.isStuck(at: now))
         else { return [effect] }
         own.told = last
-        return []
+        let interval: Duration = configuration.heartbeatInterval
+        return zip(peers, reports).filter { isMesh && $1.unequalSince != nil && $1.silence(at: now) <= interval }
+            .map { heartbeat(for: $0.0, summary, at: now) }
     }
 
     /// The longest time between heartbeats that all nodes allow; `nil`: one of them needs every heartbeat. So does a large
     /// cluster, where each heartbeat reaches only a few peers.
-    var idleInterval: Duration? {
+    package var idleInterval: Duration? {
         guard var shortest = configuration.idleHeartbeatInterval, !isLarge else { return nil }
         for peer in peers { shortest = min(shortest, peer.idleHeartbeatInterval ?? .zero) }
         return shortest > configuration.heartbeatInterval ? shortest : nil
@@ -98,6 +106,8 @@ extension ReplicationEngine {
         if !table.state(node).report.isHeard, greetsPeers {
             own.hastenHeartbeat(to: now + configuration.connectHeartbeatDelay)
         }
+        // A peer that stops looks for one that has its root.
+        if idleInterval != nil, table.state(node).report.isReady, !heartbeat.isReady { own.hastenHeartbeat(to: now) }
         let hasOpened: Bool = heartbeat.isReady && !table.state(node).report.isReady
         let isUpToDate = streams[node]?.window.head == heartbeat.head && merges.isEmpty
         // A heartbeat that has waited behind a merge, or through a pause, says nothing about the peer's present data.

@@ -246,7 +246,8 @@ package struct ReplicationEngine: Sendable {
 
     /// For how long a peer has shown another root than `own`; `nil`: it shows the same one, or its next heartbeat will tell.
     package func difference(of node: NodeID, from own: TreeSummary, at now: EngineInstant) -> Duration? {
-        table.state(node).report.difference(from: own, isOverdue: isQuiet(node, at: now), at: now)
+        table.state(node).report.difference(
+            from: own, isOverdue: isQuiet(node, at: now), areRare: idleInterval != nil, at: now)
     }
 
     /// Whether a heartbeat of this node has come.

@@ -23,8 +23,10 @@ package struct UnsharedWrites: Sendable {
     /// A row counts once for each write.
     package var count: Int { written - shared }
 
-    /// Whether writes wait, and no peer has shown one of them for longer than usual.
-    package func isStuck(at now: EngineInstant) -> Bool { count > 0 && now - progressAt > Self.usualDelay }
+    /// Whether writes wait, and no peer has shown one of them for longer than usual, and than a further `pause`.
+    package func isStuck(at now: EngineInstant, after pause: Duration = .zero) -> Bool {
+        count > 0 && now - progressAt > Self.usualDelay + pause
+    }
 
     mutating func noteCommit(rowCount: Int, head: UInt64, at now: EngineInstant) {
         if count == 0 { progressAt = now }
