@@ -54,11 +54,11 @@ struct IsolationWatch: Sendable {
     /// Writes or removes the note. After a failure, the next look tries again. `isLast`: the node stops.
     mutating func save(_ isolation: Isolation, isLast: Bool = false) async {
         let count: Int = isolation.isStuck || isLast ? isolation.unsharedCount : 0
-        guard count != savedCount else { return }
+        guard count != savedCount || isLast && count > 0 else { return }
         let note: UnsharedNote = UnsharedNote(sinceMilliseconds: isolation.sinceMilliseconds, count: count)
         do {
             try await Blocking.run { [path, node] in
-                if count > 0 { try note.write(to: path, of: node) } else { unlink(path) }
+                if count > 0 { try note.write(to: path, of: node, isDurable: isLast) } else { unlink(path) }
             }
             savedCount = count
         } catch { logger.log(.debug, "Could not note the unshared writes", [.path: path, .reason: "\(error)"]) }

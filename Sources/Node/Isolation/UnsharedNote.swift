@@ -1,4 +1,5 @@
 internal import ACSRuntime
+internal import Glibc
 internal import Transport
 
 /// The file that carries the count of unshared writes over a restart. It has one line: node id, last contact and count.
@@ -20,8 +21,16 @@ struct UnsharedNote: Hashable, Sendable {
         return Self(sinceMilliseconds: since, count: count)
     }
 
-    /// Blocks.
-    func write(to path: String, of node: NodeID) throws {
-        try Array("\(node) \(sinceMilliseconds) \(count)\n".utf8).replaceFile(at: path)
+    /// Blocks. Without `isDurable`, an existing file is overwritten and not synced, so a power cut may leave a lower count.
+    func write(to path: String, of node: NodeID, isDurable: Bool) throws {
+        let line: [UInt8] = Array("\(node) \(sinceMilliseconds) \(count)\n".utf8)
+        if !isDurable, case let descriptor = open(path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK), descriptor >= 0
+        {
+            defer { close(descriptor) }
+            if pwrite(descriptor, line, line.count, 0) == line.count, ftruncate(descriptor, off_t(line.count)) == 0 {
+                return
+            }
+        }
+        try line.replaceFile(at: path)
     }
 }
