@@ -66,6 +66,9 @@ final class MemberService: Sendable {
         return .ready
     }
 
+    /// Whether the node may still have to fetch what it has missed, before it opens or after.
+    var isCatchingUp: Bool { gate.readiness != .ready || contact.value.isCatchingUp }
+
     var isolation: Isolation {
         get async {
             let earlier: UnsharedNote? = earlierNote.value

@@ -124,7 +124,9 @@ public final class Node: Sendable {
         let schedule = UpkeepSchedule(
             gcInterval: standsAlone ? settings.database.gcInterval : nil,
             tombstoneRetention: settings.database.tombstoneRetention)
-        let upkeep = Upkeep(store: store, schedule: schedule, passes: scrubPasses, logger: logger)
+        let upkeep = Upkeep(
+            store: store, isCatchingUp: { [self] in parts?.member?.isCatchingUp ?? (parts == nil) }, schedule: schedule,
+            passes: scrubPasses, logger: logger)
         async let _ = upkeep.run()
         async let _ = backupSchedule?.run(for: self)
         async let _ = DeclarationCheck(store: store, logger: logger).run(declarations.collections, after: nil)

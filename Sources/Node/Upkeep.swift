@@ -7,7 +7,12 @@ internal import Transport
 /// Looks after an open store: runs the jobs of its `UpkeepSchedule` on the real clock, watches its disk, and logs
 /// failures and findings.
 struct Upkeep: Sendable {
+    /// The longest time that the first verification leaves to the start.
+    private static let startPatience: Duration = .seconds(600)
+
     let store: Store
+    /// Whether the node still fetches what it has missed.
+    let isCatchingUp: @Sendable () -> Bool
     let schedule: UpkeepSchedule
     /// Counts the passes of the scrub that have ended.
     let passes: AtomicCount
@@ -75,16 +80,28 @@ struct Upkeep: Sendable {
         }
     }
 
-    /// Verifies after the start, and then for about a hundredth of one processor. A pass over a large file takes minutes, so it
-    /// runs beside the jobs.
+    /// Verifies after the start, and then once a day. A sign of damage or a commit of another program brings the next pass
+    /// forward, for at most a hundredth of one processor. A pass over a large file takes minutes, so it runs beside the jobs.
     private func verifyDerivedData() async {
         var failures = RepeatedLog(interval: .seconds(60))
+        let began: ContinuousClock.Instant = .now
+        // A new file has nothing to verify, and a further connection would parse all declarations in vain.
+        let isNew: Bool = store.recordVersion == 0 && store.summary.count == 0
+        var sound: (at: ContinuousClock.Instant, disturbanceCount: Int)? = isNew ? (began, store.disturbanceCount) : nil
         while await SecondTick.next() {
-            let start: ContinuousClock.Instant = .now
+            let (start, count): (ContinuousClock.Instant, Int) = (.now, store.disturbanceCount)
+            let isFresh: Bool =
+                sound.map { $0.disturbanceCount == count && start - $0.at < UpkeepSchedule.checkInterval } ?? false
+            guard store.suspectsDamage || !isFresh && (start - began > Self.startPatience || !isCatchingUp()) else {
+                continue
+            }
             var work: Duration = .zero
-            // A new file has no rows to compare with, and a further connection would parse all declarations in vain.
-            let isDue: Bool = store.recordVersion > 0 || store.summary.count > 0 || store.suspectsDamage
-            do throws(StoreError) { if isDue { work = try await store.verifyDerivedData() } } catch {
+            do throws(StoreError) {
+                work = try await store.verifyDerivedData()
+                // A frozen store is not verified.
+                sound = work == .zero ? nil : (start, count)
+            } catch {
+                sound = nil
                 let isLasting: Bool = if case .diskFull = error { true } else { error.isDamage }
                 if isLasting { work = .now - start }
                 if isLasting, let repeats = failures.note("\(error)", at: SecondTick.now) {

@@ -215,8 +215,12 @@ package final class SteppedStore {
 
     // MARK: Upkeep. Not to be called while a transaction is being made.
 
-    /// See `Store.upkeepStatus`.
-    package var upkeepStatus: UpkeepSchedule.Status { opened.rows.shared.upkeepStatus }
+    /// See `Store.upkeepStatus`. A simulation lasts minutes, so its scrub never rests.
+    package var upkeepStatus: UpkeepSchedule.Status {
+        var status: UpkeepSchedule.Status = opened.rows.shared.upkeepStatus
+        status.rowCount = 0
+        return status
+    }
 
     /// See `Store.perform`. A step of the proof reads 16 rows, so that commits come between its steps. A round of
     /// garbage collection commits the requests that wait before it.
@@ -230,7 +234,7 @@ package final class SteppedStore {
         case .scrub:
             let passCount: Int = scrub.passCount
             try scrub.step(opened.rows.shared, reader)
-            // A node verifies on a thread of its own, and about as often.
+            // A simulation lasts minutes, so it verifies after every tenth pass.
             if scrub.passCount > passCount, passCount.isMultiple(of: 10) { try opened.core.verifyDerivedData() }
         case .repair(let isAfterScrub): try opened.core.repair(buckets: isAfterScrub ? scrub.suspects : [])
         case .shrink(let isRepeated): isDone = try opened.core.shrink(isRepeated: isRepeated)

@@ -3,7 +3,11 @@ internal import ACSRuntime
 
 extension Store {
     /// Read from memory.
-    package var upkeepStatus: UpkeepSchedule.Status { rows.shared.upkeepStatus }
+    package var upkeepStatus: UpkeepSchedule.Status {
+        var status: UpkeepSchedule.Status = rows.shared.upkeepStatus
+        status.suspicionCount += readers.suspicions.value
+        return status
+    }
 
     /// Runs a job of the schedule, and measures its time.
     package func perform(
@@ -19,7 +23,10 @@ extension Store {
                     core.database.checkpointEarly()
                     return try core.advanceTables()
                 }
-            case .scrub: return (.success(.done), try await advance(&scrub))
+            case .scrub:
+                let passCount: Int = scrub.passCount
+                let duration: Duration = try await advance(&scrub)
+                return (.success(scrub.passCount > passCount ? .done : .unfinished), duration)
             case .repair(let isAfterScrub): try await repair(after: isAfterScrub ? scrub : nil)
             case .collect(let age): isDone = try await !collectAlone(age: age)
             case .shrink(let isRepeated): isDone = try await shrink(isRepeated: isRepeated)

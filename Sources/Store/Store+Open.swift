@@ -27,6 +27,9 @@ extension Store {
                 let reply: Reply<Bool> = { done($0 == .success(true)) }
                 queue.submit(chore: Chore(reply: reply) { $0.database.emptyLogAfterQuickReads() })
             }
+            opened.queue.vitals.awaitReads.value = { [weak pool, progress = opened.queue.vitals.progress] in
+                pool?.awaitRunningReads { progress.add() } ?? true
+            }
             do throws(SystemThread.Refused) {
                 writer = try Writer(Handover(opened.core), queue: opened.queue, lock: opened.lock)
             } catch {

@@ -12,15 +12,16 @@ struct UpkeepTests {
     /// The milliseconds at which each job begins, in the first seconds. `run` gives a job's outcome and its milliseconds.
     private func starts(
         for seconds: Int = 6, interval: Duration? = nil, rescuesAt: Int64 = .max, tableWork: Range<Int64> = 0..<0,
+        rowCount: Int = 0, damageAt: Int64 = .max,
         _ run: (Job, Int64) -> (UpkeepSchedule.Outcome, Int) = { _, _ in (.done, 0) }
     ) -> (Job) -> [Int64] {
         var (schedule, now) = (UpkeepSchedule(gcInterval: interval), EngineInstant.zero)
         var starts: [(job: Job, time: Int64)] = []
-        while now < .zero + .seconds(seconds), starts.count < 1_000 {
+        while now < .zero + .seconds(seconds), starts.count < 1_000_000 {
             let time = now.wholeMilliseconds
             let status = UpkeepSchedule.Status(
                 floor: Floor(), tombstoneCount: 1, rescuedCount: time < rescuesAt ? 0 : 1,
-                hasTableWork: tableWork.contains(time))
+                hasTableWork: tableWork.contains(time), rowCount: rowCount, suspicionCount: time < damageAt ? 0 : 1)
             guard let job = schedule.nextJob(status, at: now) else {
                 now = max(now + .milliseconds(1), schedule.nextDeadline)
                 continue
@@ -48,6 +49,13 @@ struct UpkeepTests {
             job == .advanceTables ? (.unfinished, 20) : (.done, job == .repair(isAfterScrub: false) ? 1_000 : 0)
         }
         #expect(times(.advanceTables) == [3_000, 3_030, 3_060])
+    }
+
+    @Test("After a pass the scrub rests a second for each row, at most a day, or until a sign of damage")
+    func rests() {
+        #expect(starts(for: 100, rowCount: 30)(.scrub) == [31_000, 62_000, 93_000])
+        #expect(starts(for: 180_000, rowCount: 1_000_000)(.scrub) == [86_401_000, 172_802_000])
+        #expect(starts(for: 300, rowCount: 1_000_000, damageAt: 10_000)(.scrub) == [11_000])
     }
 
     @Test("Slow jobs run more rarely")

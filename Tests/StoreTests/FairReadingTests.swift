@@ -176,6 +176,35 @@ struct FairReadingTests {
         await shop.store.close()
     }
 
+    @Test("Reads that overlap for ever do not let the log pass its bound, though no timer fires")
+    func boundedLog() async throws {
+        let shop = try Shop { $0.synchronous = .normal }
+        let readers = (0..<2).map { number in
+            Task { [store = shop.store] in
+                while !Task.isCancelled {
+                    try await store.readers.read(.list) { (reader) throws(StoreError) in
+                        try reader.snapshot { () throws(StoreError) in
+                            _ = try reader.connection.integer("SELECT count(*) FROM acs_tables")
+                            usleep(number == 0 ? 170_000 : 230_000)
+                        }
+                    }
+                }
+            }
+        }
+        var (largest, text) = (0, String(repeating: "x", count: 60_000))
+        for round in 0..<120 {
+            text += "y"
+            _ = try await shop.store.write((0..<12).map { product(.create, "\(round)-\($0)", ["name": .string(text)]) })
+            largest = max(largest, Int(shop.store.fileSizes.log))
+        }
+        #expect(largest > WriterConnection.maxUsualLogBytes && largest < WriterConnection.maxLogBytes + (4 << 20))
+        for reader in readers {
+            reader.cancel()
+            try await reader.value
+        }
+        await shop.store.close()
+    }
+
     @Test("Gaps become rare while another reader pins the log, and a busy writer ends one")
     func pinned() {
         var (relief, gaps) = (LogRelief(), [Int]())

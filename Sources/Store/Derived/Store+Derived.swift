@@ -5,6 +5,13 @@ extension Store {
     /// Whether a query has met damage since the last verification began. Read from memory.
     package var suspectsDamage: Bool { hasMetDamage.isSet }
 
+    /// Grows with each commit of another program, and each sign of damage. Read from memory.
+    package var disturbanceCount: Int {
+        let changes: OutsideChanges = outsideChanges
+        return writer.queue.vitals.outsideCommits.value + changes.allDamage + changes.mismatchedBuckets
+            + readers.suspicions.value
+    }
+
     /// Verifies all derived data on a thread of its own, and has the writer rebuild what is wrong. Returns that thread's
     /// processor time. Throws `corrupt` if other pages are damaged. Throws `cancelled` soon after the task is cancelled, or
     /// the writer needs the room of the log.

@@ -6,7 +6,10 @@ internal import CACSSQLite
 extension Reader {
     /// `nil`: there is no living record with this key, or it is damaged.
     func record(_ key: RowKey) throws(StoreError) -> EncodedRow? {
-        do throws(StoreError) { return try recordByKey.record(key: key)?.encoded } catch .rowChanged { return nil }
+        do throws(StoreError) { return try recordByKey.record(key: key)?.encoded } catch .rowChanged {
+            suspectsDamage = true
+            return nil
+        }
     }
 
     /// Call this in each snapshot of a query, since a reload may have replaced tables.

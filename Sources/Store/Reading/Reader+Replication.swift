@@ -107,6 +107,7 @@ extension Reader {
             var scan: PageScan = PageScan(self, maxBytes: maxBytes, timeShare: timeShare)
             if after?.kind != .record { try scan.add(.todo, after: after) }
             if scan.page.isLast { try scan.add(.record, after: after?.kind == .record ? after : nil) }
+            if scan.page.hasSkipped { suspectsDamage = true }
             return scan.page
         }
     }
@@ -119,12 +120,17 @@ extension Reader {
         var rows: [Digested] = []
         rows.reserveCapacity(bucket.references.count)
         for reference in bucket.references {
-            guard let row = try lookup.verifiedRow(reference) else {
-                hasSkipped = true
+            var row: EncodedRow?
+            let found: (digest: RowDigest, byteCount: Int)? = try lookup.read(reference) { scanner in
+                guard holdsRows else { return scanner.verifiedDigest(hasher) }
+                row = scanner.verifiedRow()
+                return row.map { (hasher.digest($0), $0.bytes.count) }
+            }
+            guard let (digest, byteCount) = found else {
+                (hasSkipped, suspectsDamage) = (true, true)
                 continue
             }
-            let digest = hasher.digest(row)
-            budget.noteRead(row.bytes.count)
+            budget.noteRead(byteCount)
             // By now the id of a tombstone may belong to another key.
             if digest.bucket != bucket.number { hasSkipped = true }
             guard digest.bucket == bucket.number, span?.contains(digest.keyHash) ?? true else { continue }
@@ -132,7 +138,7 @@ extension Reader {
                 Digested(
                     entry: .init(keyHash: digest.keyHash, rowHash: digest.shortRowHash),
                     place: RowPlace(keyHash: digest.keyHash, reference: reference.rawValue),
-                    row: holdsRows && budget.hold(row.bytes.count) ? row : nil))
+                    row: holdsRows && budget.hold(byteCount) ? row : nil))
         }
         return rows.sorted { ($0.entry.keyHash, $0.entry.rowHash) < ($1.entry.keyHash, $1.entry.rowHash) }
     }

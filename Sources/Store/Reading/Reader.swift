@@ -21,6 +21,8 @@ final class Reader {
     var tablesVersion: Int64 = 0
     /// The last queries of lists.
     var queries: [PreparedQuery] = []
+    /// A read has met a bad page, or a row that is not as the tree has it. The reader's owner resets this.
+    var suspectsDamage: Bool = false
     /// See `lastPlan`.
     var lastSQL: String = ""
     /// A query asks this every 2,000 steps of SQLite, and ends if it is true.

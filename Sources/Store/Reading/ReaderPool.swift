@@ -2,6 +2,7 @@ internal import ACSRuntime
 internal import DequeModule
 internal import class Foundation.NSCondition
 internal import class Foundation.ProcessInfo
+internal import Glibc
 internal import Transport
 
 /// The reader threads. Each has its own connection, and takes its next job from a common `ReaderSchedule`. A connection
@@ -30,6 +31,9 @@ final class ReaderPool: @unchecked Sendable {
         var isOneOpening: Bool = false
         /// Set until the next look.
         var hasOpeningFailed: Bool = false
+        /// The number of the work that each busy thread does, by the number of the thread.
+        var works: [Int: Int] = [:]
+        var workCount: Int = 0
     }
 
     /// The lists that run side by side. Slow ones get half of the processors, within this range.
@@ -38,6 +42,8 @@ final class ReaderPool: @unchecked Sendable {
     static let slowCount: Int = min(
         max(ProcessInfo.processInfo.activeProcessorCount / 2, listCounts.slow.lowerBound), listCounts.slow.upperBound)
 
+    /// Grows when a read has set `Reader.suspectsDamage`.
+    let suspicions: AtomicCount = AtomicCount()
     private let condition: NSCondition = NSCondition()
     private let ended: AsyncLatch = AsyncLatch()
     private let isClosed: AtomicFlag = AtomicFlag()
@@ -139,6 +145,19 @@ final class ReaderPool: @unchecked Sendable {
             return schedule.look(isLogOversized: isLogOversized)
         }
         for fail in failures { fail() }
+    }
+
+    /// Blocks until the reads that run now have ended, and calls `onPause` meanwhile. Returns `false` if one of them takes
+    /// longer than a query may by default.
+    func awaitRunningReads(onPause: () -> Void) -> Bool {
+        let last: Int = condition.withLock { threads.workCount }
+        let deadline: ContinuousClock.Instant = .now + .seconds(LogRelief.maxDrainingLooks)
+        while condition.withLock({ threads.works.values.contains { $0 <= last } }) {
+            guard ContinuousClock.now < deadline else { return false }
+            onPause()
+            usleep(2_000)
+        }
+        return true
     }
 
     /// Accepts no more jobs, and fails the slow lists. Returns when the other jobs are done and all connections are closed.
@@ -256,14 +275,18 @@ final class ReaderPool: @unchecked Sendable {
                 case .short(let jobs): reader.inOneTransaction(jobs.count) { for job in jobs { job(reader) } }
                 case .long(let job, let kind): run(job, kind, on: reader, thread)
                 }
+                if exchange(&reader.suspectsDamage, with: false) { suspicions.add() }
             }
         }
     }
 
     private func next(for thread: Int) -> ReaderSchedule.Work? {
         change(wakes: \.long.canBegin) {
+            threads.works[thread] = nil
             while true {
                 if let work = schedule.next() {
+                    threads.workCount += 1
+                    threads.works[thread] = threads.workCount
                     if case .long = work { schedule.stall.noteBegin(on: thread) }
                     return work
                 }
@@ -319,6 +342,7 @@ extension Reader {
         do throws(StoreError) { return .success(try body(self)) } catch {
             // The cache must not keep a bad page after the disk has recovered.
             if error != .cancelled { connection.dropCache() }
+            if error.isDamage { suspectsDamage = true }
             return .failure(error)
         }
     }

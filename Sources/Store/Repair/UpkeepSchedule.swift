@@ -24,6 +24,10 @@ package struct UpkeepSchedule: Sendable {
         let tombstoneCount: Int
         let rescuedCount: Int
         var hasTableWork: Bool = false
+        /// After a pass, the scrub rests a second for each row.
+        var rowCount: Int = 0
+        /// Grows when the scrub or a read meets a sign of damage.
+        var suspicionCount: Int = 0
     }
 
     /// `nil`: the job is not planned. The proof is the first pass of the scrub, so the scrub begins after it.
@@ -38,6 +42,8 @@ package struct UpkeepSchedule: Sendable {
         var shrink: EngineInstant? = .zero
     }
 
+    /// An undisturbed file is checked at least this often.
+    package static let checkInterval: Duration = .seconds(86_400)
     /// For a process that was suspended during a job.
     private static let longestPause = Duration.seconds(120)
     private static let maxRoundsPerSecond = 4
@@ -53,6 +59,11 @@ package struct UpkeepSchedule: Sendable {
     /// A change of either may have freed pages.
     private var last = (floor: Floor(), rescuedCount: 0)
     private var lastTombstoneCount: Int = 0
+    private var scrubRest: Duration = .zero
+    private var lastSuspicionCount: Int = 0
+    private var isScrubResting: Bool = false
+    /// The pass under way may have gone by the damage already, so the next one follows at once.
+    private var repeatsScrub: Bool = false
 
     /// `gcInterval`: `nil` for a member of a cluster, whose core leads the rounds. `tombstoneRetention`: by default the
     /// interval.
@@ -81,6 +92,8 @@ package struct UpkeepSchedule: Sendable {
             // A busy garbage collection frees more pages first.
             (last, due.shrink) = ((store.floor, store.rescuedCount), Self.tick(now, after: .seconds(1)))
         }
+        scrubRest = min(.seconds(store.rowCount), Self.checkInterval)
+        if exchange(&lastSuspicionCount, with: store.suspicionCount) != store.suspicionCount { wakeScrub(at: now) }
         due.look = Self.tick(now)
         due.advanceTables = store.hasTableWork ? due.advanceTables ?? now : nil
         func isDue(_ deadline: EngineInstant?) -> Bool { deadline.map { $0 <= now } ?? false }
@@ -96,17 +109,23 @@ package struct UpkeepSchedule: Sendable {
     /// A job has ended at `now`, after it has worked for `duration`.
     package mutating func note(_ outcome: Outcome, of job: Job, duration: Duration, at now: EngineInstant) {
         switch (job, outcome) {
-        case (.prove, .done): (due.prove, due.scrub) = (nil, Self.tick(now))
+        case (.prove, .done):
+            due.prove = nil
+            rest(from: Self.tick(now))
         case (.prove, .unfinished): due.prove = now + Pace.rest(after: duration)
         // Repairs that repeat hold up writes for at most a tenth of the time.
         case (.prove, .failed): due.prove = Self.tick(now, after: duration * 9)
         case (.advanceTables, .unfinished): due.advanceTables = now + Pace.rest(after: duration)
         case (.advanceTables, _): due.advanceTables = Self.tick(now, after: .seconds(1))
-        case (.repair, _): (due.repair, isAfterScrub) = (Self.tick(now, after: duration * 9), false)
+        case (.repair, _):
+            if isAfterScrub, outcome == .failed { wakeScrub(at: now) }
+            (due.repair, isAfterScrub) = (Self.tick(now, after: duration * 9), false)
         // A step that fails is made again. The repair reports a cause that lasts.
         case (.scrub, .failed): due.scrub = Self.tick(now)
         // Reading takes at most 0.5 % of the time.
-        case (.scrub, _): (due.scrub, isAfterScrub) = (Self.tick(now, after: duration * 200), true)
+        case (.scrub, _):
+            (due.scrub, isAfterScrub, isScrubResting) = (Self.tick(now, after: duration * 200), true, false)
+            if outcome == .done { rest(from: Self.tick(now, after: duration * 200)) }
         case (.collect, .unfinished):
             roundCount = (roundCount + 1) % Self.maxRoundsPerSecond
             if roundCount == 0 { due.collect = Self.tick(now) }
@@ -115,6 +134,15 @@ package struct UpkeepSchedule: Sendable {
         case (.shrink, .unfinished): (due.shrink, isShrinkRepeated) = (Self.tick(now, after: .seconds(1)), true)
         case (.shrink, .failed): due.shrink = Self.tick(now, after: .seconds(59))
         }
+    }
+
+    private mutating func rest(from start: EngineInstant) {
+        isScrubResting = !exchange(&repeatsScrub, with: false) && scrubRest > .zero
+        due.scrub = isScrubResting ? start + scrubRest : start
+    }
+
+    private mutating func wakeScrub(at now: EngineInstant) {
+        if exchange(&isScrubResting, with: false) { due.scrub = Self.tick(now) } else { repeatsScrub = true }
     }
 
     /// The first whole second after the pause.
@@ -128,6 +156,7 @@ extension SharedIndex {
         let (state, tombstoneCount) = gc
         return UpkeepSchedule.Status(
             floor: state.floor, tombstoneCount: tombstoneCount, rescuedCount: rescuedCount,
-            hasTableWork: tableWork.value.isDue)
+            hasTableWork: tableWork.value.isDue, rowCount: read { index, _ in index.tree.count },
+            suspicionCount: outsideChanges.mismatchedBuckets)
     }
 }

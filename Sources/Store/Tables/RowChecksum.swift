@@ -13,7 +13,7 @@ enum RowChecksum {
 
     static func of(_ encoding: [UInt8]) -> Int64 { encoding.withUnsafeBytes { of($0) } }
 
-    private static func of(_ encoding: UnsafeRawBufferPointer) -> Int64 {
+    static func of(_ encoding: UnsafeRawBufferPointer) -> Int64 {
         Int64(truncatingIfNeeded: hash.hash(encoding))
     }
 }

@@ -67,6 +67,16 @@ final class RowScanner {
         return stored.claim.finding(RowChecksum.of(encoded)) == .asWritten ? encoded : nil
     }
 
+    /// The digest and the size of `verifiedRow`. A record is not decoded, so a damaged key shows only as another digest.
+    func verifiedDigest(_ hasher: RowHasher) -> (digest: RowDigest, byteCount: Int)? {
+        guard space.kind == .record else { return verifiedRow().map { (hasher.digest($0), $0.bytes.count) } }
+        guard let text = statement.validText(1) else { return nil }
+        let (key, checksum): (RowKey, Int64) = (RowKey(.record, ByteString(text)), statement.integer(3))
+        return statement.withRawBytes(2) {
+            RowChecksum.of($0) == checksum ? (hasher.digest(of: $0, key: key), $0.count) : nil
+        }
+    }
+
     /// The bytes of `verifiedRow`. A todo costs no buffer if the caller has let go of the last result.
     func verifiedEncoding() -> ArraySlice<UInt8>? {
         guard space.kind == .todo else { return verifiedRow()?.bytes }

@@ -7,6 +7,8 @@ internal import Glibc
 final class WriterConnection {
     /// SQLite cuts the log down to this size when it reuses it. The log is usually a quarter as long.
     static let maxUsualLogBytes: Int64 = 64 << 20
+    /// Beyond this size, writes wait for the node's own readers.
+    static let maxLogBytes: Int64 = 96 << 20
     /// SQLite's page cache during an import. It holds a key index of a million rows, and the rows of a request.
     private static let largeCacheBytes: Int = 64 << 20
     static let maxUsualRowCount: Int = 8_000
@@ -25,6 +27,8 @@ final class WriterConnection {
     var dataVersion: DataVersion
     private let logPath: String
     private var isLogCut = false
+    /// The size of the log at which `boundLog` has last failed; 0: it was emptied since.
+    private var pinnedLogBytes: Int64 = 0
     private var gauge: DiskGauge = DiskGauge()
     /// During an import: the calls of `relax` that its settings still last for, and the usual `wal_autocheckpoint`.
     private var largeWrites: (turnCount: Int, checkpointPages: Int64)?
@@ -177,6 +181,23 @@ final class WriterConnection {
             usleep(4_000)
         }
         return false
+    }
+
+    /// Empties a log that has outgrown `maxLogBytes`, and waits for the reads in the way. Call this between transactions.
+    ///
+    /// Reads that begin during the first wait still need the log. Later ones find it copied, and do not.
+    /// Only a backup, another program or a very long query outlasts all waits. The next try then comes at twice the size.
+    func boundLog() {
+        let bytes: Int64 = connection.committedLogBytes
+        if bytes < pinnedLogBytes { pinnedLogBytes = 0 }
+        guard bytes > max(Self.maxLogBytes * (largeWrites == nil ? 1 : 8), 2 * pinnedLogBytes), !seemsLogCut,
+            let awaitReads = vitals.awaitReads.value
+        else { return }
+        for _ in 0..<3 {
+            guard awaitReads(), !seemsLogCut, let isEmptied = try? emptyLog() else { break }
+            if isEmptied { return trimLog() }
+        }
+        pinnedLogBytes = bytes
     }
 
     /// As the transaction under way sees it; `nil`: there is ample room.

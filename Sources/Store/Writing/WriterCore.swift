@@ -44,6 +44,7 @@ final class WriterCore {
             var transaction = try Transaction(on: database, from: committed, context, options)
             defer { room = transaction.room }
             isUnreadable = transaction.followsOutsideWrite
+            if isUnreadable { database.vitals.outsideCommits.add() }
             try transaction.rebuildDerivedData()
             guard try transaction.absorbOutsideWrites(news.shared) else {
                 database.connection.rollBack()
@@ -65,7 +66,10 @@ final class WriterCore {
 
     /// Works until the queue is closed and empty, then leaves a database without a log.
     func run() {
-        while let work = context.queue.next(maxCount: room?.rowsPerTransaction ?? .max) { process(work) }
+        while let work = context.queue.next(maxCount: room?.rowsPerTransaction ?? .max) {
+            process(work)
+            database.boundLog()
+        }
         finish()
     }
 

@@ -15,6 +15,10 @@ final class WriterVitals: Sendable {
     let progress = AtomicCount()
     /// Grows when the writer needs the room of the log. A verification then gives up its snapshot.
     let logClaims = AtomicCount()
+    /// Grows when a transaction follows a commit of another program.
+    let outsideCommits = AtomicCount()
+    /// See `ReaderPool.awaitRunningReads`; `nil`: the store has no threads.
+    let awaitReads: LockedBox<(@Sendable () -> Bool)?> = LockedBox(nil)
     /// The fault that the last write met, or that `WriterCore.measureSpace` has found.
     let failure = LockedBox<DiskFault?>(nil)
     /// See `Store.diskSpace`.
