@@ -44,11 +44,11 @@ extension MembershipEngine {
         case .direct: askHelpers(sequence, probe)
         case .confirming:
             guard clock.time >= probe.deadline else { return }
-            _ = prober.endProbe(sequence)
+            prober.giveUp(sequence)
             confirmationFailed(probe.target)
         case .indirect(let missingNacks, let askedForNacks):
             guard clock.time >= probe.deadline else { return }
-            _ = prober.endProbe(sequence)
+            prober.giveUp(sequence)
             probeFailed(probe.target, missingNacks: askedForNacks ? missingNacks : nil)
         }
     }
@@ -159,6 +159,13 @@ extension MembershipEngine {
 
     /// Notes the round trip of a probe, unless a helper has passed the ack on.
     mutating func measure(_ ack: AckBody, from peer: PeerAddress) {
+        if let late = prober.takeOverdue(ack.sequence, from: peer) {
+            // A later answer comes from a process that has stood still.
+            guard clock.time - late.began < .seconds(3) else { return }
+            if case .confirming = late.stage { dialOuts.forget(late.target) }
+            guard table.slot(named: late.target) != nil else { return }
+            return vivaldi.note(clock.time - late.began, to: late.target, at: nil)
+        }
         guard let probe = prober.probe(ack.sequence), table.slot(named: probe.target) != nil else { return }
         if case .indirect = probe.stage, peer != probe.address { return }
         dialOuts.lived(probe.target, at: clock.time)

@@ -11,11 +11,14 @@ struct Prober: Sendable {
     /// Least time between dials of peers that probe this node while it knows no living member.
     private static let askingBackInterval: Duration = .milliseconds(250)
     private static let maxEvicted = 64
+    private static let maxOverdue: Int = 8
 
     private var sequences: SequenceNumbers
     private var pings: [UInt32: Purpose] = [:]
     /// How many of `pings` are for other nodes.
     private(set) var relayCount = 0
+    /// The latest probes whose time has run out. On a long link their answers still come.
+    private var overdue: [(sequence: UInt32, probe: Probe)] = []
     private var askingBack = RateWindow(every: askingBackInterval)
     /// The addresses of the latest members that an operator has evicted, or forced to leave.
     private(set) var evicted: [PeerAddress] = []
@@ -44,6 +47,16 @@ struct Prober: Sendable {
         guard let probe = probe(sequence) else { return nil }
         pings[sequence] = nil
         return probe
+    }
+
+    /// Ends a probe that has got no answer in time.
+    mutating func giveUp(_ sequence: UInt32) {
+        if let probe = endProbe(sequence) { overdue = overdue.suffix(Self.maxOverdue - 1) + [(sequence, probe)] }
+    }
+
+    /// The probe that a late answer from `peer` belongs to, once.
+    mutating func takeOverdue(_ sequence: UInt32, from peer: PeerAddress) -> Probe? {
+        overdue.firstIndex { $0.sequence == sequence && $0.probe.address == peer }.map { overdue.remove(at: $0).probe }
     }
 
     mutating func endAllProbes() {

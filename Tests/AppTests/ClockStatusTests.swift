@@ -19,6 +19,13 @@ struct ClockStatusTests {
         #expect(wait(.seconds(2)) == nil && wait(.seconds(-30)) == nil && wait(.seconds(3_600), .failed) == nil)
     }
 
+    @Test("A round trip that the profile lan takes for a failure brings the advice of wan")
+    func longLink() {
+        let advice = StatusReporter.advice(on: ["till": .milliseconds(600), "shop": .milliseconds(550)])
+        #expect(advice == ["for the answers of till, which take 600 ms: set cluster.profile: wan on all nodes"])
+        #expect(StatusReporter.advice(on: [:]) == [])
+    }
+
     @Test("A wrong clock and an unconfirmed time are separate troubles")
     func troubles() {
         func causes(_ state: ClockState, isConfirmed: Bool) -> [Trouble.Cause] {

@@ -70,6 +70,82 @@ struct ProfileTests {
         #expect(world.reach(within: .seconds(2)) { $0.haveAll("lost") })
     }
 
+    @Test("A sale costs each other shop one change and one heartbeat", arguments: TransportKind.allCases)
+    func sales(transport: TransportKind) {
+        let world = world(Array(repeating: .wan, count: 8), transport, roundTrip: 40)
+        world.run(seconds: 120)
+        var counts: [Int] = []
+        for isSelling in [false, true] {
+            let before = world.stats.packets
+            for sale in 0..<96 {
+                if isSelling { #expect(world.write(.create(text: "x"), key: "sale \(sale)", on: sale % 8)) }
+                world.run(seconds: 0.1)
+                #expect(!isSelling || world.haveAll("sale \(sale)"))
+                #expect(rests(world, seconds: 1))
+                world.run(seconds: 0.15)
+            }
+            counts.append(world.stats.packets - before)
+        }
+        // The heartbeat after a sale takes the place of an idle one.
+        #expect(counts[1] - counts[0] < 96 * 7 * 3 / 2, "packets: \(counts)")
+    }
+
+    @Test("Writes cross a new bridge within the idle time, and a known one at once", arguments: TransportKind.allCases)
+    func bridgedWrites(transport: TransportKind) {
+        let world = world([.wan, .wan, .wan], transport, roundTrip: 40)
+        world.run(seconds: 30)
+        world.network.cut(0, 1)
+        world.network.cut(1, 0)
+        #expect(world.write(.create(text: "x"), key: "first", on: 0))
+        #expect(world.reach(within: .seconds(15)) { $0.haveAll("first") })
+        world.run(seconds: 30)
+        for sale in 0..<5 {
+            #expect(world.write(.create(text: "x"), key: "sale \(sale)", on: 0))
+            #expect(world.reach(within: .seconds(3)) { $0.haveAll("sale \(sale)") })
+            world.run(seconds: 7)
+        }
+    }
+
+    @Test("A node that opens while it is far behind gets each row once", arguments: TransportKind.allCases)
+    func farBehind(transport: TransportKind) throws {
+        let world = world(Array(repeating: .wan, count: 5), transport, roundTrip: 600)
+        world.kill(0)
+        world.run(seconds: 70)
+        for number in 0..<5_000 {
+            world.write(.create(text: "x"), key: "missed \(number)", on: 1)
+            world.run(seconds: 0.002)
+        }
+        world.run(seconds: 30)
+        world.start(0)
+        #expect(world.reach(within: .seconds(5)) { $0.isServing(0) } && !world.areEqual)
+        #expect(world.reach(within: .seconds(120)) { $0.areEqual && $0.areSynced })
+        world.run(seconds: 30)
+        #expect(try replication(world, 0).stats.walkRowsReceived < 6_500)
+    }
+
+    @Test("A stop soon after a sale finds the peer that has it, also on a long link", arguments: 1...3)
+    func quickStop(seed: UInt64) throws {
+        let world = world([.wan, .wan], .udp, seed: seed, roundTrip: 800)
+        world.run(seconds: Double(seed) * 3)
+        #expect(world.write(.create(text: "x"), key: "sale", on: 0))
+        world.run(seconds: 1.5)
+        world.order(.leave, on: 0)
+        #expect(world.reach(within: .milliseconds(1_200)) { $0.nodes[0].process?.core.replication.unshared.count == 0 })
+    }
+
+    @Test("With lan, a long link shows its round trip, and no node that only dials out")
+    func longLink() throws {
+        let world = world([.lan, .lan, .lan], .udp, roundTrip: 600)
+        var shown = 0
+        for _ in 0..<60 {
+            world.run(seconds: 1)
+            let membership = try #require(world.nodes[0].process).core.membership
+            #expect(membership.dialOutOnly == [])
+            if membership.longLinks.values.contains(where: { $0 >= .milliseconds(600) }) { shown += 1 }
+        }
+        #expect(shown == 60)
+    }
+
     @Test("A rolling change of the profile, there and back, costs no node its peace", arguments: TransportKind.allCases)
     func rolling(transport: TransportKind) {
         let world = world([.lan, .lan, .lan], transport, roundTrip: 80)
@@ -164,8 +240,7 @@ struct ProfileTests {
     @Test("No fault costs data", arguments: TransportKind.allCases, 1...2)
     func chaos(transport: TransportKind, seed: UInt64) throws {
         var plan = Run.Plan()
-        (plan.options.membership, plan.options.replication) = (.init(.wan), .init(.wan))
-        plan.options.replication.gcInterval = .seconds(10)
+        plan.useWideAreaProfile()
         (plan.options.transport, plan.options.nodeCount) = (transport, 4)
         plan.options.faults.delay = .milliseconds(80)...(.milliseconds(120))
         (plan.options.faults.loss, plan.options.faults.crashes, plan.options.faults.splits) = (0.02, 2, 1)

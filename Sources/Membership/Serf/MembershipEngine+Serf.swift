@@ -12,6 +12,11 @@ extension MembershipEngine {
         name == local.name ? vivaldi.own : vivaldi.coordinates[name]
     }
 
+    /// Those of `roundTrips` that are steadily too long for a probe.
+    package var longLinks: [String: Duration] {
+        roundTrips.filter { vivaldi.isDistant($0.key, by: configuration.probeTimeout) }
+    }
+
     /// For each living member that still answers probes directly, the median time of the last three such answers.
     package var roundTrips: [String: Duration] {
         var times: [String: Duration] = table[.live].reduce(into: [:]) {

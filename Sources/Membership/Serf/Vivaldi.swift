@@ -26,6 +26,11 @@ struct Vivaldi: Sendable {
     /// The median of the last three round trips to a member.
     func roundTrip(to name: String) -> Duration? { samples[name].map { $0.sorted()[$0.count / 2] } }
 
+    /// Whether each of the last three round trips to a member has taken this long.
+    func isDistant(_ name: String, by time: Duration) -> Bool {
+        samples[name]?.count { $0 >= time } == Self.filterLength
+    }
+
     /// Notes the direct answer to a ping, and the coordinate in that answer.
     mutating func note(_ sample: Duration, to name: String, at other: Coordinate?) {
         samples[name] = samples[name, default: []].suffix(Self.filterLength - 1) + [sample]

@@ -83,7 +83,7 @@ struct MembershipLog {
             guard let repeats = repeated.note("unreached \(member.name)", at: now) else { return }
             logger.log(
                 .warning,
-                "A node asks to join, and does not answer at the address that it tells: not taken for a member. Unless it was only too busy and joins a moment later, check its node.transport.advertise_addr, or use WireGuard behind NAT",
+                "A node asks to join, and does not answer at the address that it tells: not taken for a member. Unless it was only too busy and joins a moment later, check its node.transport.advertise_addr, or use WireGuard behind NAT. A round trip of over 500 ms needs cluster.profile: wan",
                 [.peerName: member.name, .peerAddress: member.address, .repeats: repeats])
         case .selfRefuted(let incarnation):
             logger.log(.debug, "Contradicted what was said of this node", [.incarnation: incarnation])

@@ -171,12 +171,12 @@ struct ReplicationLog {
         if state == .alone, clockState == .right { return }
         guard repeated.note("clock \(state.name)", at: now) != nil else { return }
         switch state {
-        case .alone: logger.info("Nothing speaks against this machine's wall clock")
+        case .alone: logger.info("The node goes by this machine's wall clock")
         case .right: logger.info("The wall clock agrees with those of the other nodes")
         case .wrong(let difference):
             logger.log(
                 .error,
-                "This machine's wall clock is wrong: the node goes by its saved time or that of its peers; set the clock right",
+                "This machine's wall clock is wrong: the node goes by its saved time or that of its peers; set the clock right, or if it is right, see 'auto-cluster-sync clock'",
                 [.aheadMilliseconds: difference])
         case .unknown(let difference):
             logger.log(

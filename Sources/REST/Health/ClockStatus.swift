@@ -64,7 +64,7 @@ struct ClockStatus: Sendable, Equatable {
         case .alone, .right, .unconfirmed: return nil
         case .wrong(let lead):
             let remedy: String = isConfirmed ? "set it" : "set it, or if it is right, see 'auto-cluster-sync clock'"
-            return "for this machine's clock, which is \(Self.distance(lead)) the node's time: \(remedy)"
+            return "for this machine's clock, which is \(Self.distance(lead)) the node's time, \(date): \(remedy)"
         case .unknown(let difference):
             return "for the nodes' clocks to agree: another node's time is \(Self.distance(difference)) this one's"
         }
@@ -73,12 +73,15 @@ struct ClockStatus: Sendable, Equatable {
     private var confirmationWait: String {
         let leap: Int64 = milliseconds - confirmedMilliseconds
         guard leap > WallReading.allowedSkewMilliseconds else {
-            return "for a right clock or a peer to confirm the time: the node goes on from its saved time, "
-                + "so records expire late"
+            return "for a right clock or a peer to confirm the time: the node goes on from its saved time, \(date)"
         }
         return "the removal of expired records, old history and old backups, since the time has leapt "
-            + "\((leap / 1_000).ageText) ahead: set the clock, or else a peer or a day of running confirms it"
+            + "\((leap / 1_000).ageText) ahead, to \(date). If that is wrong, set the clock. "
+            + "If it is right, a peer or a day of running confirms it"
     }
+
+    /// The day of the node's time.
+    private var date: String { String(Timestamp.format(milliseconds).prefix(10)) }
 
     /// The entry of `stalls` for another member; `nil`: its clock may be right, or the member is down.
     static func wait(for member: NodeStatus.Member) -> String? {

@@ -25,6 +25,7 @@ struct StatusReporter: Sendable {
         var summary: TreeSummary
         var isRosterStored: Bool
         var links: [LinkStatus]
+        var longLinks: [String: Duration]
     }
 
     /// `isForOperator`: see `CollectionStatus.all`. `showsFaults`: see `Trouble.all`.
@@ -39,7 +40,8 @@ struct StatusReporter: Sendable {
                 stalls: core.replication.stalls(wallMilliseconds: core.replication.confirmedMilliseconds),
                 holdups: core.replication.holdups(at: moment.time), summary: moment.summary,
                 isRosterStored: core.replication.isRosterStored,
-                links: core.membership.links.map { LinkStatus($0, from: core.membership.local) })
+                links: core.membership.links.map { LinkStatus($0, from: core.membership.local) },
+                longLinks: core.membership.longLinks)
         }
         // This is read after the view, so it covers the commit that has made the view's fingerprint.
         let isIdle: Bool = figures?.isIdle ?? false
@@ -51,7 +53,9 @@ struct StatusReporter: Sendable {
         let troubles: [Trouble] = Trouble.all(of: parts, showsFaults: showsFaults)
         let addresses: [String] = node.addressWaits.missing.map { "for \($0)" }
         let clocks: [String] = (view?.members ?? []).compactMap(ClockStatus.wait).prefix(Self.maxClockCount).map(\.self)
-        let stallTexts: [String] = addresses + troubles.map(\.description) + clocks + stalls.map(\.description)
+        let distant: [String] = settings.cluster?.profile == .lan ? Self.advice(on: view?.longLinks ?? [:]) : []
+        let stallTexts: [String] =
+            addresses + troubles.map(\.description) + clocks + distant + stalls.map(\.description)
         let retentionWarning: String? = settings.retentionWarning?.description
         let fingerprint = (view?.summary ?? figures?.summary)?.fingerprint
         let clock: ClockStatus? = ClockStatus(of: node).flatMap { $0.troubles.isEmpty ? nil : $0 }
@@ -106,6 +110,13 @@ struct StatusReporter: Sendable {
             ).map(ago)
             return shown
         }
+    }
+
+    /// The entry of `stalls` for the longest of the links that the profile `lan` takes for failures.
+    static func advice(on longLinks: [String: Duration]) -> [String] {
+        guard let (name, time) = longLinks.max(by: { ($0.value, $0.key) < ($1.value, $1.key) }) else { return [] }
+        let milliseconds: Int = Int(time / .milliseconds(1))
+        return ["for the answers of \(name), which take \(milliseconds) ms: set cluster.profile: wan on all nodes"]
     }
 
     /// This node as the only member: it stands alone, or does not look for other nodes yet.

@@ -96,6 +96,8 @@ struct ClockReport {
         lines += ["", "\(survey.laterCount) of \(survey.rowCount.counted("row")) \(verb) stamped \(what)"]
         if survey.confirmedMilliseconds > now + WallReading.allowedSkewMilliseconds {
             lines.append("The saved time is ahead of this machine's clock: if the clock is right, --restamp clears it")
+        } else if survey.laterCount > 0, cut == nil {
+            lines.append("If this machine's clock is right, --restamp moves these timestamps back: see --help")
         }
         return lines.joined(separator: "\n")
     }
