@@ -10,6 +10,7 @@ struct HangingDiskTests {
         var options = WorldOptions()
         (options.store, options.without) = (store, without)
         let world = World(options, seed: 1)
+        for node in world.nodes { node.files?.declaration.next = .whole }
         for index in world.nodes.indices { world.start(index) }
         #expect(world.reach(within: .seconds(40)) { $0.isWhole && $0.areSynced })
         world.run(until: world.now + .seconds(6))

@@ -9,12 +9,13 @@ import Transport
 @Suite("The profile wan in virtual time")
 struct ProfileTests {
     private func world(
-        _ profiles: [NetworkProfile], _ transport: TransportKind, seed: UInt64 = 1, roundTrip: Int = 300
+        _ profiles: [NetworkProfile], _ transport: TransportKind, seed: UInt64 = 1, roundTrip: Int = 300,
+        watch: ((String) -> Void)? = nil
     ) -> World {
         var options = WorldOptions()
         (options.nodeCount, options.transport) = (profiles.count, transport)
         options.faults.delay = .milliseconds(roundTrip / 2)...(.milliseconds(roundTrip / 2 + 5))
-        let world = World(options, seed: seed)
+        let world = World(options, seed: seed, watch: watch)
         for (node, profile) in zip(world.nodes, profiles) { node.profile = profile }
         for index in profiles.indices { world.start(index) }
         world.run(seconds: 45)
@@ -106,9 +107,15 @@ struct ProfileTests {
         }
     }
 
-    @Test("A node that opens while it is far behind gets each row once", arguments: TransportKind.allCases)
-    func farBehind(transport: TransportKind) throws {
-        let world = world(Array(repeating: .wan, count: 5), transport, roundTrip: 600)
+    @Test("Peers push no rows to a node that opens while it is far behind", arguments: TransportKind.allCases)
+    func farBehind(transport: TransportKind) {
+        var pushedCount = 0
+        let world = world(Array(repeating: .wan, count: 5), transport, roundTrip: 600) { line in
+            let words = line.split(separator: " ")
+            guard line.contains("walk with"), !line.contains("node-0:"), let place = words.firstIndex(of: "sent,")
+            else { return }
+            pushedCount += Int(words[place - 1]) ?? 0
+        }
         world.kill(0)
         world.run(seconds: 70)
         for number in 0..<5_000 {
@@ -116,11 +123,12 @@ struct ProfileTests {
             world.run(seconds: 0.002)
         }
         world.run(seconds: 30)
+        pushedCount = 0
         world.start(0)
         #expect(world.reach(within: .seconds(5)) { $0.isServing(0) } && !world.areEqual)
         #expect(world.reach(within: .seconds(120)) { $0.areEqual && $0.areSynced })
         world.run(seconds: 30)
-        #expect(try replication(world, 0).stats.walkRowsReceived < 6_500)
+        #expect(pushedCount < 1_024)
     }
 
     @Test("A stop soon after a sale finds the peer that has it, also on a long link", arguments: 1...3)

@@ -12,9 +12,13 @@ from .probe import Probe, Sample, build_library
 
 # The roles of nodes 0 and 1.
 ROLES = ["origin", "peer"]
-REQUESTS = ["create", "update", "increment", "page"]
+REQUESTS = ["create", "update", "increment", "page", "set read", "set increment"]
 CATALOGUE = Catalogue(2000)
 COUNTER = "/api/stocks/tea"
+# A counter beside a set.
+TAGGED = "/api/lists/tea"
+TAG_COUNT = 1000
+READS = ["page", "set read"]
 # The first requests prepare statements and fill caches, on each thread that serves them.
 WARM_UP_COUNT = 10
 SAMPLE_COUNT = 21
@@ -28,6 +32,7 @@ class CountedNodes(Ours):
     # With `wan`, a node that starts slowly is not taken for a failed one.
     configuration: str = (
         CONFIGURATION.replace("cluster:\n", "cluster:\n  profile: wan\n") + "  stocks: {{fields: {{count: counter}}}}\n"
+        "  lists: {{fields: {{count: counter, tags: set}}}}\n"
     )
 
     def __init__(self, program: str, directory: Path, transport: str) -> None:
@@ -40,13 +45,15 @@ class CountedNodes(Ours):
         self.fill(CATALOGUE)
         self.wait("all nodes have the records", lambda: all(self.count(node) == CATALOGUE.count for node in NODES))
         self._write("PUT", COUNTER, {"count": 0}, 201)
+        self._write("PUT", TAGGED, {"count": 0}, 201)
+        self._write("PATCH", TAGGED, {"tags": {"$add": [f"tag-{number:08}" for number in range(TAG_COUNT)]}}, 200)
         # All at once, so that their clocks stay together.
         with ThreadPoolExecutor() as pool:
             list(pool.map(Probe.instrument, self._probes))
 
     def sample(self, request: str) -> dict[str, list[Sample]]:
-        """Samples of single requests, by role. A peer has no part in a page."""
-        probes = self._probes[:1 if request == "page" else len(ROLES)]
+        """Samples of single requests, by role. A peer has no part in a read."""
+        probes = self._probes[:1 if request in READS else len(ROLES)]
         for index in range(WARM_UP_COUNT):
             self._send(request, index)
         samples = []
@@ -66,6 +73,10 @@ class CountedNodes(Ours):
             self._write("PATCH", f"{PATH}/r{CATALOGUE.count - 1 - index:08}", {"price": 1000 + index}, 200)
         elif request == "increment":
             self._write("PATCH", COUNTER, {"count": {"$add": 1}}, 200)
+        elif request == "set increment":
+            self._write("PATCH", TAGGED, {"count": {"$add": 1}}, 200)
+        elif request == "set read":
+            self._clients[0].request("GET", TAGGED).require(200)
         elif self.page(CATALOGUE.category(index))[0] != CATALOGUE.page(index):
             raise Failure("a page has the wrong records")
         self.wait("the nodes are idle", lambda: all(map(Server.is_asleep, self.servers.values())), pause_seconds=0.001)
