@@ -59,12 +59,12 @@ struct PageBuffer: Sendable {
     /// Comparing the rows themselves would spend most of the time on counts of references.
     private static func sortedByKey(_ rows: [EncodedRow]) -> [EncodedRow] {
         var keys: [UInt8] = []
-        var places: [(key: Range<Int>, row: Int)] = rows.indices.map { index in
+        var places: [(key: Range<Int>, index: Int)] = rows.indices.map { index in
             let start: Int = keys.count
             keys += rows[index].key.text.utf8
             return (start..<keys.count, index)
         }
         keys.withUnsafeBufferPointer { all in places.sort { all[$0.key].lexicographicallyPrecedes(all[$1.key]) } }
-        return places.map { rows[$0.row] }
+        return places.map { rows[$0.index] }
     }
 }
