@@ -67,6 +67,26 @@ struct WaitingWriteTests {
         try await eventually("the store is idle") { store.isIdle }
     }
 
+    @Test("A write that runs again after a rollback keeps the time of its arrival")
+    func arrivalAfterRollback() async throws {
+        let store = try Store.open(.test(path, clock: clock))
+        let (hold, arrival) = (try await hang(store), clock.milliseconds)
+        async let created = store.create(externID: "a", text: "x")
+        try await eventually("the write waits") { store.waitingWriteCount == 1 }
+        clock.milliseconds += 500
+        async let failed = failure {
+            try await store.write { (transaction) throws(StoreError) in
+                _ = try transaction.creation(after: nil, atMilliseconds: nil)
+                throw .stampsUsedUp
+            }
+        }
+        try await eventually("both wait") { store.waitingWriteCount == 2 }
+        hold.release()
+        _ = try await created
+        #expect(await failed == .stampsUsedUp)
+        #expect(try await stampTimes(store) == [arrival])
+    }
+
     @Test("Each kind of write is stamped with the time of its arrival")
     func arrival() async throws {
         let store = try Store.open(.test(path, clock: clock))

@@ -8,7 +8,7 @@ final class WriterContext {
     let configuration: StoreConfiguration
     let queue: WriteQueue
     let replaced: LockedBox<ReplacedRegisters>
-    /// A time that was given out once is never given out again.
+    /// A time that may have reached the disk is never given out again. `WriterCore.attempt` takes the others back.
     var clock: HybridClock
     /// See `WriteTerms.writer`. It changes whenever rows may have gone back to earlier versions.
     var shareWriter: UInt64

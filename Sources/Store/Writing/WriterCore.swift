@@ -34,11 +34,13 @@ final class WriterCore {
     var path: String { database.files.path }
 
     /// The stages of each transaction. Returns `nil` if it has to run again, and read all rows. Unless it returns a value,
-    /// nothing has changed except the clock. Only `transact` calls this.
+    /// nothing has changed, except the clock after a disk error. Only `transact` calls this.
     func attempt<Value>(_ options: Transaction.Options, _ body: (inout Transaction) throws(StoreError) -> Value)
         throws(StoreError) -> Value?
     {
         try database.prepare(in: room)
+        // Otherwise a write that runs again would be stamped after the later writes and merges of its first try.
+        let clock: HybridClock = context.clock
         do throws(StoreError) {
             let committed: WriterState = state
             var transaction = try Transaction(on: database, from: committed, context, options)
@@ -48,6 +50,7 @@ final class WriterCore {
             try transaction.rebuildDerivedData()
             guard try transaction.absorbOutsideWrites(news.shared) else {
                 database.connection.rollBack()
+                context.clock = clock
                 return nil
             }
             isUnreadable = false
@@ -60,6 +63,8 @@ final class WriterCore {
             return value
         } catch {
             database.rollBack(after: error)
+            // A commit whose sync has failed may be on the disk, with its stamps.
+            if DiskFault(error) != .failing { context.clock = clock }
             throw error
         }
     }
