@@ -103,6 +103,29 @@ struct Study: Sendable, CustomStringConvertible {
             world.run(seconds: 2)
             return Double(world.nodes[1].process?.core.replication.stats.walkRowsReceived ?? 0)
         },
+        Study(mechanism: .sortedMerges, cost: "kB that a returning node writes", nodes: 2, store: .sqlite) { world in
+            world.found(0..<2)
+            world.kill(1)
+            world.run(seconds: 10)
+            world.fill(8_000)
+            let before = world.nodes[1].files?.writtenBytes ?? 0
+            world.start(1)
+            _ = world.reach(within: .seconds(30)) { $0.isSynced(1) }
+            return Double(((world.nodes[1].files?.writtenBytes ?? 0) - before) / 1_000)
+        },
+        Study(mechanism: .quietReceivers, cost: "packets of six sites for 12 lone writes", nodes: 6) { world in
+            for index in world.nodes.indices {
+                world.nodes[index].profile = .wan
+                world.start(index)
+            }
+            world.run(seconds: 60)
+            let before = world.stats.packets
+            for number in 0..<12 {
+                world.write(.create(text: "x"), key: "sale-\(number)", on: number % 6)
+                world.run(seconds: 3)
+            }
+            return Double(world.stats.packets - before)
+        },
         Study(mechanism: .fragments, cost: "milliseconds until 20 writes of 4 kB have arrived", nodes: 3) { world in
             world.found(0..<3)
             let start = world.now

@@ -18,7 +18,8 @@ extension ReplicationEngine {
         else { return [effect] }
         let reports: [PeerReport] = peers.map { table.state($0.nodeID).report }
         // Where all hear all, the changes that this node has merely received are no news to the others.
-        let isMesh: Bool = new.witness != nil && reports.allSatisfy { $0.witness == new.witness }
+        let isMesh: Bool =
+            new.witness != nil && reports.allSatisfy { $0.witness == new.witness } && uses(.quietReceivers)
         if isMesh, !new.others.isEmpty { last.heartbeat.summary = new.summary }
         if isMesh { last.heartbeat.others = new.others }
         guard last.heartbeat == new, reports.allSatisfy({ $0.agrees(with: new) && (isMesh || $0.summary == summary) }),

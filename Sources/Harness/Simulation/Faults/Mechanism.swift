@@ -72,8 +72,12 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case bulkLoad
     /// A bulk load that was interrupted goes on after its last key.
     case resume
-    /// No node leads a walk with a peer that is getting all of its data.
+    /// No node leads a walk with a peer that is getting all of its data, or much of it.
     case loneLoad
+    /// A walk gathers the rows that it gets, and merges them in the order of their keys.
+    case sortedMerges
+    /// With the profile `wan`, a node sends no heartbeat for changes that it has merely received, if all nodes hear all.
+    case quietReceivers
     /// A node probes less and waits longer while it meets the members of a large cluster.
     case joinRush
     /// A node does not start while another one has its name or its id.

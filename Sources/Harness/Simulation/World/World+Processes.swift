@@ -126,6 +126,7 @@ extension World {
         if options.without.contains(.gapPull) { replication.maxPulls = 0 }
         if options.without.contains(.standing) { replication.obstaclePatience = .seconds(86_400) }
         if hasSmallPages { (replication.walkLimit.pageBytes, replication.walkLimit.readAheadBytes) = (256, 256) }
+        if options.without.contains(.sortedMerges) { replication.walkLimit.sortedBytes = 0 }
         if hasQuickGC { replication.gcInterval = .seconds(1) }
         replication.tombstoneRetention = options.without.contains(.tombstoneRetention) ? nil : tombstoneRetention
         if hasShortRetention { replication.memberRetention = .seconds(2) }
