@@ -173,6 +173,10 @@ cluster:
   # with data then takes writes within 5 s of its start, and catches up meanwhile.
   profile: lan
 
+  # local: the node has the collections and views of its own files. shared: it has those only until the first apply, and
+  # then follows the declarations that apply stores in the cluster.
+  declarations: local
+
   # true: no seed has data. If no other node answers within two seconds, this node begins the cluster, and is synced.
   # Use it for the first start of a new cluster, and remove it afterwards. false: a new, empty database waits for its
   # seeds up to join_timeout, since they may hold data, and is not synced before each of them or a synced member has

@@ -1,17 +1,24 @@
-internal import ACSReplication
+package import ACSReplication
+
+extension RowKey {
+    /// The record with the declarations of the whole cluster. No collection can have its name, so no client reaches it.
+    package static let sharedDeclarations: RowKey = RowKey(.record, ByteString("acs_declarations/cluster"))
+}
 
 /// Declarations that change while the store is open.
 extension Store {
     /// Makes the tables those of these collections. Large ones are prepared in short transactions, and then all change at
     /// once. Queries by the old declarations work throughout. Calls must not overlap. If this throws, the old tables stay.
-    package func declare(_ layouts: [CollectionLayout]) async throws(StoreError) {
+    ///
+    /// The file keeps `source` with the tables: see `StoreConfiguration.layoutsOfSource`.
+    package func declare(_ layouts: [CollectionLayout], source: String? = nil) async throws(StoreError) {
         do throws(StoreError) {
             try await inParts { (core) throws(StoreError) in try core.prepareTables(for: layouts) }
             // A table whose edits find no room is changed later.
             for name in try await chore({ $0.state.tables.changing(for: layouts) }) {
                 try await takeWaitingEdits(of: name)
             }
-            try await chore { (core) throws(StoreError) in try core.declare(layouts) }
+            try await chore { (core) throws(StoreError) in try core.declare(layouts, source: source) }
         } catch {
             try? await chore { $0.abandonBuilds() }
             throw error

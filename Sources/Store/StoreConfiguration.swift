@@ -20,6 +20,9 @@ package struct StoreConfiguration: Sendable {
     package var place: ClusterPlace?
     /// The collections that get a table. Records of all others are stored too.
     package var collections: [CollectionLayout] = []
+    /// Gets the `source` of the last `Store.declare` while the file is opened. A result replaces `collections`, so that the
+    /// tables stay as they are. Without one the file forgets the source.
+    package var layoutsOfSource: @Sendable (String) -> [CollectionLayout]? = { _ in nil }
     /// Whether `Store.declare` may add the first ones.
     package var expectsCollections: Bool = false
     /// A version of replication that all replicas speak. Records get the form of version 5 only once this or the file

@@ -91,6 +91,8 @@ package struct Settings: Sendable, Equatable {
     package var collections: [CollectionDeclaration] = []
     /// The declared views.
     package var views: [CollectionDeclaration] = []
+    /// Whether the declarations that `apply` stores in the cluster replace `collections` and `views`.
+    package var sharesDeclarations: Bool = false
     /// The files that `collections` and `views` were read from.
     package var declarationFiles: [String] = []
     /// Finds the files that `http` names.

@@ -146,6 +146,11 @@ package struct SettingsTable: Sendable {
                     + "with data then takes writes within 5 s of its start, and catches up meanwhile."
             ) { $0.cluster.profile = $1 },
             Setting(
+                "cluster.declarations", .declarations, default: "local",
+                "local: the node has the collections and views of its own files. shared: it has those only until the first apply, and "
+                    + "then follows the declarations that apply stores in the cluster."
+            ) { $0.settings.sharesDeclarations = $1 },
+            Setting(
                 "cluster.bootstrap", .flag, default: "false",
                 "true: no seed has data. If no other node answers within two seconds, this node begins the cluster, and is synced. Use it for "
                     + "the first start of a new cluster, and remove it afterwards. false: a new, empty database waits for its seeds up to "

@@ -291,3 +291,7 @@ extension UInt8 {
         isDigit || (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(self | 0x20)
     }
 }
+
+extension ValueRule<Bool> {
+    static var declarations: Self { word("one of local, shared", ["local": false, "shared": true]) }
+}

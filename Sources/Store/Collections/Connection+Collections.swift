@@ -8,6 +8,19 @@ extension Connection {
         return try select.step() ? CollectionLayout(collection, text: select.text(0)) : nil
     }
 
+    /// The `source` of the last `Store.declare`.
+    func source() throws(StoreError) -> String? {
+        try kind(of: "acs_source") == "table" ? try texts("SELECT text FROM acs_source").first : nil
+    }
+
+    func note(source new: String?) throws(StoreError) {
+        guard try new != source() else { return }
+        try execute("DROP TABLE IF EXISTS acs_source")
+        guard let new else { return }
+        try execute("CREATE TABLE acs_source (text TEXT NOT NULL)")
+        try Statement("INSERT INTO acs_source VALUES (?1)", on: self).run(new)
+    }
+
     /// See `Store.undeclaredCollections`.
     func undeclaredCollections(besides declared: [CollectionLayout]) throws(StoreError) -> [String] {
         let held: [String] = try texts(RecordTable.collectionNames)

@@ -4,11 +4,11 @@ internal import ACSRuntime
 /// The steps that make, change and index the tables of collections.
 extension WriterCore {
     /// Makes the tables of the declared collections, and drops those of others. Call this once, before any work.
-    func declareCollections() throws(StoreError) {
+    func declareCollections(source: String?) throws(StoreError) {
         let hasTables =
             try database.connection.integer("SELECT 1 FROM acs_tables UNION SELECT 1 FROM acs_histories") == 1
         guard hasTables || !state.tables.declared.isEmpty else { return }
-        try declare(state.tables.declared)
+        try declare(state.tables.declared, source: source)
         database.checkpoint()
         if state.hasManyColumns { database.releaseMemory() }
     }
@@ -21,10 +21,11 @@ extension WriterCore {
     }
 
     /// See `Store.declare`.
-    func declare(_ layouts: [CollectionLayout]) throws(StoreError) {
+    func declare(_ layouts: [CollectionLayout], source: String?) throws(StoreError) {
         try takeOutsideChanges()
         try transact(Transaction.Options(sortsInFiles: true)) { (transaction) throws(StoreError) in
             try transaction.declare(layouts)
+            try transaction.database.connection.note(source: source)
         }
     }
 

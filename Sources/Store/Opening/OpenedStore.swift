@@ -73,19 +73,21 @@ struct OpenedStore {
             cluster: opening.cluster, fence: Fence(gc),
             recordVersion: try RecordTable.recordVersion(connection), tree: opening.keeper,
             tables: try CollectionTables(on: connection))
-        state.tables.declared = configuration.collections
+        let source: String? = try connection.source()
+        let sourced: [CollectionLayout]? = source.flatMap(configuration.layoutsOfSource)
+        state.tables.declared = sourced ?? configuration.collections
         let shared = SharedIndex(
             opening.loaded, cluster: opening.cluster, fence: state.fence,
             rescuedCount: try connection.rescuedCount())
         shared.noteRecords(of: state.recordVersion)
         shared.asideTables = try AsideTables.names(connection)
         // A damaged index is no reason to refuse the file. Its repair reads the names again.
-        shared.undeclared.value = (try? connection.undeclaredCollections(besides: configuration.collections)) ?? []
+        shared.undeclared.value = (try? connection.undeclaredCollections(besides: state.tables.declared)) ?? []
         shared.resumeKey = try BulkLoad.lastKey(connection)
         // A node that stands alone has no first sync to resume.
         shared.isBulkLoadOver.set(configuration.place == nil && shared.resumeKey != nil)
-        let source: ReaderSource = ReaderSource(files)
-        readerSource = source
+        let pool: ReaderSource = ReaderSource(files)
+        readerSource = pool
         queue = WriteQueue(
             maxRequests: configuration.maxWaitingRequests, maxBytes: configuration.maxWaitingBytes,
             vitals: WriterVitals())
@@ -95,7 +97,7 @@ struct OpenedStore {
                 vitals: queue.vitals),
             state: state,
             WriterContext(nodeID: nodeID, configuration, queue: queue, clock: opening.clock, replaced: shared.replaced),
-            recovery: FileRecovery(configuration, lock: lock, readers: source, streamStart: opening.streamStart),
+            recovery: FileRecovery(configuration, lock: lock, readers: pool, streamStart: opening.streamStart),
             news: CommitNews(
                 shared: shared, committed: committed, onCommit: configuration.onCommit,
                 onChanges: configuration.onChanges,
@@ -105,10 +107,14 @@ struct OpenedStore {
         stampBound = opening.clock.bound
         shared.noteWork(
             expiry: try? core.database.rows.records.nextExpiry(), compaction: core.context.compactions.earliest)
-        if files.isFrozen { try core.showCollectionsAsTheyAre() } else { try core.declareCollections() }
+        if files.isFrozen {
+            try core.showCollectionsAsTheyAre()
+        } else {
+            try core.declareCollections(source: sourced == nil ? nil : source)
+        }
         try? core.endBulkLoadIfDue()
         // Each reader parses the schema. That is final now, and the writer has freed the memory of its comparison.
-        readers = try (0..<readerCount).map { (_) throws(StoreError) in try source.open() }
+        readers = try (0..<readerCount).map { (_) throws(StoreError) in try pool.open() }
     }
 
     private static func read(_ connection: borrowing Connection, _ configuration: StoreConfiguration, _ path: String)

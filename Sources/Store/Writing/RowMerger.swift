@@ -73,7 +73,8 @@ extension RowMerger {
         let merged: EncodedRow = plan.merged
         guard limits.admits(merged, over: stored) else { return .passedOver }
         let isNews: Bool = merged != stored
-        if isNews, !hasRoomForMerges, !merged.header.isDeleted { return .lacksRoom }
+        // A full node goes on serving reads, so it has to learn of a withdrawn right.
+        if isNews, !hasRoomForMerges, !merged.header.isDeleted, header.key != .sharedDeclarations { return .lacksRoom }
         if let ours = stored?.record, let theirs = plan.theirs.record, let both = merged.record,
             !both.marks.isEmpty
         {
