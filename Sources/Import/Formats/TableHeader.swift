@@ -19,6 +19,8 @@ struct TableHeader {
     private(set) var unnamedColumnCount: Int?
     /// Whether the first rows have numbers with a decimal comma, and none with a decimal point.
     private(set) var hasDecimalCommas: Bool = false
+    /// See `TableSample.hasRowNames`.
+    private(set) var hasRowNames: Bool = false
 
     /// Finds the first line that has all required names with some separator. Each line is tried alone, so a title may
     /// hold anything, even one quote. `nil`: the text is blank.
@@ -72,10 +74,18 @@ struct TableHeader {
         let promised: UInt8? = declared ?? dialect.usualSeparator
         let separators: [UInt8] =
             dialect.separator.map { [$0] } ?? Self.separators.filter { $0 != promised } + [promised].compactMap { $0 }
-        let samples: [TableSample] = separators.compactMap {
+        func sample(_ separator: UInt8) -> TableSample? {
             TableSample(
-                window, hasMore: input.hasMore, separator: $0, isPromised: $0 == promised, isWanted: names.isWanted,
-                dialect: dialect)
+                window, hasMore: input.hasMore, separator: separator, isPromised: separator == promised,
+                isWanted: names.isWanted, dialect: dialect)
+        }
+        var samples: [TableSample] = separators.compactMap(sample)
+        // R separates by spaces, unless it is told otherwise.
+        if dialect.separator == nil, window.withoutByteOrderMark.first == .quote,
+            let spaced = sample(UInt8(ascii: " ")),
+            spaced.hasRowNames
+        {
+            samples.append(spaced)
         }
         let best: TableSample? = samples.max { $0.rank.lexicographicallyPrecedes($1.rank) }
         if dialect.headerLine == nil, best?.wantedCount ?? 0 == 0, let format = dialect.otherFormat(of: window) {
@@ -94,6 +104,11 @@ struct TableHeader {
         }
         (separator, start, row) = (best.separator, best.start, best.header)
         hasDecimalCommas = best.decimalMarks == [.comma]
+        hasRowNames = best.hasRowNames
+        if hasRowNames {
+            notes.append(
+                "The header has no heading for the first column, so that is read as R's row names, 'column 1'.")
+        }
         if dialect.headerLine == 0 {
             unnamedColumnCount = best.greatestWidth
         } else if names.isWanted != nil, best.wantedCount == 0 {

@@ -67,6 +67,7 @@ struct TableReader {
     private var lastRow: (cells: ArraySlice<String>, line: Int)?
     private var hasRecords: Bool = false
     private let dialect: Dialect
+    private let hasRowNames: Bool
     private(set) var origin: Origin = .unknown
 
     init(_ input: TextInput, names: FieldNames, dialect: Dialect) throws {
@@ -77,6 +78,7 @@ struct TableReader {
             : try TableHeader(in: try input.window(), names: names)
         (self.input, self.names, headerNotes) = (input, names, header?.notes ?? [])
         self.dialect = dialect
+        hasRowNames = header?.hasRowNames == true
         separator = header?.separator ?? UInt8(ascii: ",")
         suggestsDecimalComma = separator == UInt8(ascii: ";") || header?.hasDecimalCommas == true
         guard let header else {
@@ -119,6 +121,10 @@ struct TableReader {
                 note(.comment, line)
                 continue
             }
+            if hasRowNames, cells == headings.dropFirst() {
+                note(.repeatedHeader, line)
+                continue
+            }
             // Files that were joined repeat their header. Few such files begin with a part that has no rows.
             if isHeader(cells) {
                 let kind: Oddity = cells == headings ? .repeatedHeader : isBelowHeader ? .likeHeader : .newHeader
@@ -143,7 +149,7 @@ struct TableReader {
                     line: line,
                     "the row has \(count) fields, but the header has \(columns.count). A text that contains "
                         + "\(RecordFault.quote(String(Unicode.Scalar(separator)))) needs \(quotes)"
-                        + (mayBeHeader ? ". If the header is another line, name that with --header" : ""))
+                        + (mayBeHeader ? Self.headerAdvice(surplus: count - columns.count) : ""))
             }
             if row.cells.count < columns.count {
                 guard row.hasLineEnd || oddRows[.short] != nil else {
@@ -162,6 +168,12 @@ struct TableReader {
             return Record(fields: fields, line: line, size: size, textColumns: origin == .export ? row.quoted : [])
         }
         return nil
+    }
+
+    /// The end of a message about a first row that is wider than the header.
+    private static func headerAdvice(surplus: Int) -> String {
+        ". If the header is another line, name that with --header"
+            + (surplus == 1 ? ". If the first column has row names, as R writes them, give it a heading" : "")
     }
 
     private mutating func note(_ kind: Oddity, _ line: Int) { oddRows[kind] = oddRows[kind] ?? line }

@@ -43,6 +43,12 @@ struct TableRow {
         }
     }
 
+    /// Moves the cells one column to the right.
+    mutating func prependEmptyCell() {
+        cells.insert("", at: 0)
+        quoted = quoted.map { $0 + 1 }
+    }
+
     /// The cells without the empty ones at the end, which spreadsheets add to fill a rectangle.
     var filled: ArraySlice<String> { cells[..<(cells.lastIndex { !$0.isEmpty }.map { $0 + 1 } ?? 0)] }
 

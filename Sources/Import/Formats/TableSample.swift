@@ -5,7 +5,7 @@ struct TableSample {
     private struct Line {
         let start: Int
         /// `nil`: a quote is out of place.
-        let row: TableRow?
+        var row: TableRow?
         /// Whether it begins like a comment. A header or a value may do so too.
         let isComment: Bool
 
@@ -23,6 +23,8 @@ struct TableSample {
     let header: TableRow
     /// The headings that are fields of the collection.
     let wantedCount: Int
+    /// Whether the file has no heading for its first column. `header` has an empty one there.
+    let hasRowNames: Bool
     private let isPromised: Bool
     private let lines: [Line]
     private let place: Int
@@ -33,8 +35,10 @@ struct TableSample {
         dialect: Dialect
     ) {
         let beginsWithHeader: Bool = dialect.headerLine != nil
-        let lines: [Line] = Self.lines(in: window, hasMore: hasMore, separator: separator, hasQuotes: dialect.hasQuotes)
-        guard var place = beginsWithHeader ? lines.indices.first : Self.likelyHeader(in: lines, window) else {
+        var lines: [Line] = Self.lines(in: window, hasMore: hasMore, separator: separator, hasQuotes: dialect.hasQuotes)
+        let named: Int? = dialect.headerLine == 0 ? nil : Self.headerAboveRowNames(in: lines)
+        if let named { lines[named].row?.prependEmptyCell() }
+        guard var place = beginsWithHeader ? lines.indices.first : named ?? Self.likelyHeader(in: lines, window) else {
             return nil
         }
         var wantedCount: Int = 0
@@ -50,6 +54,7 @@ struct TableSample {
         guard let header = lines[place].row else { return nil }
         (self.separator, self.header, self.wantedCount) = (separator, header, wantedCount)
         (self.isPromised, self.lines, self.place) = (isPromised, lines, place)
+        hasRowNames = place == named
     }
 
     /// The index at which the header begins.
@@ -128,6 +133,22 @@ struct TableSample {
             if isComment { commentCount += 1 }
         }
         return lines
+    }
+
+    /// The header of R's `write.table`, which has no cell above the row names. R quotes all headings and all row names,
+    /// and that tells its rows from those in which a text lacks its quotes.
+    private static func headerAboveRowNames(in lines: [Line]) -> Int? {
+        guard let place = lines.firstIndex(where: { !$0.isComment }), let header = lines[place].row,
+            header.quoted.count == header.cells.count, header.filled.count == header.cells.count
+        else { return nil }
+        let rows: [Line] = lines[(place + 1)...].filter { !$0.isComment && $0.row?.cells != header.cells }
+        let width: Int = header.cells.count + 1
+        guard rows.allSatisfy({ $0.width == width && $0.row?.quoted.first == 0 }),
+            rows.contains(where: { $0.cells.count == width }), let first = rows.first
+        else { return nil }
+        // Otherwise the line is a title, and the next one is the header.
+        let isNumbered: Bool = first.cells.first.flatMap { UInt($0) } != nil
+        return isNumbered || width > 2 && first.row?.quoted.count != width && value(in: first) != nil ? place : nil
     }
 
     /// The first line that is neither a comment nor a title.
