@@ -25,7 +25,9 @@ package struct CollectionFile {
     private let reading: FileReading
     private let layout: CollectionLayout
     private let mode: Mode
-    private let schema: Schema
+    private let rules: RecordRules
+    /// Whether partial rows are left to the node, or else are faults.
+    private let takesPartialRows: Bool
     /// That of this machine, for new ids.
     private let clock: HeldClock = HeldClock()
     private var targets: ColumnTargets
@@ -34,24 +36,29 @@ package struct CollectionFile {
     /// `nil` unless the source is CSV or TSV.
     private var table: SavedTable?
     private var hasRecordWithoutID: Bool = false
+    private var hasExportedLines: Bool = false
     private var skippedCount: Int = 0
     /// For each field that has had one, the first text that was read as null.
     private var nullTexts: [String: String] = [:]
 
-    /// `isLast`: see `RecordSource.open`.
+    /// `isLast`: see `RecordSource.open`. `defersToNode`: a node will judge the rows that fit only a stored record.
     package init(
         _ source: RecordSource, into declaration: CollectionDeclaration, mode: Mode = .skip, isLast: Bool = true,
-        stored: StoredRecords? = nil, isVerbatim: Bool = false
+        stored: StoredRecords? = nil, isVerbatim: Bool = false, defersToNode: Bool = false
     )
         throws
     {
-        (reading, layout, self.mode, schema) = (
-            source.reading, declaration.layout, mode, RecordRules(declaration, clock: HeldClock()).replace
-        )
+        reading = source.reading
+        layout = declaration.layout
+        self.mode = mode
+        rules = RecordRules(declaration, clock: HeldClock())
         targets = ColumnTargets(layout, reading: reading)
         var names: FieldNames = FieldNames(list: source.collection)
         names.isWanted = targets.isWanted
         reader = try source.open(names, isLast)
+        // Without updates, only an export has a reason for such rows: its records may be older than a rule.
+        let origin: TableReader.Origin = reader.origin ?? .unknown
+        takesPartialRows = defersToNode && (mode != .skip || origin != .unknown)
         conversion = FieldConversion(for: reader, dateOrder: reading.dateOrder, decimalMark: reading.decimalMark)
         exported = ExportedLines(into: declaration, clearsMissingFields: mode == .replace)
         ids = try ScratchSet()
@@ -65,6 +72,12 @@ package struct CollectionFile {
 
     /// Whether a comparison with the node's records is worth an export. Without updates, only a saved export's ids need it.
     package var needsStoredRecords: Bool { mode == .skip ? reader.origin == .savedExport : reader.isTable }
+
+    /// Whether the records so far may set a counter.
+    package var namesCounters: Bool {
+        let namesAll: Bool = hasExportedLines || mode == .replace && reader.isJSON
+        return layout.counters.contains { namesAll || targets.hasColumn(for: $0.name) }
+    }
 
     /// The first columns for which the collection has no field.
     var ignored: [String] { targets.ignored }
@@ -101,11 +114,11 @@ package struct CollectionFile {
 
     /// The next record as JSON, and as the source has it; `nil` at the end. An array has the parts of a very large record.
     mutating func next() throws -> (json: JSONValue, source: Record)? {
-        while let record = try reader.next() {
+        while var record = try reader.next() {
             count += 1
             if isOfAnother(record) {
                 skippedCount += 1
-            } else if let json = try json(of: record) {
+            } else if let json = try json(of: &record) {
                 return (json, record)
             }
         }
@@ -141,9 +154,10 @@ package struct CollectionFile {
     }
 
     /// `nil` for a record that only repeats an earlier one with its key.
-    private mutating func json(of record: Record) throws -> JSONValue? {
+    private mutating func json(of record: inout Record) throws -> JSONValue? {
         let takesID: Bool = !reading.makesNewIDs && reading.idColumn ?? "id" == "id"
         if let line = exported.unchanged(record, takesID: takesID), let json = exported.restored(line, from: record) {
+            hasExportedLines = true
             _ = try id(in: Record.Field(name: "id", value: record["id"]), of: record)
             if let columns = keys?.declaration.key { try noteKey(in: line.fields(columns), from: record) }
             return json
@@ -168,7 +182,7 @@ package struct CollectionFile {
         let ownID: String? = keys != nil && lacksID ? nil : try id(in: key, of: record)
         if let ownID { members.append(("id", .string(ownID))) }
         let row = JSONObject(members)
-        try schema.check(.object(row), from: record)
+        record.isPartial = try isPartial(row, from: record)
         if ownID != nil {
             try noteKey(in: row, from: record)
         } else if try !identifyByKey(row, from: record) {
@@ -179,6 +193,17 @@ package struct CollectionFile {
             throw RecordFault(record, "the record has more than the 8 MiB or 262,144 JSON values of one request")
         }
         return json
+    }
+
+    /// Throws for a row that the node would refuse, whatever records it has.
+    private func isPartial(_ row: JSONObject, from record: Record) throws(RecordFault) -> Bool {
+        guard takesPartialRows else {
+            try rules.replace.check(.object(row), from: record)
+            return false
+        }
+        do { return try PartialRow(row, by: rules) != nil } catch {
+            throw error.requestFaults.first.map { RecordFault(record, $0) } ?? RecordFault(record, "\(error)")
+        }
     }
 
     /// An exported record may lack values of the key.

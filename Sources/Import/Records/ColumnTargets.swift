@@ -40,6 +40,9 @@ struct ColumnTargets {
     /// The heading of the column with the ids, once a record has had it.
     var idHeading: String? { names.idHeading }
 
+    /// Whether a record has had a column for this field.
+    func hasColumn(for field: String) -> Bool { headings[field] != nil }
+
     /// One for each column.
     mutating func targets(of columns: [Record.Field], in record: Record) throws(RecordFault) -> [Target] {
         let known: [Target] = columns.compactMap { targets[$0.name] }

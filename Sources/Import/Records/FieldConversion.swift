@@ -119,6 +119,14 @@ extension RecordFault {
         self.init(record, field: column.name, "expected \(expected), found \(Self.describe(column.value))")
     }
 
+    /// A broken rule. Its location has the path of the field after the first dot.
+    init(_ record: Record, _ fault: RequestFault) {
+        let field: Substring = fault.location.drop { $0 != "." }.dropFirst()
+        self.init(
+            record, field: field.isEmpty ? nil : String(field),
+            fault.value == JSONValue.null ? "the value is empty, but the field is required" : fault.message)
+    }
+
     /// A value for a message.
     static func describe(_ value: JSONValue) -> String {
         switch value {
@@ -136,9 +144,6 @@ extension Schema {
     func check(_ row: JSONValue, from record: Record) throws(RecordFault) {
         var faults: RequestFaults = RequestFaults()
         check(row, at: "", &faults)
-        guard let fault = faults.list.first else { return }
-        throw RecordFault(
-            record, field: fault.location.isEmpty ? nil : String(fault.location.dropFirst()),
-            fault.value == .null ? "the value is empty, but the field is required" : fault.message)
+        if let fault = faults.list.first { throw RecordFault(record, fault) }
     }
 }

@@ -28,12 +28,24 @@ struct ImportBatch: Sendable {
         text.writeStaticString(",")
         text.writeJSON(row)
         ends.append((text.writerIndex, ends[places.count].values + row.valueCount))
-        places.append(Record(fields: [], line: source.line, number: source.number, isRow: source.isRow))
+        places.append(
+            Record(
+                fields: [], line: source.line, number: source.number, isRow: source.isRow, isPartial: source.isPartial))
     }
 
     func fits(_ range: Range<Int>, _ size: ImportRequestSize) -> Bool {
         let (start, end) = (ends[range.lowerBound], ends[range.upperBound])
         return size.allows(rowCount: range.count, bytes: end.bytes - start.bytes, valueCount: end.values - start.values)
+    }
+
+    /// The row for which the node has refused a request with the rows of `range`, if it names one.
+    func fault(in range: Range<Int>, namedBy refusal: NodeRefusal) -> (index: Int, fault: RecordFault)? {
+        let prefix: String = "body.records["
+        guard refusal.status == 422, var fault = refusal.fault, fault.location.hasPrefix(prefix) else { return nil }
+        let rest: Substring = fault.location.dropFirst(prefix.count)
+        guard let offset = Int(rest.prefix { $0 != "]" }), (0..<range.count).contains(offset) else { return nil }
+        fault.location = String(rest.drop { $0 != "]" }.dropFirst())
+        return (range.lowerBound + offset, RecordFault(places[range.lowerBound + offset], fault))
     }
 
     /// An object with these rows in the array `name`. `rest`: further members, each after a comma.

@@ -17,10 +17,13 @@ package struct NodeRefusal: Error, CustomStringConvertible {
     package let status: UInt
     /// A sentence for the operator, with the node's reason.
     package let description: String
+    /// The first fault of the request, if the problem names any.
+    let fault: RequestFault?
 
     /// A refusal as a client has read it.
-    package init(status: UInt, description: String) {
+    package init(status: UInt, description: String, fault: RequestFault? = nil) {
         self.status = status
         self.description = description
+        self.fault = fault
     }
 }

@@ -3,7 +3,7 @@ internal import ACSCommands
 internal import ACSStore
 internal import NIOCore
 
-/// Both functions stop at the first fault, and name their guesses on the standard error.
+/// The functions stop at the first fault. Those that send a file name their guesses on the standard error.
 extension Importer {
     /// Sends all todos of a file.
     package func sendTodos(of input: InputFile, reading: FileReading) async throws {
@@ -20,6 +20,16 @@ extension Importer {
                 guard let seen, case .object(let todo) = next.json, try !seen.insert(todo.string("extern_id") ?? "")
                 else { return next }
                 countSkipped()
+            }
+            return nil
+        }
+    }
+
+    /// For a dry run: reads all records of a source, and lets the node judge the partial ones.
+    package func check(_ records: inout CollectionFile) async throws {
+        try await run {
+            while let next = try records.next() {
+                if next.source.isPartial { return next }
             }
             return nil
         }

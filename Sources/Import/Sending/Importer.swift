@@ -6,7 +6,8 @@ internal import ACSRuntime
 internal import NIOCore
 
 /// Sends todos or records to a node, thousands in each request. It reads the next ones while the node writes. The caller has
-/// judged each row, so no request has a row from behind a fault of the file.
+/// judged each row but the partial ones, and their request ends before the next begins. So no row from behind a fault of
+/// the file is written.
 package final class Importer {
     /// What the requests so far have shown.
     struct Tally: Sendable {
@@ -61,6 +62,7 @@ package final class Importer {
     private let target: Target
     private let progress: TerminalProgress = TerminalProgress()
     private var requests: [Task<Void, any Error>] = []
+    private var awaitsVerdict: Bool = false
 
     /// `collection`: `nil` for the todos. `isForced`: sets counters although a member is missing.
     package init(
@@ -81,6 +83,9 @@ package final class Importer {
 
     /// Whether no row has been created or skipped so far.
     package var isEmpty: Bool { tally.created + tally.skipped == 0 }
+
+    /// Whether a record has been deleted so far, or would be.
+    package var hasDeleted: Bool { tally.deleted > 0 }
 
     var isDryRun: Bool { target.isDryRun }
     var destination: any ImportDestination { target.client }
@@ -118,7 +123,7 @@ package final class Importer {
         let members: [(String, JSONValue?)] = [
             ("created", .integer(tally.created)), ("updated", isTodos ? nil : .integer(tally.updated)),
             ("deleted", isTodos ? nil : .integer(tally.deleted)), ("skipped", .integer(tally.skipped)),
-            ("dry_run", target.isDryRun ? .boolean(true) : nil), ("not_asked", tally.notAsked.json),
+            ("dry_run", target.isDryRun ? .boolean(true) : nil),
         ]
         return members.compactMap { name, value in value.map { (name, $0) } }
     }
@@ -163,7 +168,8 @@ package final class Importer {
 
     /// The ids of a file's records differ, so two requests may overlap. Of todos with one key, the first has to win.
     private func begin(_ range: Range<Int>, of batch: ImportBatch, deletes: Bool) async throws {
-        try await finishRequests(leaving: target.collection == nil || target.isDryRun ? 0 : 1)
+        try await finishRequests(leaving: target.collection == nil || target.isDryRun || awaitsVerdict ? 0 : 1)
+        awaitsVerdict = batch.places[range].contains(where: \.isPartial)
         requests.append(Task { [target] in try await Importer.send(range, of: batch, to: target, deletes: deletes) })
     }
 
@@ -208,6 +214,11 @@ package final class Importer {
         let start: ContinuousClock.Instant = .now
         let answer: JSONObject
         do { answer = try await target.call(body) } catch let refusal as NodeRefusal {
+            if let (index, fault) = batch.fault(in: range, namedBy: refusal) {
+                let before: Range<Int> = range.lowerBound..<index
+                if !before.isEmpty { try await send(before, of: batch, to: target, deletes: deletes) }
+                throw fault
+            }
             // The limit of a proxy, or of an older node behind a balancer, is lower.
             let isTooLarge: Bool =
                 refusal.status == 413 || refusal.status == 422 && range.count > ImportRequestSize.oldRowCount

@@ -16,4 +16,7 @@ package struct NotAsked: Sendable {
 
     /// Takes the names from an answer of the node.
     package mutating func note(_ answer: JSONObject) { names.formUnion(answer.strings("not_asked")) }
+
+    /// Takes names from another source.
+    package mutating func add(_ others: some Sequence<String>) { names.formUnion(others) }
 }

@@ -167,13 +167,20 @@ package final class RecordRules: Sendable {
         return values.contains { $0.value == .null } ? nil : UniqueKey(values, selectsRecord: selectsRecord)
     }
 
-    /// A record that has passed `replace`. `updates`: where it exists, the fields that it names are written if they differ.
-    package func imported(_ record: JSONObject, updates: Bool) throws(NodeError) -> RecordWrite {
+    /// Whether a row of a file can create a record.
+    func isWhole(_ row: JSONObject) -> Bool {
+        var faults = RequestFaults()
+        replace.check(.object(row), at: "", &faults)
+        return faults.list.isEmpty && suppliable.allSatisfy { row[$0.name] != nil }
+    }
+
+    /// A row of a file, which is whole or else `partial`. `updates`: where the record exists, the fields that the row names
+    /// are written if they differ.
+    package func imported(_ record: JSONObject, partial: PartialRow?, updates: Bool) throws(NodeError) -> RecordWrite {
         let key = try key(record["id"]?.recordID ?? declaration.derivedID(of: record) ?? Self.newID(by: clock))
         // An exported record keeps its expiry. Null stands for none.
         let given = declaration.layout.hasExpiry ? record["expires_at"].flatMap(FieldType.timestamp.content) : nil
         let expiry: [RecordWrite.Value] = given.map { [(UserRecord.expiryName, FieldValue($0))] } ?? []
-        try checkSupplied(in: record)
         let named: [RecordWrite.Value] = values(in: record, isWhole: false, setsTimes: false) + expiry
         // A file's own times stay.
         let times: [RecordWrite.Value] = values(in: JSONObject(), isWhole: false).filter { time in
@@ -184,9 +191,12 @@ package final class RecordRules: Sendable {
         write.createdAtMilliseconds = Self.createdAt(in: record)
         if expiry.isEmpty { write.timeToLive = declaration.timeToLive }
         write.uniqueKey = uniqueKey(of: write, selectsRecord: record["id"]?.recordID == nil)
+        write.lacking = partial?.obstacle
         guard updates else { return write }
         let others: [RecordWrite.Value] = named.filter { value in !times.contains { $0.name == value.name } }
-        return WritePlan(rules: self, draft: write, update: .imported(others, times: times), keepsKey: true).write
+        return WritePlan(
+            rules: self, draft: write, update: .imported(others, times: times), broken: partial?.broken, keepsKey: true
+        ).write
     }
 
     /// The default of the field with this stored name.
@@ -195,7 +205,7 @@ package final class RecordRules: Sendable {
     }
 
     /// Throws for a whole record that lacks one of `suppliable`.
-    private func checkSupplied(in body: JSONObject, besides kept: [String] = []) throws(NodeError) {
+    private func checkSupplied(in body: JSONObject, besides kept: [String]) throws(NodeError) {
         guard let name = suppliable.first(where: { body[$0.name] == nil && !kept.contains($0.name) })?.name else {
             return
         }

@@ -118,7 +118,9 @@ extension Operation {
             summary: "Import records",
             note:
                 "A record whose id or unique key exists stays as it is; with `update` the named fields that differ are written. "
-                + "An unchanged line of an export becomes the record that it was, whatever the declaration is now.",
+                + "Such a row needs no other field, and may repeat a stored value that breaks a rule. "
+                + "An unchanged line of an export becomes the record that it was, whatever the declaration is now. "
+                + "A `dry_run` without rows tells in `not_asked` whose changes a delete would lose.",
             parameters: [.collection, .importRun, .importMode],
             body: .closedObject(
                 named: "RecordImport",

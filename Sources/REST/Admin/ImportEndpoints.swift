@@ -50,14 +50,21 @@ final class ImportEndpoints: Sendable {
             }
             try Self.demandRights(for: arguments, to: rules.declaration)
             // The other connections of this event loop must not wait for so many checks.
-            var writes: [RecordWrite] = try await Task.detached { [body = arguments.body] in
+            var (writes, partial): ([RecordWrite], [(index: Int, row: PartialRow)]) = try await Task.detached {
+                [body = arguments.body] in
                 try Self.writes(body, rules)
             }.value
             if arguments.text(Operation.Parameter.importMode.name) != nil {
                 for index in writes.indices { writes[index].uniqueKey = nil }
             }
-            let hasCounters: Bool = !writes.isEmpty && !rules.declaration.layout.counters.isEmpty
-            let notAsked: [String] = hasCounters ? try await catchUp(on: rules.declaration.name, for: arguments) : []
+            let isDryRun: Bool = arguments.body.boolean("dry_run") == true
+            var notAsked: [String] = []
+            if writes.isEmpty {
+                if isDryRun { notAsked = try await node.catchUp(on: nil) }
+            } else if !rules.declaration.layout.counters.isEmpty {
+                notAsked = try await catchUp(on: rules.declaration.name, for: arguments)
+            }
+            for (index, row) in partial { try await check(row, of: writes[index], at: index, rules) }
             if !notAsked.isEmpty, arguments.body.boolean("force") != true {
                 // The totals are compared with those of the record that has the key.
                 for index in writes.indices where writes[index].uniqueKey?.selectsRecord == true {
@@ -70,7 +77,7 @@ final class ImportEndpoints: Sendable {
                     throw error
                 }
             }
-            if arguments.body.boolean("dry_run") == true { return try await foresee(writes, rules) }
+            if isDryRun { return try await foresee(writes, rules, notAsked: notAsked) }
             // A refusal comes before the first write, so that the caller's counts stay right.
             for write in writes where write.needsOwnRecord { _ = try await write.foreseen(by: rules, on: node) }
             let (counts, size) = try await write { try await carryOut(writes, rules) }
@@ -92,6 +99,23 @@ final class ImportEndpoints: Sendable {
             if arguments.body.boolean("update") == true { verbs += [.update, .read] }
         }
         for verb in verbs { try arguments.caller.demand([verb], to: collection) }
+    }
+
+    /// Throws a 422 unless the row meets a record that it fits. A row that is only skipped fits any.
+    private func check(_ row: PartialRow, of write: RecordWrite, at index: Int, _ rules: RecordRules) async throws {
+        let record: UserRecord? = try await write.livingRow(in: rules.declaration.layout, on: node)?.record
+        guard record == nil || write.action == .sync else { return }
+        let faults: [RequestFault] = row.faults(over: record)
+        guard faults.isEmpty else { throw Self.error(faults, ofRecord: index) }
+    }
+
+    /// `faults` have the locations that they would have in a body of their own.
+    private static func error(_ faults: [RequestFault], ofRecord index: Int) -> NodeError {
+        NodeError(
+            faults: faults.map {
+                let location: String = "body.records[\(index)]" + $0.location.dropFirst("body".count)
+                return RequestFault(message: $0.message, location: location, value: $0.value)
+            })
     }
 
     /// Catches up once for the requests of one import. Later comparisons would wait for its own rows to spread.
@@ -137,7 +161,7 @@ final class ImportEndpoints: Sendable {
     }
 
     /// The answer to a dry run. It only reads, so other writes need not wait for it.
-    private func foresee(_ writes: [RecordWrite], _ rules: RecordRules) async throws -> Response {
+    private func foresee(_ writes: [RecordWrite], _ rules: RecordRules, notAsked: [String]) async throws -> Response {
         var (created, updated, deleted): ([String], [String], [String]) = ([], [], [])
         for write in writes {
             guard let (record, values) = try await write.foreseen(by: rules, on: node) else {
@@ -149,12 +173,12 @@ final class ImportEndpoints: Sendable {
         }
         return .json(
             .ok,
-            [
+            .object(ifAny: [
                 "created": .integer(created.count), "updated": .integer(updated.count),
                 "deleted": .integer(deleted.count), "max_bytes": .integer(Operation.sharedImportBytes),
                 "created_ids": Self.examples(created), "updated_ids": Self.examples(updated),
-                "deleted_ids": Self.examples(deleted),
-            ])
+                "deleted_ids": Self.examples(deleted), "not_asked": JSONValue.notAsked(notAsked),
+            ]))
     }
 
     private func foresee(_ todos: [JSONObject]) async throws -> Response {
@@ -182,28 +206,33 @@ final class ImportEndpoints: Sendable {
         return write
     }
 
-    /// Throws a 422 with the faults of the first record that has any.
-    private static func writes(_ body: JSONObject, _ rules: RecordRules) throws(NodeError) -> [RecordWrite] {
+    /// The writes, and the partial rows among them. Throws a 422 with the faults of the first record that has any.
+    private static func writes(_ body: JSONObject, _ rules: RecordRules) throws(NodeError) -> (
+        [RecordWrite], [(index: Int, row: PartialRow)]
+    ) {
         let updates: Bool = body.boolean("update") == true
         var writes: [RecordWrite] = []
+        var partial: [(index: Int, row: PartialRow)] = []
         for (index, record) in body.objects("records").enumerated() {
             if let exported = ExportedRecord(line: record, of: rules.declaration.name) {
                 writes.append(rules.restored(exported, updates: updates))
                 continue
             }
-            var faults = RequestFaults()
-            if record.object(ExportedRecord.member)["hidden"] != nil {
-                faults.add(
-                    "an edited line cannot keep hidden values; remove this member",
-                    at: "body.records[\(index)].\(ExportedRecord.member)", nil)
+            guard record.object(ExportedRecord.member)["hidden"] == nil else {
+                let message: String = "an edited line cannot keep hidden values; remove this member"
+                throw error(
+                    [RequestFault(message: message, location: "body.\(ExportedRecord.member)")], ofRecord: index)
             }
-            rules.replace.check(.object(record), at: "body.records[\(index)]", &faults)
-            guard faults.list.isEmpty else { throw NodeError(faults: faults.list) }
-            writes.append(try rules.imported(record, updates: updates))
+            let row: PartialRow?
+            do { row = try PartialRow(record, by: rules) } catch {
+                throw Self.error(error.requestFaults, ofRecord: index)
+            }
+            if let row { partial.append((index, row)) }
+            writes.append(try rules.imported(record, partial: row, updates: updates))
         }
         if !rules.declaration.key.isEmpty { try checkKeys(of: writes, body.objects("records")) }
         for id in body.strings("delete") { writes.append(RecordWrite(.delete, try rules.key(id))) }
-        return writes
+        return (writes, partial)
     }
 
     /// Throws a 422 for two different records with one key.

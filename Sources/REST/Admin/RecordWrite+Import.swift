@@ -22,7 +22,8 @@ extension RecordWrite {
         }
     }
 
-    private func livingRow(in layout: CollectionLayout, on node: Node) async throws -> EncodedRow? {
+    /// The record that the write would meet.
+    func livingRow(in layout: CollectionLayout, on node: Node) async throws -> EncodedRow? {
         if let own = try await node.row(key) { return own }
         guard let values = uniqueKey?.values else { return nil }
         var query = RecordQuery(layout)

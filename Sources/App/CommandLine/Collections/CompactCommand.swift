@@ -4,7 +4,6 @@ internal import ACSImport
 internal import ACSOperations
 internal import ACSREST
 internal import ArgumentParser
-internal import Glibc
 
 /// Makes room in records whose counters and sets have gathered many entries.
 struct CompactCommand: AsyncParsableCommand {
@@ -15,7 +14,7 @@ struct CompactCommand: AsyncParsableCommand {
         removed elements go by themselves. This command \
         writes the records that have many entries anew, with the values that they show. The node first fetches the writes of all \
         members. Writes to these records that it still lacks are lost, so run it while all nodes are up, none lags, and the records are \
-        at rest. A warning names the members that the node cannot ask. At a terminal, the command then asks before it writes.
+        at rest. A warning names the members that the node cannot ask, before anything is written. At a terminal, the command then asks.
         """, failure: "some records may be left")
 
     @Option(name: CommandLineNames.both("collection"), help: ArgumentHelp("The collection.", valueName: "name"))
@@ -28,21 +27,24 @@ struct CompactCommand: AsyncParsableCommand {
     @OptionGroup var result: ResultOptions
 
     func run() async throws {
-        var (count, after, notAsked): (Int, String?, NotAsked) = (0, nil, NotAsked())
+        var (count, after): (Int, String?) = (0, nil)
+        var absent = AbsentReplicas()
         try await NodeClient.with(node) { client in
             _ = try await client.declaration(of: collection)
-            try await confirm(client)
+            if !isDryRun { try await absent.find { try await page(after: nil, isDryRun: true, client) } }
+            absent.warn(Self.loss)
+            if !absent.isEmpty, !isConfirmed, Consent.canBeAsked { try Consent.demand() }
             repeat {
                 let answer: JSONObject = try await page(after: after, isDryRun: isDryRun, client)
-                notAsked.note(answer)
+                absent.note(answer)
+                absent.warn(Self.loss)
                 (count, after) = (count + answer.strings("ids").count, answer.string("after"))
             } while after != nil
         }
-        notAsked.warn(Self.loss)
         try result.show(
             "\(isDryRun ? "Would compact" : "Compacted") \(count.counted("record")).",
             .object(ifAny: [
-                "compacted": .integer(count), "dry_run": isDryRun ? .boolean(true) : nil, "not_asked": notAsked.json,
+                "compacted": .integer(count), "dry_run": isDryRun ? .boolean(true) : nil, "not_asked": absent.json,
             ]))
     }
 
@@ -55,22 +57,5 @@ struct CompactCommand: AsyncParsableCommand {
                 "id": id.map(JSONValue.string), "after": after.map(JSONValue.string),
                 "dry_run": isDryRun ? .boolean(true) : nil,
             ]))
-    }
-
-    /// Asks a person at a terminal before the writes of a missing member are given up.
-    private func confirm(_ client: NodeClient) async throws {
-        guard !isDryRun, !isConfirmed, isatty(STDIN_FILENO) == 1, isatty(STDERR_FILENO) == 1 else { return }
-        var notAsked: NotAsked = NotAsked()
-        do {
-            notAsked.note(try await page(after: nil, isDryRun: true, client))
-        } catch let refusal as NodeRefusal where refusal.status == 422 {
-            // A node of 0.4.0 has no dry run.
-            return
-        }
-        guard !notAsked.isEmpty else { return }
-        notAsked.warn(Self.loss + " Go on? [y/N]")
-        guard ["y", "yes"].contains(FieldNames.key(readLine() ?? "")) else {
-            throw CommandFailure("Nothing is changed.")
-        }
     }
 }

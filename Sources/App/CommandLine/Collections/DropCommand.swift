@@ -12,8 +12,9 @@ struct DropCommand: AsyncParsableCommand {
         "drop", "Removes a collection's records, history and conflicts.",
         """
         They leave every node, whether it declares the collection or not, and no undo brings them back. Without --yes the \
-        command only prints the number of records. The node first fetches the writes of all members. Records of a member \
-        that it cannot ask stay, and a warning names the member. Declarations stay as they are.
+        command only prints the number of records. The node first fetches the writes of all members. A warning names those \
+        that it cannot ask, before anything is deleted: their changes to the dropped records are lost, and records that only \
+        they have stay. Declarations stay as they are.
         """, failure: "some records may be left")
 
     @Option(name: CommandLineNames.both("collection"), help: ArgumentHelp("The collection.", valueName: "name"))
@@ -30,23 +31,22 @@ struct DropCommand: AsyncParsableCommand {
 
     func run() async throws {
         var (count, after, doubt): (Int64, String?, String?) = (0, nil, nil)
-        var notAsked: NotAsked = NotAsked()
+        var absent = AbsentReplicas()
         try await NodeClient.with(node) { client in
+            if isConfirmed { try await absent.find { try await page(after: nil, isDryRun: true, client) } }
+            absent.warn(Self.loss)
             repeat {
-                let body: JSONValue = .object(ifAny: [
-                    "dry_run": .boolean(!isConfirmed), "after": after.map(JSONValue.string),
-                ])
                 let answer: JSONObject
-                do { answer = try await client.call(.drop(of: collection), body) } catch  where after != nil {
+                do { answer = try await page(after: after, isDryRun: !isConfirmed, client) } catch  where after != nil {
                     throw CommandFailure("\(error)\nSome records are deleted. To go on, repeat the command")
                 }
-                notAsked.note(answer)
+                absent.note(answer)
+                absent.warn(Self.loss)
                 count += answer.integer("records") ?? 0
                 (after, doubt) = (answer.string("after"), answer.string("doubt") ?? doubt)
             } while after != nil
         }
-        notAsked.warn("Records that only they have stay, so repeat the drop when they are back.")
-        let reach: String = notAsked.isEmpty ? " from all nodes" : ""
+        let reach: String = absent.isEmpty ? " from all nodes" : ""
         var lines: [String] = [
             "\(isConfirmed ? "Dropped" : "Would drop") \(collection)\(reach): \(count.counted("record")), "
                 + "and any history and conflicts."
@@ -57,7 +57,17 @@ struct DropCommand: AsyncParsableCommand {
             lines: lines,
             .object(ifAny: [
                 "records": .integer(count), "dry_run": .boolean(!isConfirmed), "doubt": doubt.map(JSONValue.string),
-                "not_asked": notAsked.json,
+                "not_asked": absent.json,
             ]))
+    }
+
+    private static let loss: String =
+        "Their changes to the dropped records are lost. Records that only they have stay, so repeat the drop when they "
+        + "are back."
+
+    private func page(after: String?, isDryRun: Bool, _ client: NodeClient) async throws -> JSONObject {
+        try await client.call(
+            .drop(of: collection),
+            .object(ifAny: ["dry_run": .boolean(isDryRun), "after": after.map(JSONValue.string)]))
     }
 }

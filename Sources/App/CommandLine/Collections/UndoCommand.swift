@@ -13,11 +13,14 @@ struct UndoCommand: AsyncParsableCommand {
         """
         The collection must declare 'history'. Each record that has changed since becomes what it was then, by \
         ordinary writes and deletes. Without --yes the command only prints what it would change. Another undo takes an undo \
-        back.
+        back. A warning names the members that the node cannot ask, before anything is written.
         """, failure: "the undo is incomplete, or the node's history cannot tell that state")
 
     /// The ids that the text names for each kind of change.
     private static let shownCount: Int = 10
+
+    private static let loss: String =
+        "Their changes to the records that the undo deletes, brings back or changes can be lost. Their other writes stay."
 
     @Option(name: CommandLineNames.both("collection"), help: ArgumentHelp("The collection.", valueName: "name"))
     var collection: String
@@ -35,11 +38,12 @@ struct UndoCommand: AsyncParsableCommand {
 
     func run() async throws {
         var outcome: Outcome = .init(time: self.time)
+        var absent = AbsentReplicas()
         try await NodeClient.with(node) { client in
             _ = try await client.declaration(of: collection)
             // The node may refuse any page, so all are read before the first write.
-            outcome = try await pass(to: outcome.time, isDryRun: true, client)
-            if isConfirmed { outcome = try await pass(to: outcome.time, isDryRun: false, client) }
+            outcome = try await pass(to: outcome.time, isDryRun: true, &absent, client)
+            if isConfirmed { outcome = try await pass(to: outcome.time, isDryRun: false, &absent, client) }
         }
         let (time, changes): (String, [String: (count: Int, ids: [String])]) = (outcome.time, outcome.changes)
         let kinds: [(name: String, verb: String)] = [
@@ -53,20 +57,20 @@ struct UndoCommand: AsyncParsableCommand {
         }
         if !isConfirmed, !changes.isEmpty { lines.append("Nothing is changed yet. To do it, add: --to \(time) --yes") }
         let counts: [(String, JSONValue)] = kinds.map { ($0.name, .integer(changes[$0.name]?.count ?? 0)) }
-        outcome.notAsked.warn("The undo knows nothing of writes that only they have.")
         var json: JSONObject = JSONObject([("to", .string(time)), ("dry_run", .boolean(!isConfirmed))] + counts)
-        if let names = outcome.notAsked.json { json.append("not_asked", names) }
+        if let names = absent.json { json.append("not_asked", names) }
         try result.show(lines: lines, .object(json))
     }
 
     private struct Outcome {
         var time: String
         var changes: [String: (count: Int, ids: [String])] = [:]
-        var notAsked: NotAsked = .init()
     }
 
     /// Goes through all pages.
-    private func pass(to time: String, isDryRun: Bool, _ client: NodeClient) async throws -> Outcome {
+    private func pass(to time: String, isDryRun: Bool, _ absent: inout AbsentReplicas, _ client: NodeClient)
+        async throws -> Outcome
+    {
         var (outcome, after): (Outcome, String?) = (Outcome(time: time), nil)
         repeat {
             let body: JSONValue = .object(ifAny: [
@@ -78,7 +82,8 @@ struct UndoCommand: AsyncParsableCommand {
                     "\(error)\nSome records may be undone. To go on, repeat the command with --to \(outcome.time)")
             }
             (outcome.time, after) = (answer.string("to") ?? outcome.time, answer.string("after"))
-            outcome.notAsked.note(answer)
+            absent.note(answer)
+            absent.warn(Self.loss)
             for record in answer.objects("records") {
                 let kind: String = record.string("change") ?? ""
                 let (count, ids): (Int, [String]) = outcome.changes[kind] ?? (0, [])

@@ -3,11 +3,10 @@ internal import ACSCommands
 internal import ACSImport
 internal import ACSNodeConfiguration
 internal import ACSOperations
+internal import ACSREST
 internal import ACSReplication
 internal import ACSStore
 internal import ArgumentParser
-internal import Glibc
-internal import NIOCore
 
 /// Creates records or todos on a running node from a file.
 struct ImportCommand: AsyncParsableCommand {
@@ -15,7 +14,8 @@ struct ImportCommand: AsyncParsableCommand {
         "import", "Creates records or todos from CSV, TSV, JSON, JSON lines or an SQLite database.",
         """
         With --collection, each column goes into the declared field of its name, and an empty cell is null. A record \
-        whose id or unique key exists is skipped. An unchanged line of 'export' comes back as it was, whatever the declaration is now. \
+        whose id or unique key exists is skipped. With --update, a row for such a record needs only the fields that change. \
+        An unchanged line of 'export' comes back as it was, whatever the declaration is now. \
         An SQLite database needs no --collection: each table goes into the collection that 'declare' has proposed for it.
 
         For todos, each row or object needs extern_id and todo, and may have completed and created_at. A table needs a header \
@@ -37,7 +37,9 @@ struct ImportCommand: AsyncParsableCommand {
     var replaces = false
     @Flag(name: CommandLineNames.both("dry-run"), help: "Only tell what would be created, changed and deleted.")
     var isDryRun: Bool = false
-    @Flag(name: CommandLineNames.both("yes"), help: "Do not ask before --replace deletes most of a collection.")
+    @Flag(
+        name: CommandLineNames.both("yes"),
+        help: "Do not ask before --replace deletes most of a collection, or while a member is missing.")
     var isConfirmed: Bool = false
     @Flag(
         name: CommandLineNames.both("force"),
@@ -78,12 +80,19 @@ struct ImportCommand: AsyncParsableCommand {
             database?.notes.forEach(TerminalProgress.warn)
             // A missing declaration, a repeated key or the answer no stops the command before it has written any table.
             let declarations: [CollectionDeclaration] = try await client.declarations(of: sources.map(\.collection))
+            var absent = AbsentReplicas()
+            if replaces, let first = declarations.first {
+                try await absent.find {
+                    try await client.call(.importRecords(into: first.name), ["dry_run": .boolean(true)])
+                }
+            }
+            var warned: [AbsentReplicas] = []
             for (source, declaration) in zip(sources, declarations) {
                 try await checkKeys(of: source, declaration, client)
-                try await confirm(source, declaration, client)
+                warned.append(try await announceDeletes(of: source, declaration, absent, client))
             }
-            for (source, declaration) in zip(sources, declarations) {
-                try await importRecords(from: source, declaration, client)
+            for (index, source) in sources.enumerated() {
+                try await importRecords(from: source, declarations[index], warned[index], client)
             }
         }
     }
@@ -124,28 +133,43 @@ struct ImportCommand: AsyncParsableCommand {
         guard !declaration.key.isEmpty else { return }
         do {
             var records: CollectionFile = try await collectionFile(source, into: declaration, client, isLast: false)
-            _ = try records.readIDs()
+            try await makeImporter(into: declaration, isDryRun: true, client).check(&records)
         } catch {
             throw CommandFailure("\(source.locate("\(error)"))\nNothing is changed.")
         }
     }
 
-    private func importRecords(from source: RecordSource, _ declaration: CollectionDeclaration, _ client: NodeClient)
-        async throws
+    private func makeImporter(into declaration: CollectionDeclaration, isDryRun: Bool, _ client: NodeClient) -> Importer
     {
-        let importer: Importer = Importer(
+        Importer(
             client, into: declaration.name, updates: mode != .skip, replaces: replaces, isDryRun: isDryRun,
             isForced: isForced)
+    }
+
+    private func importRecords(
+        from source: RecordSource, _ declaration: CollectionDeclaration, _ known: AbsentReplicas, _ client: NodeClient
+    ) async throws {
+        let importer: Importer = makeImporter(into: declaration, isDryRun: isDryRun, client)
+        let setsCounters: Bool
         do {
             var records: CollectionFile = try await collectionFile(source, into: declaration, client, isLast: true)
             try await importer.send(&records, of: source, deletesOthers: replaces)
+            setsCounters = records.namesCounters
         } catch {
             await importer.finish(after: error)
             throw CommandFailure("\(source.locate("\(error)"))\n\(importer.failureSummary)")
         }
         await importer.finish()
-        importer.notAsked.warn("Increments that only they have count on top of the imported counters.")
-        try show(importer, naming: collection == nil ? declaration.name : nil)
+        var absent: AbsentReplicas = known
+        absent.note(importer.notAsked)
+        if importer.hasDeleted { absent.warn("Their changes to the deleted records are lost.") }
+        if setsCounters {
+            var counting = AbsentReplicas()
+            counting.note(importer.notAsked)
+            counting.warn(
+                "In the records that stay, increments that only they have count on top of the imported counters.")
+        }
+        try show(importer, naming: collection == nil ? declaration.name : nil, absent)
     }
 
     /// `isLast`: see `RecordSource.open`.
@@ -157,42 +181,53 @@ struct ImportCommand: AsyncParsableCommand {
         let stored: StoredRecords? = try await client.storedRecords(for: source, declaration, mode: mode)
         return try CollectionFile(
             source.fitted(to: declaration), into: declaration, mode: mode, isLast: isLast, stored: stored,
-            isVerbatim: isVerbatim)
+            isVerbatim: isVerbatim, defersToNode: true)
     }
 
-    /// Asks a person at a terminal before `--replace` deletes more than half of a collection. That takes a reading of its own.
-    private func confirm(_ source: RecordSource, _ declaration: CollectionDeclaration, _ client: NodeClient)
-        async throws
+    /// Warns before `--replace` deletes records while replicas are absent. Asks a person at a terminal then, and before it
+    /// deletes more than half of a collection. That takes a reading of its own. Returns `found` after the warning.
+    private func announceDeletes(
+        of source: RecordSource, _ declaration: CollectionDeclaration, _ found: AbsentReplicas, _ client: NodeClient
+    ) async throws -> AbsentReplicas {
+        let asks: Bool = !isDryRun && !isConfirmed && file != "-" && Consent.canBeAsked
+        guard replaces, asks || !found.isEmpty else { return found }
+        let (lackingCount, count): (Int, Int) = try await countLacking(in: source, declaration, client)
+        guard lackingCount > 0 else { return found }
+        let deletes: String =
+            "--replace will delete \(lackingCount) of the \(count.counted("record")) in \(declaration.name)."
+        var absent: AbsentReplicas = found
+        absent.warn("\(deletes) Their changes to these records are then lost, and no undo brings those back.")
+        if asks, !absent.isEmpty || 2 * lackingCount > count { try Consent.demand(absent.isEmpty ? deletes : nil) }
+        return absent
+    }
+
+    /// How many of the stored records the source lacks. None if the import will stop before its deletes.
+    private func countLacking(in source: RecordSource, _ declaration: CollectionDeclaration, _ client: NodeClient)
+        async throws -> (lacking: Int, all: Int)
     {
-        guard replaces, !isDryRun, !isConfirmed, file != "-", isatty(STDIN_FILENO) == 1, isatty(STDERR_FILENO) == 1
-        else { return }
         let ids: ScratchSet
         do {
             var records: CollectionFile = try await collectionFile(source, into: declaration, client, isLast: false)
             ids = try records.readIDs()
         } catch is RecordFault {
-            // The import will stop at the same fault, and delete nothing.
-            return
+            return (0, 0)
         }
-        guard ids.count > 0 || source.table != nil else { return }
+        guard ids.count > 0 || source.table != nil else { return (0, 0) }
         var (count, lackingCount): (Int, Int) = (0, 0)
         try await client.eachPageOfIDs(of: declaration.name) { stored in
             count += stored.count
             lackingCount += try stored.count { try !ids.contains($0) }
         }
-        guard 2 * lackingCount > count else { return }
-        let question: String =
-            "--replace will delete \(lackingCount) of the \(count.counted("record")) in \(declaration.name). Go on? [y/N] "
-        try ByteBuffer(string: question).write(to: STDERR_FILENO, named: "the standard error")
-        guard ["y", "yes"].contains(FieldNames.key(readLine() ?? "")) else {
-            throw CommandFailure("Nothing is changed.")
-        }
+        return (lackingCount, count)
     }
 
     /// `name`: the collection, where the command imports several.
-    private func show(_ importer: Importer, naming name: String? = nil) throws {
+    private func show(_ importer: Importer, naming name: String? = nil, _ absent: AbsentReplicas = AbsentReplicas())
+        throws
+    {
         let summary: String = (name.map { "\($0): " } ?? "") + importer.summary
-        let members: [(String, JSONValue)] = (name.map { [("collection", JSONValue.string($0))] } ?? []) + importer.json
+        var members: [(String, JSONValue)] = (name.map { [("collection", JSONValue.string($0))] } ?? []) + importer.json
+        if let names = absent.json { members.append(("not_asked", names)) }
         try result.show(([summary] + importer.examples).joined(separator: "\n"), .object(JSONObject(members)))
     }
 }

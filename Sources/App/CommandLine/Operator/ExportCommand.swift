@@ -102,6 +102,9 @@ struct ExportCommand: AsyncParsableCommand {
                     }
                     try begin(nil)
                 }
+                var absent = AbsentReplicas()
+                await absent.find(inHealthOf: client)
+                absent.warn("The export lacks the writes that only they have.")
                 let operation = collection.map { Operation.exportRecords(of: $0) } ?? .exportTodos
                 return try await client.export(operation, take)
             }

@@ -145,9 +145,11 @@ struct NodeClient: ImportDestination {
     private func check(_ response: inout HTTPClient.Response, of operation: Operation) async throws {
         let status = response.head.status.code
         guard status == operation.answer.status.code || status == 201 && operation.method == .put else {
-            let detail = await Self.problem(in: &response) ?? response.head.status.reasonPhrase
+            let problem: (detail: String, fault: RequestFault?)? = await Self.problem(in: &response)
+            let detail: String = problem?.detail ?? response.head.status.reasonPhrase
             let hint = status == 401 ? "; see --token-file" + advice : ""
-            throw NodeRefusal(status: status, description: "\(url) answered \(status): \(detail)\(hint)")
+            throw NodeRefusal(
+                status: status, description: "\(url) answered \(status): \(detail)\(hint)", fault: problem?.fault)
         }
         let type = operation.answer.mediaType ?? "application/json"
         guard status == 204 || response.head.headers.first(name: "Content-Type")?.hasPrefix(type) == true else {
@@ -167,12 +169,17 @@ struct NodeClient: ImportDestination {
     }
 
     /// The detail of a problem, and its first fault.
-    private static func problem(in response: inout HTTPClient.Response) async -> String? {
+    private static func problem(in response: inout HTTPClient.Response) async -> (detail: String, fault: RequestFault?)?
+    {
         guard case .object(let problem) = await value(in: &response), let detail = problem.string("detail") else {
             return nil
         }
-        let fault = problem.objects("errors").first
-        return [detail, fault?.string("location"), fault?.string("message")].compactMap { $0 }.joined(separator: ": ")
+        guard let first = problem.objects("errors").first else { return (detail, nil) }
+        let (location, message): (String?, String?) = (first.string("location"), first.string("message"))
+        return (
+            [detail, location, message].compactMap { $0 }.joined(separator: ": "),
+            RequestFault(message: message ?? detail, location: location ?? "", value: first["value"])
+        )
     }
 
     private static func tls(_ options: NodeOptions) throws -> TLSConfiguration {
