@@ -39,7 +39,8 @@ package struct NodeAPI: Sendable {
         let areProbesLocal: Bool = settings.http.adminAddress?.isLoopback == true
         let health: HealthEndpoints = HealthEndpoints(
             readiness: { parts.readiness }, diskFault: { parts.node.figures?.diskFault },
-            status: { await status.report(isForOperator: wantsToken, showsFaults: showsFaults) }, transport: kind)
+            status: { await status.report(isForOperator: wantsToken, showsFaults: showsFaults) }, transport: kind,
+            adminStatus: { await status.report(isForOperator: true, showsFaults: true) })
         var probedHealth: HealthEndpoints = health
         probedHealth.status = { await status.report(isForOperator: true, showsFaults: areProbesLocal) }
         unsent = SharedRoom(maximum: limits.maximumUnsentBytes)

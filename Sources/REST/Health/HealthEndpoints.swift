@@ -132,7 +132,7 @@ extension Schema {
                 .optional(
                     "collections",
                     array(of: CollectionStatus.schema).noted(
-                        "The declared collections. Those that `access` closes appear only if the node has API tokens, or at `node.http.admin`."
+                        "The declared collections. Those that `access` closes appear only if the node has API tokens, for an admin token, or at `node.http.admin`."
                     )),
                 .optional(
                     "waiting_edits",
@@ -198,11 +198,13 @@ extension Operation {
 
     /// - Parameter transport: the kind of this node's transport; `nil` for a node that stands alone.
     package static func healthInfo(transport: String?) -> Self {
-        Operation(
+        var operation = Operation(
             id: "health-info", method: .get, path: "/health/info", tag: healthTag, summary: "The node and its cluster",
             answer: Answer(
                 status: .ok, note: "The state of the node and its cluster.", schema: .info(transport: transport)),
             isAlwaysServed: true, reportsHealth: true)
+        operation.admitsAdmin = true
+        return operation
     }
 }
 
@@ -213,6 +215,8 @@ package struct HealthEndpoints: Sendable {
     var status: @Sendable () async -> NodeStatus
     /// The kind of this node's transport; `nil` for a node that stands alone.
     var transport: String?
+    /// The status for a caller with an admin token; `nil`: the same as for others.
+    var adminStatus: (@Sendable () async -> NodeStatus)?
     let rates = LockedBox(RateHistory())
 
     /// The bodies of `/health/info` and `/health/rates`.
@@ -227,7 +231,12 @@ package struct HealthEndpoints: Sendable {
                 if arguments.boolean("writes") == true, let fault = diskFault() { throw Problem.cannotStore(fault) }
                 return .json(.ok, ByteBuffer(string: #"{"ready":true,"message":"Node is ready"}"#))
             },
-            Endpoint(.healthInfo(transport: transport)) { _ in .json(.ok, await status().json) },
+            Endpoint(.healthInfo(transport: transport)) { arguments in
+                // Only an admin token has a role where nobody has access.
+                let isAdmin: Bool = arguments.caller.hasRole(in: Access())
+                let report: @Sendable () async -> NodeStatus = isAdmin ? adminStatus ?? status : status
+                return .json(.ok, await report().json)
+            },
             Endpoint(.healthRates) { _ in .json(.ok, rates.value.json) },
         ]
     }

@@ -25,7 +25,7 @@ struct NodeOptions: ParsableArguments {
     @Option(
         name: CommandLineNames.both("token-file"),
         help: ArgumentHelp(
-            "A file with the token: an API token for status, todos and records, else an admin token.",
+            "A file with the token: an API token for todos, either kind for status and records, else an admin token.",
             valueName: "file"),
         completion: .file())
     var tokenFile: String?

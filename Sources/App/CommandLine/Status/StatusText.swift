@@ -58,7 +58,7 @@ struct StatusText {
     }
 
     private func row(_ member: JSONObject) -> [Cell] {
-        let state = member.string("status")
+        let state: String? = state(of: member)
         let styles: [String?: Terminal.Style] = ["alive": .good, "suspect": .warning, "failed": .bad, "down": .bad]
         let link: String? = links.state(of: Self.name(member))
         let linkCell = Cell(link, link == nil || link == "direct" ? .plain : .bad)
@@ -69,6 +69,12 @@ struct StatusText {
             Cell(Self.name(member)), Cell(member.string("addr").flatMap { $0.isEmpty ? nil : $0 }),
             Cell(state, styles[state] ?? .faint), linkCell,
         ] + times + [fingerprint(member)]
+    }
+
+    /// Membership calls every member `left` that has said farewell. One that is still a replica has only stopped.
+    private func state(of member: JSONObject) -> String? {
+        let isReplica: Bool = info.object("collection").strings("roster").contains(Self.name(member))
+        return member.string("status") == "left" && isReplica ? "stopped" : member.string("status")
     }
 
     private func fingerprint(_ member: JSONObject) -> Cell {
