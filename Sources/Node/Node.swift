@@ -32,7 +32,13 @@ public final class Node: Sendable {
     package let addressWaits: AddressWaits
     /// The node's one time.
     package let clock: HeldClock = HeldClock()
-    let declared: LockedBox<Declarations>
+    let keeper: DeclarationKeeper
+    /// A new node that gets shared declarations with its first sync opens only with their tables.
+    let awaitsFirstTables = AtomicFlag()
+    let beganEmpty = AtomicFlag()
+    /// Rings if the store cannot tell whether the shared declarations have changed.
+    let unknownChanges: (stream: AsyncStream<Void>, continuation: AsyncStream<Void>.Continuation) =
+        AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
     let life: NodeLife = NodeLife()
     let subscriptions: ChangeSubscriptions = ChangeSubscriptions()
     /// The collections that the library was asked for, by name.
@@ -59,7 +65,7 @@ public final class Node: Sendable {
     /// Opens and binds nothing.
     package init(settings: Settings, logger: Logger) {
         (configuration, self.settings, self.logger) = (settings, settings.node, logger)
-        declared = LockedBox(Declarations(settings))
+        keeper = DeclarationKeeper(settings)
         addressWaits = AddressWaits(databasePath: settings.node.database.path, logger: logger)
         backupSchedule = BackupSchedule(settings)
         standsAlone = settings.node.cluster == nil
@@ -79,13 +85,15 @@ public final class Node: Sendable {
     /// The passes of the scrub that have ended.
     package var scrubPassCount: Int { scrubPasses.value }
     /// Whether clients may read and write the store.
-    package var isServing: Bool { parts.map { $0.member?.gate.isOpen ?? true } ?? false }
+    package var isServing: Bool { parts.map { $0.member?.gate.isOpen ?? true } == true && !awaitsFirstTables.isSet }
 
     /// A caller of `run(with:)` adds `stopping` itself.
     package var readiness: NodeReadiness {
         if life.isStopping { return .stopping }
         guard let parts else { return isOpening.isSet ? .opening : .starting }
-        return parts.store.diskFault == .hanging ? .diskHangs : parts.member?.readiness ?? .ready
+        let readiness: NodeReadiness =
+            parts.store.diskFault == .hanging ? .diskHangs : parts.member?.readiness ?? .ready
+        return readiness == .ready && awaitsFirstTables.isSet ? .opening : readiness
     }
 
     /// See `StoreConfiguration.commonVersion`.
@@ -121,6 +129,9 @@ public final class Node: Sendable {
             addressWaits.noteNewDatabase()
         }
         logger.note(store.outsideChanges)
+        beganEmpty.set(store.summary.count == 0)
+        await readDeclarations(from: store)
+        async let _ = watchDeclarations(in: store)
         let schedule = UpkeepSchedule(
             gcInterval: standsAlone ? settings.database.gcInterval : nil,
             tombstoneRetention: settings.database.tombstoneRetention)
@@ -173,13 +184,15 @@ public final class Node: Sendable {
     /// Adds the tags of every node, and the readers of changes.
     private func completing(_ own: NodeHooks) -> NodeHooks {
         var hooks: NodeHooks = own
-        hooks.tags = { [declared] address in
+        hooks.tags = { [keeper] address in
             var tags: [String: String] = own.tags(address)
             (tags[MemberTags.Key.version], tags[MemberTags.Key.role]) = (BuildInfo.version, "todo")
-            tags[MemberTags.Key.declaration] = declared.value.digest
+            tags[MemberTags.Key.declaration] = keeper.served.value.digest
+            tags[DeclarationKeeper.tag] = keeper.follows ? keeper.obstacle.value.rawValue : nil
             return tags
         }
-        hooks.onChanges = { [subscriptions] in
+        hooks.onChanges = { [subscriptions, weak self] in
+            self?.noteDeclarations(among: $0[.record])
             own.onChanges($0)
             subscriptions.note($0[.record])
         }
@@ -197,8 +210,9 @@ public final class Node: Sendable {
             ClusterPlace(name: $0.name, leads: $0.seeds.map(\.description).sorted().joined(separator: " "))
         }
         configuration.collections = settings.database.collections
-        // A further reader costs several megabytes, so only a node with a `collections_file` has one in reserve.
-        configuration.expectsCollections = self.configuration.declarationFiles.count > 1
+        configuration.layoutsOfSource = { [keeper] in keeper.resume(from: $0) }
+        // A further reader costs several megabytes, so only a node that may get collections later has one in reserve.
+        configuration.expectsCollections = self.configuration.declarationFiles.count > 1 || keeper.follows
         if !standsAlone {
             configuration.commonVersion = { [weak self] in self?.commonVersion ?? 0 }
             configuration.caughtUpTo = { [weak self] in self?.parts?.member?.gate.caughtUpTo.value ?? 0 }

@@ -15,7 +15,7 @@ package protocol ProcessStop: Sendable {
 /// The node as its listeners see it: with the signals that stop its process.
 package final class NodeParts: Sendable {
     /// The parts of a reload, which succeed or fail separately.
-    package enum ReloadStep: Sendable, CaseIterable { case credentials, declarations }
+    package enum ReloadStep: Sendable, CaseIterable { case credentials, declarations, sharedDeclarations }
 
     /// All reads and writes go through it.
     package let node: Node
@@ -42,7 +42,7 @@ package final class NodeParts: Sendable {
     package var readiness: NodeReadiness { signals?.isAsked == true ? .stopping : node.readiness }
 
     /// Why the last reload has failed; empty if it has not.
-    var reloadFaults: [String] { ReloadStep.allCases.flatMap { faultsByStep.value[$0] ?? [] } }
+    package var reloadFaults: [String] { ReloadStep.allCases.flatMap { faultsByStep.value[$0] ?? [] } }
 
     /// Replaces the result of this step. `faults` is empty after a success.
     package func noteReload(of step: ReloadStep, faults: [String]) { faultsByStep.update { $0[step] = faults } }

@@ -349,3 +349,19 @@ def test_a_cluster_upgrades_node_by_node_and_loses_no_write(transport: str, old:
     print(f"logs and databases: {directory}")
     Upgrade(directory, transport, old, executable()).run()
     shutil.rmtree(directory)
+
+
+def test_an_old_node_passes_shared_declarations_on(tmp_path: pathlib.Path, old: str) -> None:
+    with Node(tmp_path, "office") as office, Node(tmp_path, "old") as relay, Node(tmp_path, "shop") as shop:
+        for node in [office, shop]:
+            node.settings["cluster"] |= {"declarations": "shared", "seeds": [relay.address], "join_timeout": 1}
+        start_cluster([relay], old)
+        office.start()
+        await_whole([office, relay])
+        text = json.dumps({"collections": PAGES})
+        output = run(executable(), "apply", "-", "--yes", "--url", office.url, text=text)
+        require("old: cluster.declarations is local, or the release is older" in output, output)
+        await_equal([office, relay])
+        office.stop()
+        shop.start_ready()
+        shop.ask("PUT", "/api/pages/home", {"views": 1})

@@ -20,12 +20,13 @@ struct CheckConfigCommand: AsyncParsableCommand {
             Exit status: 0 for a valid configuration; 1 if a named file is unusable; 2 for faults in the configuration, \
             which includes cluster.encrypt_key_file.
 
-            During a reload by systemd, which sets MAINPID, it reads no named pipe and refuses empty YAML files. The status \
-            is then 3 if the only fault is an older file that hides changed tokens, certificates or keys.
+            During a reload by systemd, which sets MAINPID, it reads no named pipe and refuses empty YAML files. It also \
+            waits for the node's own result. The status is then 3 if the node could start with the files, but does not use them: \
+            it has refused the reload, or an older file hides changed tokens, certificates or keys.
             """, helpNames: CommandLineNames.help)
 
     /// The package's postinst lets an upgrade go on after this status.
-    private static let hiddenChange = ExitCode(3)
+    private static let notInUse = ExitCode(3)
 
     @Argument(help: "The YAML file.", completion: .file()) var file: String = PackagedService.configuration
     @OptionGroup var flags: SettingFlags
@@ -70,7 +71,11 @@ struct CheckConfigCommand: AsyncParsableCommand {
             return try HTTPCredentials(
                 settings.http, database: settings.database.path, locator: settings.locator, logger: logger)
         }
-        guard credentials.noteHiddenChanges().isEmpty else { throw Self.hiddenChange }
+        guard credentials.noteHiddenChanges().isEmpty else { throw Self.notInUse }
+        if let faults = try await ReloadVerdict()?.faults() {
+            logger.log(.error, "The files are valid, but the node has not reloaded them", [.reason: faults])
+            throw Self.notInUse
+        }
         try showValid(settings)
     }
 

@@ -23,7 +23,7 @@ struct RootCommand: AsyncParsableCommand {
                 name: "Data",
                 subcommands: [
                     BackupCommand.self, VerifyCommand.self, RestoreCommand.self, ExportCommand.self, ImportCommand.self,
-                    DeclareCommand.self, UndoCommand.self,
+                    DeclareCommand.self, ApplyCommand.self, UndoCommand.self,
                 ]),
             CommandGroup(
                 name: "Cluster",

@@ -4,7 +4,8 @@ internal import ACSRuntime
 internal import AutoClusterSyncNode
 internal import Logging
 
-/// Gives a running node the collections, views and roles that its files have now. A fault changes nothing.
+/// Gives a running node the collections, views and roles that its files or its cluster have now. A fault changes nothing.
+/// Calls must not overlap.
 final class DeclarationReload: Sendable {
     private let node: Node
     private let tokens: HTTPTokens
@@ -22,30 +23,62 @@ final class DeclarationReload: Sendable {
         roles = LockedBox(node.configuration.http.roles)
     }
 
-    /// Logs the result, and returns the faults. Calls must not overlap.
+    /// Call this before the node runs. `request` asks for a call of `follow`.
+    func onSharedDeclarations(_ request: @escaping @Sendable () -> Void) {
+        node.onSharedDeclarations(serve: publish, follow: request)
+    }
+
+    /// Takes what the files have. Logs the result, and returns the faults.
     func run() async -> [String] {
-        do {
-            guard let (settings, useRoles) = try await Blocking.run({ [self] in try changes() }) else { return [] }
-            node.logger.info("Applying changed declarations")
-            node.logger.noteWarnings(of: settings)
-            try await node.declare(Declarations(settings)) {
+        await logging("Could not reload collections, views and roles: the previous ones stay in use") {
+            let isShared: Bool = await node.hasSharedDeclarations
+            guard let (settings, useRoles) = try await Blocking.run({ [self] in try changes(isShared: isShared) })
+            else {
+                return
+            }
+            func serve() {
                 useRoles()
                 roles.value = settings.http.roles
                 publish()
             }
+            if isShared {
+                node.serveAnew(serve)
+                return node.logger.log(.info, "Reloaded", [.reloaded: "roles"])
+            }
+            node.logger.info("Applying changed declarations")
+            node.logger.noteWarnings(of: settings)
+            try await node.declare(Declarations(settings), serve: serve)
             node.logger.log(.info, "Reloaded", [.reloaded: "collections, views, roles"])
-            return []
-        } catch {
-            guard !Task.isCancelled else { return [] }
-            node.logger.log(
-                .error, "Could not reload collections, views and roles: the previous ones stay in use",
-                [.reason: "\(error)"])
-            return ["\(error)"]
         }
     }
 
-    /// `nil` if nothing has changed, or if a file was a pipe. Blocks.
-    private func changes() throws -> (Settings, @Sendable () -> Void)? {
+    /// The same for the shared declarations.
+    func follow() async -> [String] {
+        await logging("Could not follow the shared declarations: the previous tables stay, with no withdrawn right") {
+            let hasWork: Bool = node.hasToFollow
+            if hasWork { node.logger.info("Applying the shared declarations") }
+            try await node.followSharedDeclarations(serve: publish)
+            guard hasWork else { return }
+            var settings: Settings = node.configuration
+            settings.http.roles = roles.value
+            for warning in settings.warnings(ofShared: node.declarations.file) {
+                node.logger.log(.warning, "Check the shared declarations", [.reason: warning])
+            }
+            node.logger.log(.info, "Reloaded", [.reloaded: "shared collections, views"])
+        }
+    }
+
+    private func logging(_ failure: Logger.Message, _ body: () async throws -> Void) async -> [String] {
+        do { try await body() } catch {
+            guard !Task.isCancelled else { return [] }
+            node.logger.log(.error, failure, [.reason: "\(error)"])
+            return ["\(error)"]
+        }
+        return []
+    }
+
+    /// `nil` if nothing has changed, or if a file was a pipe. `isShared`: the declarations in the files do not count. Blocks.
+    private func changes(isShared: Bool) throws -> (Settings, @Sendable () -> Void)? {
         let files: [String] = node.configuration.declarationFiles
         guard !files.isEmpty, !files.contains(where: ConfigurationFile.isPipe) else { return nil }
         let settings: Settings = try read()
@@ -57,7 +90,16 @@ final class DeclarationReload: Sendable {
         if settings.http.adminTokens != old.adminTokens {
             node.logger.warning("node.http.admin_token or admin_tokens_file has changed; that needs a restart")
         }
-        guard Declarations(settings) != node.declarations || settings.http.roles != roles.value else {
+        if settings.sharesDeclarations != node.configuration.sharesDeclarations
+            || settings.cluster?.profile != node.configuration.cluster?.profile
+        {
+            node.logger.warning("cluster.declarations or cluster.profile has changed; that needs a restart")
+        }
+        let own = Declarations(settings)
+        if isShared, own != Declarations(node.configuration), own != node.declarations {
+            node.logger.warning("The node follows the shared declarations, and ignores its changed ones: use 'apply'")
+        }
+        guard !isShared && own != node.declarations || settings.http.roles != roles.value else {
             if let warning = settings.collectionsFileWarning {
                 node.logger.log(.warning, "Check the configuration", [.reason: warning])
             }

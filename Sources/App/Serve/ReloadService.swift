@@ -1,22 +1,42 @@
+internal import ACSNodeConfiguration
 internal import ACSREST
 internal import ACSRuntime
 internal import AutoClusterSyncNode
 internal import ServiceLifecycle
 internal import UnixSignals
 
-/// Reads the credentials and the declarations again at each SIGHUP, and checks once a minute whether the certificate ends soon.
+/// Reads the credentials and the declarations again at each SIGHUP, and follows the shared declarations. Checks once a minute
+/// whether the certificate ends soon.
 struct ReloadService: Service {
-    /// Gets the results.
-    let parts: NodeParts
-    let credentials: HTTPCredentials
-    let declarations: DeclarationReload
-    /// Each SIGHUP. Without this sequence the signal would end the process.
-    let signals: UnixSignalsSequence
+    /// The time before the next try to follow doubles, since each try may write much.
+    private static let retryPauses: ClosedRange<Duration> = .seconds(5) ... .seconds(300)
+
+    private let parts: NodeParts
+    private let credentials: HTTPCredentials
+    private let declarations: DeclarationReload
+    private let signals: UnixSignalsSequence
+    private let verdict: ReloadVerdict? = ReloadVerdict()
+    private let requests: (stream: AsyncStream<Void>, continuation: AsyncStream<Void>.Continuation) =
+        AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
+    /// Whether a signal has come that the declarations have not answered.
+    private let isSignalled: LockedBox<Bool> = LockedBox(false)
+
+    /// `parts` gets the results. `signals`: each SIGHUP; without this sequence the signal would end the process.
+    init(
+        parts: NodeParts, credentials: HTTPCredentials, declarations: DeclarationReload, signals: UnixSignalsSequence
+    ) {
+        self.parts = parts
+        self.credentials = credentials
+        self.declarations = declarations
+        self.signals = signals
+        declarations.onSharedDeclarations { [request = requests.continuation] in request.yield() }
+    }
 
     /// Runs until told to stop.
     func run() async {
         // A restart does not mend this fault.
         parts.noteReload(of: .credentials, faults: credentials.noteHiddenChanges())
+        await verdict?.write([])
         await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask {
                 while true {
@@ -25,22 +45,38 @@ struct ReloadService: Service {
                 }
             }
             // Filling a table may take long, and the withdrawal of a token must not wait for that.
-            let (requests, request) = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
-            group.addTask {
-                for await _ in requests { parts.noteReload(of: .declarations, faults: await declarations.run()) }
-            }
+            group.addTask { for await _ in requests.stream { await reloadDeclarations() } }
+            if parts.node.configuration.sharesDeclarations { group.addTask { try await retryFollowing() } }
             defer { group.cancelAll() }
             for await _ in signals.cancelOnGracefulShutdown() {
                 do {
                     let faults: [String] = try await Blocking.run { credentials.reload() }
                     parts.noteReload(of: .credentials, faults: faults)
-                    request.yield()
+                    isSignalled.value = true
+                    requests.continuation.yield()
                 } catch {
                     // The system has no thread left. The next signal tries again.
                     credentials.noteFailure("\(error)")
                     parts.noteReload(of: .credentials, faults: ["\(error)"])
                 }
             }
+        }
+    }
+
+    private func reloadDeclarations() async {
+        let answersSignal: Bool = isSignalled.exchange(false)
+        if answersSignal { parts.noteReload(of: .declarations, faults: await declarations.run()) }
+        parts.noteReload(of: .sharedDeclarations, faults: await declarations.follow())
+        if answersSignal, !isSignalled.value { await verdict?.write(parts.reloadFaults) }
+    }
+
+    private func retryFollowing() async throws {
+        var pause: Duration = Self.retryPauses.lowerBound
+        while true {
+            try await Task.sleep(for: pause)
+            let hasWork: Bool = parts.node.hasToFollow
+            if hasWork { requests.continuation.yield() }
+            pause = hasWork ? min(pause * 2, Self.retryPauses.upperBound) : Self.retryPauses.lowerBound
         }
     }
 }

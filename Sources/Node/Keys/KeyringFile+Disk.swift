@@ -33,7 +33,7 @@ extension KeyringFile {
 
 extension [UInt8] {
     /// Replaces the file at `path` in one step, for its owner alone, and flushes it to the disk. Blocks.
-    func replaceFile(at path: String) throws {
+    package func replaceFile(at path: String) throws {
         let draftPath = path + ".partial"
         // An existing draft could have another mode, or be a link.
         unlink(draftPath)

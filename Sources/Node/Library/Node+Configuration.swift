@@ -52,9 +52,17 @@ extension Node {
             given.values.merge(named.compactMapValues { $0 }) { $1 }
             given.collections = collections.mapValues(\.json)
             given.views = views.mapValues(\.json)
+            let resolved: Settings
             do throws(ConfigurationError) {
-                return try Settings.resolve(path.map { ["config": $0] } ?? [:], given: given, transports: transports)
+                resolved = try Settings.resolve(
+                    path.map { ["config": $0] } ?? [:], given: given, transports: transports)
             } catch { throw NodeError(.configuration, error.description) }
+            guard !resolved.sharesDeclarations else {
+                throw NodeError(
+                    .configuration,
+                    "cluster.declarations: expected local, since a program's types and routes cannot follow 'apply'")
+            }
+            return resolved
         }
     }
 }

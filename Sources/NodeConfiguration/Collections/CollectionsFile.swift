@@ -19,12 +19,28 @@ package struct CollectionsFile: Sendable, Equatable {
 
     /// Reads `text`. Does not check roles and references.
     package init(text: String) throws(ConfigurationError) {
-        let root: YAMLNode?
-        do { root = try YAMLDocument.compose(text) } catch { throw ConfigurationError(faults: [error]) }
+        let (file, fault): (CollectionsFile, ConfigurationError?) = Self.readablePart(of: text)
+        if let fault { throw fault }
+        self = file
+    }
+
+    /// The collections and views of `text` that have no fault, and the faults of the others.
+    package static func readablePart(of text: String) -> (file: CollectionsFile, fault: ConfigurationError?) {
         var reader = DeclarationReader()
-        let read: [CollectionDeclaration] = root.map { reader.read(file: $0) } ?? []
-        guard reader.faults.isEmpty else { throw ConfigurationError(faults: reader.faults) }
-        self.init(collections: read, views: try reader.views.compiled(over: read, path: nil))
+        var (collections, views): ([CollectionDeclaration], [CollectionDeclaration]) = ([], [])
+        var faults: [ConfigurationFault] = []
+        do { collections = try YAMLDocument.compose(text).map { reader.read(file: $0) } ?? [] } catch {
+            faults = [error]
+        }
+        for source in reader.views {
+            do { views.append(try source.compiled(over: collections)) } catch { faults.append(error) }
+        }
+        // A view may fail only for the fault of a collection.
+        if !reader.faults.isEmpty { faults = reader.faults }
+        return (
+            CollectionsFile(collections: collections, views: views),
+            faults.isEmpty ? nil : ConfigurationError(faults: faults)
+        )
     }
 
     /// YAML that reads back equal. It is written from the checked values, so it has no comment, anchor or setting of the
@@ -45,19 +61,9 @@ package struct CollectionsFile: Sendable, Equatable {
     }
 
     private static func lines(ofCollection collection: CollectionDeclaration) -> [String] {
-        var lines: [String] = ["  \(collection.name.yamlScalar):"]
-        for (key, value) in collection.json {
-            switch key {
-            case "fields" where !collection.fields.isEmpty:
-                lines.append("    fields:")
-                for field in collection.fields { lines.append("      \(field.name.yamlScalar): \(short(field).yaml)") }
-            case "indexes" where collection.layout.indexes.isEmpty: break
-            case "history_size" where collection.layout.history?.bytes == HistoryLimits.defaultBytes: break
-            case "history", "ttl": lines.append("    \(key): \(duration(value.yaml))")
-            default: lines.append("    \(key): \(value.yaml)")
-            }
-        }
-        return lines
+        let fields: [String] = collection.fields.map { "      \($0.name.yamlScalar): \(short($0).yaml)" }
+        return ["  \(collection.name.yamlScalar):", fields.isEmpty ? "    fields: {}" : "    fields:"] + fields
+            + collection.entries.map { "    \($0): \($1)" }
     }
 
     private static func lines(ofView view: CollectionDeclaration) -> [String] {
@@ -71,13 +77,13 @@ package struct CollectionsFile: Sendable, Equatable {
     }
 
     /// A field without rules is only its type.
-    private static func short(_ field: FieldDeclaration) -> JSONValue {
+    static func short(_ field: FieldDeclaration) -> JSONValue {
         let members: [(String, JSONValue)] = field.members.filter { $0.0 != "required" || field.isRequired }
         return members.count == 1 ? .string(field.typeName) : .object(JSONObject(members))
     }
 
     /// Gives whole seconds their largest unit.
-    private static func duration(_ text: String) -> String {
+    static func duration(_ text: String) -> String {
         let units: [(name: String, seconds: Int)] = [("d", 86_400), ("h", 3_600), ("m", 60), ("s", 1)]
         guard let seconds = Int(text), let unit = units.first(where: { seconds.isMultiple(of: $0.seconds) }) else {
             return text

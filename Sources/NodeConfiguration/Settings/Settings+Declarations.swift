@@ -64,28 +64,83 @@ extension Settings {
         return warnings
     }
 
-    /// For each role that no token can have, each owner without a field, and each reference to nothing.
+    /// For each role that no token can have, each owner without a field, and each reference to nothing. A node that follows
+    /// the shared declarations may lack roles.
     var declarationFaults: [ConfigurationFault] {
         let ofJWT: Set<String> = http.jwt == nil ? [] : [Access.owner, Access.authenticated]
-        var faults: [ConfigurationFault] = ofJWT.intersection(http.roles.keys).sorted().map {
+        let faults: [ConfigurationFault] = ofJWT.intersection(http.roles.keys).sorted().map {
             ConfigurationFault(
                 location: "\(SettingsTable.rolesKey).\($0)",
                 message: "node.http.jwt needs this name; choose another one")
         }
-        let names: Set<String> = Set((collections + views).map(\.name))
-        for each in collections + views {
+        return faults + (sharesDeclarations ? [] : roleFaults) + referenceFaults
+    }
+
+    /// For the roles that a node with shared declarations lacks.
+    var roleWarnings: [ConfigurationFault] {
+        roleFaults.map {
+            ConfigurationFault(location: $0.location, message: "\($0.message). That role admits nobody on \(nodeName)")
+        }
+    }
+
+    /// Checks the text of `apply`. Returns it with the warnings of this node.
+    package func check(shared text: String) throws(ConfigurationError) -> (CollectionsFile, [ConfigurationFault]) {
+        func failure(_ message: String) -> ConfigurationError {
+            ConfigurationError(faults: [ConfigurationFault(location: "", message: message)])
+        }
+        let tooLarge: ConfigurationError = failure(
+            "expected at most \(CollectionsFile.maximumBytes) bytes, also without aliases")
+        guard text.utf8.count <= CollectionsFile.maximumBytes else { throw tooLarge }
+        let file = try CollectionsFile(text: text)
+        // A failed command leaves an empty file, and a cut-off one may end after its first key.
+        if file.collections.isEmpty, (try? YAMLDocument.compose(text))?["collections"]?.isAbsent != false {
+            throw failure("expected collections, found none; to remove all, write collections: {}")
+        }
+        guard file.text.utf8.count <= CollectionsFile.maximumBytes else { throw tooLarge }
+        let faults: [ConfigurationFault] = with(file).referenceFaults
+        guard faults.isEmpty else { throw ConfigurationError(faults: faults) }
+        return (file, warnings(ofShared: file))
+    }
+
+    /// What may not work as meant on a node with these settings.
+    package func warnings(ofShared file: CollectionsFile) -> [ConfigurationFault] {
+        let settings: Settings = with(file)
+        return settings.roleWarnings + settings.declarationWarnings
+    }
+
+    /// All warnings of the collections and views.
+    var declarationWarnings: [ConfigurationFault] {
+        collections.compactMap(\.searchWarning) + views.compactMap(\.slownessWarning) + accessWarnings
+    }
+
+    private func with(_ file: CollectionsFile) -> Settings {
+        var settings: Settings = self
+        settings.collections = file.collections
+        settings.views = file.views
+        return settings
+    }
+
+    private var roleFaults: [ConfigurationFault] {
+        (collections + views).flatMap { (each: CollectionDeclaration) -> [ConfigurationFault] in
             let rights: [Access] = [each.readers, each.writers] + each.verbWriters.values
-            faults += roleFaults(Set(rights.flatMap(\.roles)), in: each).map { each.fault(".access", $0) }
-            for field in each.fields {
-                faults += roleFaults(field.writers?.roles ?? [], in: each).map {
-                    each.fault(".fields.\(field.name).write", $0)
+            return roleFaults(Set(rights.flatMap(\.roles)), in: each).map { each.fault(".access", $0) }
+                + each.fields.flatMap { field in
+                    roleFaults(field.writers?.roles ?? [], in: each).map {
+                        each.fault(".fields.\(field.name).write", $0)
+                    }
                 }
-                guard let target = field.references, !names.contains(target) else { continue }
+        }
+    }
+
+    private var referenceFaults: [ConfigurationFault] {
+        let names: Set<String> = Set((collections + views).map(\.name))
+        return (collections + views).flatMap { each in
+            each.fields.compactMap { (field: FieldDeclaration) -> ConfigurationFault? in
+                guard let target = field.references, !names.contains(target) else { return nil }
                 let message: String = "expected a declared collection, found \(ConfigurationFault.quoted(target))"
-                faults.append(each.fault(".fields.\(field.name).references", message))
+                return each.fault(".fields.\(field.name).references", message)
             }
         }
-        return faults
     }
 
     private func roleFaults(_ roles: Set<String>, in declaration: CollectionDeclaration) -> [String] {

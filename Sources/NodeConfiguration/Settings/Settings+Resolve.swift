@@ -35,8 +35,7 @@ extension Settings {
         settings.declarationFiles = [path, collectionsPath].compactMap(\.self)
         settings.views = try given.views(besides: draft.views)
             .compiled(over: settings.collections, path: viewsPath ?? collectionsPath)
-        settings.warnings += settings.collections.compactMap(\.searchWarning)
-        settings.warnings += settings.views.compactMap(\.slownessWarning) + settings.accessWarnings
+        settings.warnings += settings.declarationWarnings + (settings.sharesDeclarations ? settings.roleWarnings : [])
         if !isReload, let fault = settings.cluster?.keyringFault ?? settings.cluster?.clearFault {
             throw ConfigurationError(path: path, faults: [fault])
         }

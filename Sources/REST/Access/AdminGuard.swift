@@ -47,10 +47,10 @@ struct AdminGuard: Sendable {
     /// The rights that an operation needs to each collection that it reaches.
     private static func rightsToAll(for operation: Operation) -> (read: Bool, write: Bool) {
         switch operation.id {
-        case Operation.backup.id, Operation.listRescued.id: (true, false)
+        case Operation.backup.id, Operation.listRescued.id, Operation.showDeclarations.id: (true, false)
         case Operation.restoreRescued.id, Operation.dropRescued.id: (false, true)
-        // A key lets its owner join the cluster.
-        case Operation.addKey.id: (true, true)
+        // A key lets its owner join the cluster, and declarations give any right.
+        case Operation.addKey.id, Operation.applyDeclarations.id: (true, true)
         default: (false, false)
         }
     }

@@ -14,6 +14,7 @@ struct CollectionEndpoints: Sendable {
 
     var all: [Endpoint] {
         [Endpoint(.declarations) { declarations(for: $0.caller) }, Endpoint(.recordIDs()) { try await ids($0) }]
+            + DeclarationEndpoints(node: node).all
     }
 
     private func declarations(for caller: Caller) -> Response {

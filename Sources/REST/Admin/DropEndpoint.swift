@@ -25,11 +25,13 @@ struct DropEndpoint: Sendable {
         let (count, next): (Int, String?) = try await node.drop(
             name, after: arguments.body.string("after"), isDryRun: arguments.body.boolean("dry_run") == true)
         let doubt: String? = await node.doubt
+        let users: [String] = arguments.body.boolean("dry_run") == true ? await node.possibleUsers(of: name) : []
         return .json(
             .ok,
             .object(ifAny: [
                 "records": .integer(count), "after": next.map(JSONValue.string), "doubt": doubt.map(JSONValue.string),
                 "not_asked": JSONValue.notAsked(notAsked),
+                "may_use": users.isEmpty ? nil : .array(users.map(JSONValue.string)),
             ]))
     }
 }
@@ -53,6 +55,10 @@ extension Operation {
                         .required("records", .integer(0...Int64.max)), .optional("after", .string()),
                         .optional("doubt", .string().noted("Why the node may lack records, which then stay.")),
                         .notAsked,
+                        .optional(
+                            "may_use",
+                            Schema.array(of: .string()).noted(
+                                "After a dry run: the replicas that declare the collection, or may.")),
                     ])), isAdmin: true
         ).onRecords()
     }

@@ -54,8 +54,9 @@ struct StatusReporter: Sendable {
         let addresses: [String] = node.addressWaits.missing.map { "for \($0)" }
         let clocks: [String] = (view?.members ?? []).compactMap(ClockStatus.wait).prefix(Self.maxClockCount).map(\.self)
         let distant: [String] = settings.cluster?.profile == .lan ? Self.advice(on: view?.longLinks ?? [:]) : []
+        let declarations: [String] = await DeclarationWaits.all(of: node)
         let stallTexts: [String] =
-            addresses + troubles.map(\.description) + clocks + distant + stalls.map(\.description)
+            addresses + troubles.map(\.description) + clocks + distant + declarations + stalls.map(\.description)
         let retentionWarning: String? = settings.retentionWarning?.description
         let fingerprint = (view?.summary ?? figures?.summary)?.fingerprint
         let clock: ClockStatus? = ClockStatus(of: node).flatMap { $0.troubles.isEmpty ? nil : $0 }

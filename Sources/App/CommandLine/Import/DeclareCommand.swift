@@ -1,12 +1,15 @@
+internal import ACSAPIValues
 internal import ACSCommands
 internal import ACSImport
 internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSREST
 internal import ACSReplication
 internal import ACSStore
 internal import ArgumentParser
 
 /// Proposes the declarations of collections from a file.
-struct DeclareCommand: ParsableCommand {
+struct DeclareCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration.ofOperator(
         "declare", "Proposes collections for CSV, TSV, JSON, JSON lines or an SQLite database.",
         """
@@ -17,8 +20,9 @@ struct DeclareCommand: ParsableCommand {
 
         What this command accepts, 'import' takes whole with the same options. Each guess is named on the standard error.
 
-        Of a backup, it prints the declarations that its node had, and names the roles and settings that they need.
-        """, failure: "the file has a fault")
+        Of a backup, it prints the declarations that its node had, and names the roles and settings that they need. \
+        With --url, --port or --token-file in place of a file, it prints the declarations in force on that node.
+        """, failure: "the file has a fault, or the node does not answer")
 
     @Argument(help: "The file; - is the standard input.", completion: .file()) var file = "-"
     @Option(
@@ -28,10 +32,23 @@ struct DeclareCommand: ParsableCommand {
             valueName: "name"))
     var collection: String?
     @OptionGroup var options: ReadingOptions
+    @OptionGroup var node: NodeOptions
 
-    func validate() throws { if let collection { try Self.check(name: collection) } }
+    /// The environment names no node here, since the command then reads the standard input.
+    private var asksNode: Bool { node.givenURL != nil || node.port != nil || node.tokenFile != nil }
 
-    func run() throws {
+    func validate() throws {
+        if let collection { try Self.check(name: collection) }
+        guard !asksNode || file == "-" && collection == nil else {
+            throw ValidationError("a node's declarations come whole: give neither a file nor --collection with --url")
+        }
+    }
+
+    func run() async throws {
+        guard !asksNode else {
+            let answer: JSONObject = try await NodeClient.with(node) { try await $0.call(.showDeclarations, nil) }
+            return try ResultOptions.write(answer.string("yaml") ?? "")
+        }
         let (yaml, notes): (String, [String]) = try Self.proposal(
             for: file, collection: collection, options: options)
         notes.forEach(TerminalProgress.warn)

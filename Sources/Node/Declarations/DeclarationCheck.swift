@@ -23,10 +23,19 @@ struct DeclarationCheck {
                 await checkIDs(of: new, after: old)
                 if former != nil { await checkDuplicates(in: new) }
             }
-            guard former != nil else { continue }
-            if let team = new.team?.column, old?.layout.team != team.storedName { await checkValues(of: team, in: new) }
-            if let owner = new.owner, old?.layout.owner != owner.storedName { await checkValues(of: owner, in: new) }
         }
+        guard let former else { return }
+        let search = DeclarationEffects(store: store, countsTypes: false)
+        for effect in (try? await search.all(from: former, to: collections)) ?? [] { log(effect) }
+    }
+
+    private func log(_ effect: DeclarationEffect) {
+        guard let count = effect.count else {
+            return logger.log(.warning, "\(effect.message)", [.collection: effect.collection, .advice: effect.advice])
+        }
+        let shown: String = effect.isAtLeast ? "at least \(count)" : "\(count)"
+        logger.log(
+            .warning, "\(effect.message)", [.collection: effect.collection, .count: shown, .advice: effect.advice])
     }
 
     private func checkHistories() async {
@@ -42,15 +51,7 @@ struct DeclarationCheck {
     }
 
     private func checkTypes(of collection: CollectionDeclaration) {
-        let name: String = collection.name
-        guard let count = store.mistypedCounts[name], count > 0 else { return }
-        let advice: String =
-            "Declare the former type again, or convert them\(collection.key.isEmpty ? "" : " unless they are in the key"): "
-            + "auto-cluster-sync export --collection \(name) | grep hidden | \(ExportedRecord.convertingFilter) | "
-            + "auto-cluster-sync import --collection \(name) --update"
-        logger.log(
-            .warning, "Stored values have another type than their field, and show as null",
-            [.collection: name, .count: count, .advice: advice])
+        if let count = store.mistypedCounts[collection.name], count > 0 { log(.mistyped(collection, count: count)) }
     }
 
     /// An id hashes neither the names nor the types of its key. So two keys with equally many fields can give the same id.
@@ -96,17 +97,5 @@ struct DeclarationCheck {
         logger.log(
             .warning, "Stored records share a unique key, so an import refuses their export",
             [.collection: collection.name, .advice: advice])
-    }
-
-    private func checkValues(of field: CollectionLayout.Column, in collection: CollectionDeclaration) async {
-        var query = RecordQuery(collection.layout)
-        query.conditions = [(field, .isNull(true))]
-        guard let count = try? await store.count(query, timeLimit: Self.timeLimit), count > 0 else { return }
-        let advice: String =
-            "Go back to the former declaration, or fill the field by SQL: "
-            + "UPDATE [\(collection.name)] SET [\(field.name)] = 'NAME' WHERE [\(field.name)] ISNULL"
-        logger.log(
-            .warning, "Stored records have no value in the new team or owner field, which hides them from their users",
-            [.collection: collection.name, .count: count, .advice: advice])
     }
 }

@@ -1,0 +1,69 @@
+internal import ACSAPIValues
+internal import ACSCommands
+internal import ACSImport
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSREST
+internal import ACSRuntime
+internal import ArgumentParser
+
+/// Stores declarations for the whole cluster.
+struct ApplyCommand: AsyncParsableCommand {
+    static let configuration: CommandConfiguration = .ofOperator(
+        "apply", "Gives all nodes new collections, views and rights.",
+        """
+        The file is what collections_file takes. Without --yes the command only prints what would change. Nodes with \
+        cluster.declarations: shared follow the file, also new ones and those that return. The command names the replicas \
+        that have not followed yet, and so does 'status'. 'declare --url URL' prints the declarations in force.
+        """, failure: "the file has a fault, or the node could not store it")
+
+    @Argument(help: "The YAML file; - is the standard input.", completion: .file()) var file: String
+    @Flag(name: CommandLineNames.both("yes"), help: "Store the file in the cluster.") var isConfirmed: Bool = false
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var result: ResultOptions
+
+    func run() async throws {
+        let yaml: String
+        do { yaml = try SmallFile(file, maximumBytes: CollectionsFile.maximumBytes).text } catch {
+            throw CommandFailure("\(file): \(error)")
+        }
+        var answer: JSONObject = try await NodeClient.with(node) { client in
+            do {
+                return try await client.call(
+                    .applyDeclarations, ["yaml": .string(yaml), "dry_run": .boolean(!isConfirmed)])
+            } catch let refusal as NodeRefusal where refusal.status == 404 {
+                throw CommandFailure("\(refusal)\nA node takes declarations from release 0.7.0 on.")
+            } catch let refusal as NodeRefusal where refusal.status == 422 {
+                throw CommandFailure("\(refusal)\nNothing is changed.")
+            }
+        }
+        answer.append("dry_run", .boolean(!isConfirmed))
+        try result.show(lines: lines(of: answer), .object(answer))
+    }
+
+    private func lines(of answer: JSONObject) -> [String] {
+        let terminal: Terminal = .output
+        let changes: [String] = answer.strings("changes")
+        var lines: [String] = (changes.isEmpty ? ["The node has these declarations already."] : changes).map {
+            terminal.paint($0)
+        }
+        for effect in answer.objects("effects") {
+            let bound: String = effect.boolean("at_least") == true ? "at least " : ""
+            let count: String = effect.integer("count").map { " (\(bound)\($0))" } ?? ""
+            let text: String =
+                "Warning: \(effect.string("collection") ?? ""): \(effect.string("message") ?? "")\(count)."
+            lines += [terminal.paint(text, .warning), terminal.paint("  \(effect.string("advice") ?? "")")]
+        }
+        lines += answer.strings("warnings").map { terminal.paint("Warning: \($0)", .warning) }
+        let laggards: [String] = answer.objects("not_followed").map {
+            terminal.paint("  \($0.string("name") ?? ""): \($0.string("reason") ?? "")")
+        }
+        guard isConfirmed else {
+            let heading: [String] = laggards.isEmpty ? [] : ["These replicas would not follow now:"]
+            return lines + heading + laggards + ["Nothing is changed yet. To do it, add --yes."]
+        }
+        let outcome: String =
+            laggards.isEmpty ? "Applied. All replicas have followed." : "Applied. These replicas have not followed yet:"
+        return lines + [terminal.paint(outcome, .strong)] + laggards
+    }
+}

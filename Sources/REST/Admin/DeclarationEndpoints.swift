@@ -1,0 +1,106 @@
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+package import ACSOperations
+internal import AutoClusterSyncNode
+internal import HTTPTypes
+internal import HummingbirdCore
+
+/// Shows a node's declarations, and stores those of the whole cluster.
+struct DeclarationEndpoints: Sendable {
+    /// How long an answer waits for the replicas that are about to follow.
+    private static let patience: Duration = .seconds(5)
+
+    let node: Node
+
+    var all: [Endpoint] {
+        [
+            Endpoint(.showDeclarations) { _ in .json(.ok, ["yaml": .string(node.declarations.file.text)]) },
+            Endpoint(.applyDeclarations) { try await apply($0.body) },
+        ]
+    }
+
+    private func apply(_ body: JSONObject) async throws -> Response {
+        let (file, warnings): (CollectionsFile, [ConfigurationFault])
+        do throws(ConfigurationError) {
+            (file, warnings) = try node.configuration.check(shared: body.string("yaml") ?? "")
+        } catch {
+            throw Problem(status: .unprocessableContent, detail: "the declarations have faults:\n\(error)")
+        }
+        let changes: [String] = file.changes(from: node.declarations.file)
+        let effects: [DeclarationEffect] = try await node.effects(of: file)
+        var laggards: [Node.Laggard]
+        if body.boolean("dry_run") == true {
+            laggards = await node.laggards(afterApplying: file)
+        } else {
+            try await node.apply(file)
+            let end: ContinuousClock.Instant = .now + Self.patience
+            laggards = await node.laggards
+            while laggards.contains(where: \.isUnderWay), .now < end {
+                try await Task.sleep(for: .milliseconds(50))
+                laggards = await node.laggards
+            }
+        }
+        return .json(
+            .ok,
+            [
+                "changes": .array(changes.map(JSONValue.string)), "effects": .array(effects.map(Self.json)),
+                "warnings": .array(warnings.map { .string($0.description) }),
+                "not_followed": .array(laggards.map { ["name": .string($0.name), "reason": .string($0.reason)] }),
+            ])
+    }
+
+    private static func json(_ effect: DeclarationEffect) -> JSONValue {
+        .object(ifAny: [
+            "collection": .string(effect.collection), "message": .string(effect.message),
+            "count": effect.count.map { JSONValue.integer($0) }, "at_least": effect.isAtLeast ? .boolean(true) : nil,
+            "advice": .string(effect.advice),
+        ])
+    }
+}
+
+extension Operation {
+    /// `GET` of the declarations in force.
+    package static let showDeclarations: Operation = Operation(
+        id: "admin-get-declarations", method: .get, path: "/admin/declarations", tag: AdminEndpoints.tag.name,
+        summary: "Get the collections and views of this node as YAML",
+        answer: Answer(
+            status: .ok, note: "A document for `collections_file`.",
+            schema: .object(named: "DeclarationsInForce", [.required("yaml", .string())])), isAdmin: true)
+
+    /// `PUT` of the declarations of the whole cluster.
+    package static let applyDeclarations: Operation = Operation(
+        id: "admin-apply", method: .put, path: "/admin/declarations", tag: AdminEndpoints.tag.name,
+        summary: "Store collections and views for all nodes",
+        note: "Nodes with `cluster.declarations: shared` follow them. The answer waits up to 5 s for those that run.",
+        body: .closedObject(
+            named: "SharedDeclarations",
+            [
+                .required(
+                    "yaml", Schema.string().noted("A document for `collections_file`.").example("collections: {}")),
+                .optional("dry_run", Schema.boolean.noted("Store nothing, and tell what would change.").example(true)),
+            ]),
+        answer: Answer(status: .ok, note: "What changes on this node.", schema: .applied), isAdmin: true
+    ).onRecords()
+}
+
+extension Schema {
+    fileprivate static let applied: Schema = .object(
+        named: "Applied",
+        [
+            .required("changes", .array(of: .string())), .required("effects", .array(of: effect)),
+            .required("warnings", .array(of: .string())),
+            .required(
+                "not_followed",
+                .array(
+                    of: .object(named: "NotFollowed", [.required("name", .string()), .required("reason", .string())]))),
+        ])
+
+    private static let effect: Schema = .object(
+        named: "DeclarationEffect",
+        [
+            .required("collection", .string()), .required("message", .string()),
+            .optional("count", Schema.integer(0...Int64.max).noted("The stored records or values that it concerns.")),
+            .optional("at_least", Schema.boolean.noted("The count has ended after 10 s.")),
+            .required("advice", .string()),
+        ])
+}
