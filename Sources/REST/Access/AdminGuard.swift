@@ -60,9 +60,11 @@ extension Caller {
     /// Throws the 401 or 403 of an admin operation that lacks a right to this collection.
     func demand(_ verbs: [Rights.Verb], to collection: CollectionDeclaration) throws(Problem) {
         let rights: Rights = .init(self, collection)
-        // Such an operation writes any field of any id, and counts nothing.
+        // Such an operation writes any field of any id, and counts nothing. Its create may merge into a record that the
+        // caller may not read, and bring that into reach.
         let isFree: Bool =
             rights.protectedFields.isEmpty && rights.update == .all
+            && !(rights.read.isConfined && verbs.contains(.create))
             && !verbs.contains(where: rights.limitedVerbs.contains)
         guard !verbs.allSatisfy({ rights[$0] == .all && ($0 == .read || isFree) }) else { return }
         var problem: Problem = refusal

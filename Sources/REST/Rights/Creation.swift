@@ -15,7 +15,7 @@ struct Creation {
     private(set) var ownership: Ownership = .init()
     /// Why the caller may not make the record.
     private(set) var refusal: Problem?
-    /// The fields whose values the token decides.
+    /// The fields whose values the token decides, or that let the caller read the record. They become defaults.
     private(set) var supplied: [ArraySlice<UInt8>] = []
 
     init(_ request: RecordResource.Request, by caller: Caller, _ rights: Rights, _ declaration: CollectionDeclaration) {
@@ -50,10 +50,23 @@ struct Creation {
             }
             ownership.owner = value(of: column) ?? .null
         }
-        guard let chosen, refusal == nil,
-            rights.update != .all || isBound(declaration.owner) || isBound(declaration.team?.column)
-        else { return }
-        refusal = refusal(of: chosen, isInPath: id != nil, rights, declaration)
+        // The create may merge into a record that this node lacks, and that the caller may not read.
+        let comesIntoReach: Bool = rights.read.isConfined && rights.read.contains(ownership)
+        if comesIntoReach, !rights.create.isConfined {
+            supplied += [declaration.owner, declaration.team?.column].compactMap { $0?.storedName }
+        }
+        guard let chosen, refusal == nil else { return }
+        if rights.update != .all || isBound(declaration.owner) || isBound(declaration.team?.column) {
+            refusal = refusal(of: chosen, isInPath: id != nil, rights, declaration)
+        } else if comesIntoReach, isOfOthers(chosen, declaration) {
+            refusal = .foreignID
+        }
+    }
+
+    /// Whether a user of another owner or team may have created this id. Of two defaults, the later one would win.
+    private func isOfOthers(_ id: String, _ declaration: CollectionDeclaration) -> Bool {
+        declaration.key.isEmpty && id.utf8.contains(Self.colon) && !id.utf8.starts(with: idStart(declaration))
+            && declaration.access(to: .create).roles.contains(where: declaration.isRoleOfStrangers)
     }
 
     private func value(of column: Rights.Column) -> FieldValue? {

@@ -6,6 +6,10 @@ internal import HTTPTypes
 extension Problem {
     static let otherOwner: Problem = forbidden("an owner cannot give a record another owner")
     static let otherTeam: Problem = forbidden("a member cannot move a record to another team")
+    static let widerReach: Problem = forbidden(
+        "a caller cannot give its own owner or team to a record that it may not read")
+    static let foreignID: Problem = forbidden(
+        "a caller cannot give its own owner or team to a new record whose id names another")
     static let foreignTeam: Problem = forbidden("a new record must belong to a team that the JWT names")
     static let noSubject: Problem = forbidden("a new record needs an owner, and the request has no JWT with a sub")
     static let chosenID: Problem = forbidden("choosing an id needs the right to update; create the record by POST")

@@ -55,7 +55,16 @@ struct WriteGuard: WriteRights {
         // Written again, a field that is not the caller's would undo a concurrent change.
         let left: [Rights.Column] = fixed + rules.declaration.layout.fields.filter { kept.contains($0.name) }
         write.changes.values.removeAll { value in left.contains { $0.storedName == value.name } }
+        if !rights.read.contains(ownership), rights.read.contains(self.ownership(after: write, from: ownership)) {
+            throw Problem.widerReach
+        }
         restrictExpiry(&write, of: record, mayDelete: rights.delete.contains(ownership))
+    }
+
+    private func ownership(after write: RecordWrite, from old: Ownership) -> Ownership {
+        func value(_ name: ArraySlice<UInt8>?) -> FieldValue? { write.changes.values.last { $0.name == name }?.value }
+        return Ownership(
+            owner: value(rights.membership.ownerName) ?? old.owner, team: value(rights.membership.teamName) ?? old.team)
     }
 
     /// An earlier end is a delete, and a later one than the declared would evade the limits.
