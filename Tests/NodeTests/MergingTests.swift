@@ -105,6 +105,11 @@ struct MergingTests {
                 #expect(try conflicts[0].kept(as: Int.self) == 30)
                 try await products.dismissConflicts(of: "tea")
                 #expect(try await products.conflicts().isEmpty)
+                let all = try await products.changes(after: nil)
+                #expect(all.changes.map(\.record?.stock) == [50] && !all.hasMore)
+                try await products.delete("tea")
+                let news = try await products.changes(after: all.cursor)
+                #expect(news.changes.map(\.id) == ["tea"] && news.changes.allSatisfy { $0.record == nil })
             }
         }
     }

@@ -24,6 +24,7 @@ struct HistoryEndpoints: Sendable {
         let common: [Endpoint] = [
             consistency.around(Endpoint(.listConflicts.open(to: writers)) { try await conflicts($0, among: kept) }),
             consistency.around(Endpoint(.dismissConflicts.open(to: writers)) { try await dismiss($0) }),
+            consistency.around(ChangesEndpoint(node: node, resources: resources, lists: lists).endpoint),
             Endpoint(.undo()) { try await undoCollection($0) }, Endpoint(.compact()) { try await compact($0) },
         ]
         return common
@@ -272,5 +273,5 @@ extension Rights.Field {
 
 extension HTTPFields {
     /// For an answer without a tag, which no cache may keep.
-    fileprivate static var privateJSON: HTTPFields { [.contentType: "application/json", .cacheControl: "no-store"] }
+    static var privateJSON: HTTPFields { [.contentType: "application/json", .cacheControl: "no-store"] }
 }

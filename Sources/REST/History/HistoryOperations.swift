@@ -27,7 +27,7 @@ extension Schema {
 }
 
 extension Problem {
-    fileprivate static let beyondHistory: Problem = Problem(
+    static let beyondHistory: Problem = Problem(
         status: .gone, detail: "the history of this node does not reach so far")
 }
 

@@ -26,13 +26,15 @@ struct HistoryTables {
         let append: Statement
         let annotate: Statement
         let ends: Statement
+        let endCursors: Statement
 
         init(_ collection: String, _ limits: HistoryLimits, on connection: borrowing Connection) throws(StoreError) {
             let table: String = HistoryTables.table(of: collection)
             self.limits = limits
-            append = try Statement(
-                "INSERT INTO \(table) VALUES (?1 + coalesce((SELECT max(place) FROM \(table)), 0), ?2, ?3, ?4, ?5, ?6)",
-                on: connection)
+            let last: String =
+                "coalesce((SELECT max(place) FROM \(table)), \(ChangeFeed.trimmedPlace(of: collection)), 0)"
+            append = try Statement("INSERT INTO \(table) VALUES (?1 + \(last), ?2, ?3, ?4, ?5, ?6)", on: connection)
+            endCursors = try Statement(ChangeFeed.endCursors(of: collection), on: connection)
             annotate = try Statement(
                 "REPLACE INTO \(HistoryTables.notes(of: collection)) VALUES (last_insert_rowid(), ?1, ?2, ?3, ?4)",
                 on: connection)
@@ -101,6 +103,7 @@ struct HistoryTables {
                 """)
         }
         if wanted != stored { try HistoryRetention.write(wanted, connection) }
+        if !wanted.isEmpty { try connection.execute(ChangeFeed.install) }
         var kept: [String: Table] = [:]
         for (name, retention) in wanted.sorted(by: { $0.key < $1.key }) {
             let table: String = Self.table(of: name)
@@ -116,7 +119,10 @@ struct HistoryTables {
                 """)
             kept[name] = try Table(name, retention.limits, on: connection)
         }
+        let gaps: [String] = try connection.texts("SELECT name FROM acs_histories WHERE complete_since ISNULL")
         try connection.execute("UPDATE acs_histories SET complete_since = \(now) WHERE complete_since ISNULL")
+        try ChangeFeed.reconcile(
+            kept.keys.sorted(), broken: gaps + kept.keys.filter { !found.contains($0) }, connection)
         tables = kept
         nextEnd = wanted.values.compactMap(\.end).min() ?? .max
         caughtUp = [:]
@@ -138,6 +144,8 @@ struct HistoryTables {
             try update(Self.table(of: name), "at", where: "place > \(first)")
             try update(Self.notes(of: name), "at", where: "(place = 0 OR place > \(first))")
             try update("acs_histories", "complete_since", where: "name = '\(name)'")
+            try connection.execute(
+                "\(ChangeFeed.noteShift(of: name, by: shift.milliseconds)); \(ChangeFeed.keepCursors)")
         }
     }
 
@@ -151,8 +159,15 @@ struct HistoryTables {
             """
             DELETE FROM \(Self.table(of: collection)); DELETE FROM \(notes);
             INSERT INTO \(notes) VALUES (0, \(since), 0, 0, NULL);
-            UPDATE acs_histories SET complete_since = max(complete_since, \(now)) WHERE name = '\(collection)'
+            UPDATE acs_histories SET complete_since = max(complete_since, \(now)) WHERE name = '\(collection)';
+            \(ChangeFeed.endCursors(of: collection)); \(ChangeFeed.keepCursors)
             """)
+    }
+
+    /// A record has changed, and the history must keep no trace of it.
+    func noteOmission(of key: RowKey) throws(StoreError) {
+        guard let table = tables[key.collection] else { return }
+        try table.endCursors.run()
     }
 
     /// The node has missed deletes up to `time`, whose tombstones are gone. So it cannot tell any earlier state. One of them
@@ -162,6 +177,7 @@ struct HistoryTables {
     {
         try connection.execute(
             "UPDATE acs_histories SET complete_since = max(complete_since, \(min(time.milliseconds, now)))")
+        if !tables.isEmpty { try connection.execute(ChangeFeed.keepCursors) }
         for name in tables.keys.sorted() {
             let table: String = Self.table(of: name)
             let start: Int64 = try connection.integer("SELECT coalesce((SELECT at FROM \(table) ORDER BY place), 0)")
@@ -244,6 +260,7 @@ struct HistoryTables {
                 """
                 UPDATE acs_histories SET complete_since = max(complete_since, coalesce((SELECT max(at) \(rows)), 0))
                   WHERE name = '\(name)';
+                \(ChangeFeed.noteTrimming(of: name, upTo: last)); \(ChangeFeed.keepCursors);
                 DELETE \(rows); DELETE FROM \(Self.notes(of: name)) WHERE place BETWEEN 1 AND \(last)
                 """)
         }

@@ -18,7 +18,12 @@ extension Transaction {
             if before?.record?.isDropped(at: drop, by: new?.record) == true { (before, tombstone) = (nil, nil) }
             if after?.isDropped(at: drop) == true { after = nil }
         }
-        guard before != nil || after != nil || tombstone != nil else { return }
+        guard before != nil || after != nil || tombstone != nil else {
+            if old?.header.isDeleted == false || new?.header.isDeleted == false {
+                try state.history.noteOmission(of: key)
+            }
+            return
+        }
         let note: HistoryTables.Note = HistoryTables.Note(
             isOwn: origin == nil && new != nil, caughtUp: context.configuration.caughtUpTo(), tombstone: tombstone,
             isNeeded: after == nil || origin == nodeID)

@@ -378,6 +378,20 @@ export class Collection {
     }
 
     /**
+     * The records that have changed since the `cursor` of an earlier call; without `after`, all records. A cursor holds on
+     * one node, so give the client one URL. After an error with the status 410, forget your copy and begin anew.
+     * @param {{ after?: string | null, limit?: number } | null} [query]
+     * @param {RequestOptions} [options]
+     * @returns {Promise<{ changes: { id: string, record: Stored<T> | null }[], cursor: string, more: boolean }>}
+     */
+    async changes(query, options) {
+        if (options?.query) throw new TypeError("the query of the changes is their first argument");
+        const given = QueryText.entries(query).filter(([, value]) => value !== undefined && value !== null);
+        const all = { ...Object.fromEntries(given), collection: decodeURIComponent(this.#name) };
+        return (await this.#client.request("GET", "/api/_changes", { ...options, query: all })).value;
+    }
+
+    /**
      * @param {string} id
      * @param {RequestOptions} [options]
      */
