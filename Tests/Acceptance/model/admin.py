@@ -119,12 +119,17 @@ def drop(turn: Turn) -> None:
 @step()
 def reload(turn: Turn) -> None:
     """Adds or removes an index, and chooses what a search reads, on one node."""
-    host = turn.host
-    declaration = host.settings["collections"][turn.collection]
+    declaration = turn.host.settings["collections"][turn.collection]
     declaration["indexes"] = [] if declaration.get("indexes") else [["hits"]]
     declaration["search"] = turn.pick([False, True, ["title", "tags"], ["text", "title", "link"]])
+    hang_up(turn, f"{turn.collection} with search: {declaration['search']}")
+
+
+def hang_up(turn: Turn, what: str) -> None:
+    """Makes the node follow its changed settings."""
+    host = turn.host
     count = host.log.read_text().count(RELOADED)
-    turn.world.tell(f"{host.name} reloads {turn.collection} with search: {declaration['search']}")
+    turn.world.tell(f"{host.name} reloads {what}")
     host.configuration.write_text(json.dumps(host.settings))
     host.process.send_signal(signal.SIGHUP)
     eventually(f"{host.name} has reloaded", lambda: host.log.read_text().count(RELOADED) > count)

@@ -1,5 +1,6 @@
 """Three nodes in network namespaces. The test's namespace is their router, and reaches them during a cut too."""
 
+import collections
 import copy
 import pathlib
 import shlex
@@ -10,7 +11,7 @@ from harness.clients import Client, Record
 from harness.nodes import PATIENCE_SECONDS, Node, executable, run
 
 from .ideal import Ideal
-from .rights import ACCESS, USERS
+from .rights import ACCESS, MANAGERS, USERS
 
 # A file system in memory, which ends with the namespaces.
 WORK = pathlib.Path("/run")
@@ -20,6 +21,8 @@ RETENTIONS = {"short": "300ms", "long": "7d"}
 SECRET = "the secret of the model's login service"
 TOKENS = {name: f"the-token-of-the-{name}" for name in ["admin", "office"]}
 TOKENS |= {name: jwt.encode(vars(user), SECRET, "HS256") for name, user in USERS.items()}
+TOKENS |= {name: jwt.encode(vars(user) | {"roles": ["manager"]}, SECRET, "HS256") for name, user in MANAGERS.items()}
+TRANSFERS = "transfers"
 # The collection that the field `link` refers to.
 TARGETS = {"notes": "cards", "sessions": "notes", "cards": "sessions"}
 FIELDS = {"author": "string", "title": "string", "text": "string", "hits": "counter", "tags": "set"}
@@ -62,6 +65,10 @@ def unequal_declarations(number: int) -> Record:
     return {
         "orders": {**common, "fields": fields, "access": ACCESS["orders"], "ttl": "30d"},
         "posts": {**common, "fields": fields | {"board": "string"}, "access": ACCESS["posts"], "ttl": "never", **TEAM},
+        TRANSFERS: {
+            "fields": {"author": "string", "board": "string", "title": "string"}, "access": ACCESS[TRANSFERS],
+            "owner": "author", "history": "1d", "ttl": "never", **TEAM,
+        },
     }
 
 
@@ -88,7 +95,7 @@ def protect(node: Node) -> None:
         (folder / name).chmod(0o600)
     node.settings["node"]["http"] |= {
         "admin_token": TOKENS["admin"], "roles": {"office": {"token": TOKENS["office"]}},
-        "jwt": {"secret_file": str(folder / "secret")},
+        "jwt": {"secret_file": str(folder / "secret"), "roles_claim": "roles"},
     }
 
 
@@ -114,8 +121,13 @@ class Host(Node):
         self.clock_is_right = 0.0
         # It is evicted, or has not joined.
         self.is_outside = False
+        # Its file has been in the cluster.
+        self.has_joined = False
         # It has been with the cluster's other nodes for each write.
         self.has_seen_all = True
+        # The number of its node id, and how often the history of each collection may have lost changes.
+        self.identity = 0
+        self.breaks: collections.Counter[str] = collections.Counter()
 
     @property
     def is_up(self) -> bool:
@@ -133,9 +145,18 @@ class Host(Node):
             run("ip", "-batch", "-", text="".join(rules))
         self.is_cut = is_cut
 
+    @property
+    def files(self) -> list[pathlib.Path]:
+        return list(self.database.parent.glob(f"{self.database.name}*"))
+
+    def break_histories(self) -> None:
+        self.breaks.update(list(self.settings["collections"]))
+
     def wipe(self) -> None:
-        for path in self.database.parent.glob(f"{self.database.name}*"):
+        for path in self.files:
             path.unlink()
+        self.identity += 1
+        self.has_joined = False
         self.ideal, self.is_outside, self.has_seen_all = Ideal(), True, False
 
     def client(self, caller: str = "office") -> Client:

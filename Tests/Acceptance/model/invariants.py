@@ -106,6 +106,12 @@ def ends_earlier(before: Record, after: Record) -> bool:
     return end_of(after) < end_of(before)
 
 
+def judge_reach(caller: str, key: Key, before: Record | None, after: Record | None) -> None:
+    """A write never widens what its writer may read."""
+    could, can = (reaches(caller, "read", collection_of(key), record) for record in [before, after])
+    forbid(before and can and not could, f"{caller} has brought {key} into reach: from {before} to {after}")
+
+
 class Audit:
     def __init__(self, caveats: collections.Counter[Caveat]) -> None:
         self.caveats = caveats
@@ -115,6 +121,7 @@ class Audit:
         """What a request has done on its own side of a cut. No caveat applies."""
         self.requests.append(request)
         before, after, user, key = request.before, request.after, request.caller, request.key
+        judge_reach(user, key, before, after)
         if not request.is_of_user or agree(before, after):
             return
         if not after:

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from . import admin, entries, history, reads, unequal, writes  # noqa: F401 (they add their steps)
+from . import admin, changes, entries, history, reads, transfers, unequal, writes  # noqa: F401 (they add their steps)
 from .differences import Row
 from .hosts import Host
 from .invariants import Caveat
@@ -139,6 +139,7 @@ class Run:
         tally = self.tally
         return "\n".join([
             *lines, f"merges: {tally.merges}, with concurrent writes: {tally.concurrent_merges}",
+            f"pages of changes: {tally.pages}, lost cursors: {tally.lost_cursors}",
             "excused: " + ", ".join(f"{row.value} {tally.excused[row]}" for row in Row),
             "caveats: " + ", ".join(f"{caveat.name.lower()} {tally.caveats[caveat]}" for caveat in Caveat),
         ])

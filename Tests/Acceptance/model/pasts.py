@@ -12,6 +12,7 @@ from harness.clients import same
 from harness.nodes import await_equal, eventually, executable, require, run
 
 from .admin import Backup, exported
+from .changes import catch_up_all
 from .history import judge_conflicts, require_conflicts
 from .hosts import Host
 from .ideal import Ideal
@@ -69,6 +70,8 @@ def rejoin(world: World, host: Host) -> None:
         start(world, host)
     world.settle()
     for member in world.running:
+        if not member.is_cut:
+            catch_up_all(world, member)
         patiently(require_conflicts, member)
         for caller in ["office", *USERS]:
             judge_conflicts(world, member, caller)
@@ -144,6 +147,7 @@ def new(world: World, host: Host, chance: random.Random) -> Iterator[None]:
     else:
         world.tell(f"-- {host.name} adopts its file")
         run(executable(), "adopt", host.database)
+        host.identity += 1
         host.is_outside, host.has_seen_all = True, False
     yield from come_back(world, host, chance.randrange(3) > 0)
 
@@ -165,6 +169,26 @@ def restore(world: World, host: Host, backup: Backup) -> None:
     world.tell(f"-- {host.name} is restored from {backup.path.name}")
     run(executable(), "restore", backup.path, host.database)
     host.ideal = Ideal(backup.ideal)
+
+
+@past()
+def reverted(world: World, host: Host, chance: random.Random) -> Iterator[None]:
+    """The disk goes back to a snapshot, and the node keeps its identity. The others have all that it forgets."""
+    stop(world, host, kills=bool(chance.randrange(2)))
+    files, ideal = {path: path.read_bytes() for path in host.files}, Ideal(host.ideal)
+    rejoin(world, host)
+    yield
+    catch_up_all(world, host)
+    stop(world, host)
+    world.tell(f"-- the disk of {host.name} goes back")
+    for path in host.files:
+        path.unlink()
+    for path, content in files.items():
+        path.touch(0o600)
+        path.write_bytes(content)
+    host.ideal, host.has_seen_all = ideal, False
+    host.break_histories()
+    rejoin(world, host)
 
 
 def evict(world: World, host: Host, member: Host) -> None:
@@ -201,5 +225,6 @@ def joined_from_outside(world: World, host: Host, chance: random.Random) -> Iter
     yield
     stop(world, host)
     run(executable(), "detach", host.database)
+    host.identity += 1
     host.settings["cluster"] = settings
     rejoin(world, host)

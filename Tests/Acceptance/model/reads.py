@@ -6,11 +6,11 @@ import json
 from harness.clients import Record, Stream, same
 from harness.nodes import require
 
-from .hosts import ENTRIES, TARGETS, Host
+from .hosts import ENTRIES, TARGETS, TRANSFERS, Host
 from .records import TEXTS, Key, by_key, collection_of, fields, texts
 from .rights import reaches
 from .steps import Turn, step
-from .world import COLLECTIONS, UNEQUAL_COLLECTIONS, patiently
+from .world import COLLECTIONS, UNEQUAL_COLLECTIONS, patiently, read
 
 
 def searched(host: Host, collection: str) -> list[str]:
@@ -126,6 +126,8 @@ def totals(turn: Turn) -> None:
     for name in UNEQUAL_COLLECTIONS:
         records = [record for key, record in turn.ideal.observed.items() if collection_of(key) == name]
         readable[name] = sum(reaches(turn.caller, "read", name, record) for record in records)
+    transfers = read(turn.host, f"/api/{TRANSFERS}").json
+    readable[TRANSFERS] = sum(reaches(turn.caller, "read", TRANSFERS, record) for record in transfers)
     same(counts, readable, "the counts")
     expected = scores(turn, "sessions")
     same({row["id"]: row["hits"] for row in turn.send("GET /api/scores").json}, expected, "the view")

@@ -18,11 +18,14 @@ USERS = {
     "ann": User("ann", ["red"]), "ben": User("ben", TEAMS),
     "former-ann": User("ann", []), "former-ben": User("ben", ["blue"]),
 }
+# Their JWTs also have the role `manager`, which only `transfers` names.
+MANAGERS = {"mia": User("mia", ["red"]), "max": User("max", [])}
 OF_OWNERS = {"read": ["owner", "office"], "write": ["owner", "office"]}
 OF_TEAMS = {"read": ["owner", "team", "office"], "write": ["team", "office"], "delete": ["owner", "office"]}
 ACCESS = {
     "notes": OF_OWNERS, "sessions": OF_OWNERS, "cards": OF_TEAMS,
     "orders": OF_OWNERS | {"delete": ["office"]}, "posts": OF_TEAMS,
+    "transfers": {"read": ["owner", "team", "office"], "write": ["manager", "office"]},
 }
 OWNERSHIP = ["author", "board"]
 # The fields with a `write` of their own.
@@ -32,7 +35,7 @@ GUARDED = OWNERSHIP + PROTECTED
 
 
 def reaches(caller: str, verb: str, collection: str, record: Record | None) -> bool:
-    if not record or caller not in USERS:
+    user, roles = (USERS | MANAGERS).get(caller), ACCESS[collection].get(verb, ACCESS[collection]["write"])
+    if not record or not user or (caller in MANAGERS and "manager" in roles):
         return bool(record)
-    user, roles = USERS[caller], ACCESS[collection].get(verb, ACCESS[collection]["write"])
     return ("owner" in roles and record["author"] == user.sub) or ("team" in roles and record["board"] in user.groups)

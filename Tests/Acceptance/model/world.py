@@ -71,6 +71,9 @@ class Tally:
     # A merge is one record on nodes that meet with different writes. In a concurrent one, no node has all of them.
     merges: int = 0
     concurrent_merges: int = 0
+    # The answers of `_changes` with 200, and with 410.
+    pages: int = 0
+    lost_cursors: int = 0
 
     @property
     def is_thin(self) -> bool:
@@ -240,7 +243,10 @@ class World:
                 self.note(key, merged.stored[key])
         self.excuse_rescued_entries(hosts[0], merged)
         for host in hosts:
-            host.ideal, host.is_outside = merged, False
+            if host.is_outside and (self.forgets or not host.has_joined):
+                # It has had its first sync, or may have missed a drop whose trace is collected.
+                host.break_histories()
+            host.ideal, host.is_outside, host.has_joined = merged, False, True
             self.compare_entries(host)
             for name in COLLECTIONS:
                 self.compare(host, name)
