@@ -12,7 +12,8 @@ struct DropCommand: AsyncParsableCommand {
         "drop", "Removes a collection's records, history and conflicts.",
         """
         They leave every node, whether it declares the collection or not, and no undo brings them back. Without --yes the \
-        command only prints the number of records. The node first fetches the writes of all members. A warning names those \
+        command only prints the number of records, and the nodes that may use them. The node first fetches the writes of all \
+        members. A warning names those \
         that it cannot ask, before anything is deleted: their changes to the dropped records are lost, and records that only \
         they have stay. Declarations stay as they are.
         """, failure: "some records may be left")
@@ -32,6 +33,7 @@ struct DropCommand: AsyncParsableCommand {
     func run() async throws {
         var (count, after, doubt): (Int64, String?, String?) = (0, nil, nil)
         var absent = AbsentReplicas()
+        var users: [String] = []
         try await NodeClient.with(node) { client in
             if isConfirmed { try await absent.find { try await page(after: nil, isDryRun: true, client) } }
             absent.warn(Self.loss)
@@ -41,6 +43,7 @@ struct DropCommand: AsyncParsableCommand {
                     throw CommandFailure("\(error)\nSome records are deleted. To go on, repeat the command")
                 }
                 absent.note(answer)
+                users = answer.strings("may_use")
                 absent.warn(Self.loss)
                 count += answer.integer("records") ?? 0
                 (after, doubt) = (answer.string("after"), answer.string("doubt") ?? doubt)
@@ -52,12 +55,16 @@ struct DropCommand: AsyncParsableCommand {
                 + "and any history and conflicts."
         ]
         if let doubt { lines.append(Terminal.output.paint("Other nodes may have more records: \(doubt).", .warning)) }
+        if !users.isEmpty {
+            let names: String = users.joined(separator: ", ")
+            lines.append(Terminal.output.paint("These nodes declare it, or may still use it: \(names).", .warning))
+        }
         if !isConfirmed { lines.append("Nothing is changed yet. To do it, add --yes. No undo takes it back.") }
         try result.show(
             lines: lines,
             .object(ifAny: [
                 "records": .integer(count), "dry_run": .boolean(!isConfirmed), "doubt": doubt.map(JSONValue.string),
-                "not_asked": absent.json,
+                "not_asked": absent.json, "may_use": users.isEmpty ? nil : .array(users.map(JSONValue.string)),
             ]))
     }
 

@@ -116,10 +116,13 @@ struct StatusText {
             + mistyped.pairs.map { name, _ in
                 "\(name): \((mistyped.integer(name) ?? 0).counted("value")) of another type, shown as null"
             }
+        // A replica that is down may have got other declarations since this node has met it.
+        let running: Set<String> = Set(replicas.filter { $0.string("status") == "alive" }.map(Self.name))
+        let areAllEqual: Bool = others.isEmpty && running.isSuperset(of: info.object("collection").strings("roster"))
+        let advice: String =
+            areAllEqual ? "declare it, or see 'auto-cluster-sync drop'" : "other nodes may declare and use it"
         let outside: [String] =
-            info.strings("undeclared").map {
-                "Held, but not declared: \($0); declare it, or see 'auto-cluster-sync drop'"
-            }
+            info.strings("undeclared").map { "Held, but not declared: \($0); \(advice)" }
             + info.strings("set_aside").map {
                 "Rows of another program were set aside: check and drop the table '\($0)'"
             }
