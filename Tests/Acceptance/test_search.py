@@ -15,7 +15,7 @@ from harness.nodes import Node, eventually, executable, run
 from test_reload import reload
 from test_rights_declarations import TOKEN, check, named
 
-RELEASE = pathlib.Path(__file__).parents[1] / "Releases" / "0.5.0"
+RELEASES = pathlib.Path(__file__).parents[1] / "Releases"
 FIELDS = {"author": "string", "title": "string", "tags": "set"}
 LISTED = {"collections": {"notes": {"fields": FIELDS, "search": ["title", "tags"]}}}
 NOTES = [
@@ -40,6 +40,11 @@ TYPED = {
     "C 314 ?!": ["?!", "314"],
     "1≠0": ["≠", "=\u0338"],
     "1=1": ["="],
+    "Donau\u00addampf\u200eschiff": ["donaudampfschiff", "dampf\u00adschiff", "\u202bdonau\u202c"],
+    "می\u200cخواهم": ["میخواهم", "می خواهم"],
+    "مُحَمَّد كتـــاب": ["محمد", "كِتَاب"],
+    "שָׁלוֹם": ["שלום", "שָלום"],
+    "葛\U000e0100飾区": ["葛飾区"],
 }
 
 
@@ -131,9 +136,10 @@ def test_true_gets_a_warning_where_it_reads_ids(tmp_path):
 
 
 @pytest.mark.isolated
-def test_the_index_of_an_older_folding_is_rebuilt_while_the_node_serves(tmp_path):
+@pytest.mark.parametrize("release", ["0.5.0", "0.6.0"])
+def test_the_index_of_an_older_folding_is_rebuilt_while_the_node_serves(tmp_path, release):
     with Node(tmp_path, "node") as node, files.on_disk(node, 64):
-        shutil.copyfile(RELEASE / "stopped.db", node.database)
+        shutil.copyfile(RELEASES / release / "stopped.db", node.database)
         assert "The file is sound." in run(executable(), "check", node.database)
         # Another folding has other trigrams, so this index lacks one.
         index = '"acs_search:articles:index"'
@@ -151,6 +157,59 @@ def test_the_index_of_an_older_folding_is_rebuilt_while_the_node_serves(tmp_path
         await_index(node)
         assert entries(node, "pau", "articles") == 2
         assert found(node, "paul.", "articles") == ["city", "new"]
+
+
+def test_a_write_by_sql_does_not_restart_an_index_without_texts():
+    """A build takes several transactions, and each one notes its progress."""
+    with cluster(1, LISTED) as [node]:
+        Client(node).load("notes", [{"id": f"n{number}", "author": "x" * 2_000} for number in range(3_000)])
+
+        def progress_after_a_write(author):
+            """Each value of the progress, until the node has taken the write over."""
+            with files.connected(node.database) as connection:
+                connection.execute("UPDATE notes SET author = ? WHERE id = 'n0'", [author])
+                seen = set()
+
+                def is_taken_over():
+                    [(last, edits)] = connection.execute("SELECT last_id, (SELECT 1 FROM acs_edits) FROM acs_searches")
+                    seen.add(last)
+                    return not edits
+
+                eventually("the write is taken over", is_taken_over, pause=0)
+            await_index(node)
+            return seen
+
+        progress_after_a_write("first")
+        assert set().union(*map(progress_after_a_write, "abcde")) == {2**63 - 1}
+        node.ask("PATCH", "/api/notes/n1", {"title": "Rake leaves"})
+        assert found(node, "rake") == ["n1"]
+        files.await_sound(node.database)
+
+
+@pytest.mark.measured
+def test_a_large_record_is_indexed_in_little_memory():
+    """Nearly all of its trigrams differ."""
+    names = [f"part{number}" for number in range(100)]
+    letters = "".join(map(chr, range(0x4E00, 0x9FA5)))
+    record = {name: files.prose(seed, 2_000, letters) for seed, name in enumerate(names)}
+    declared = {"fields": dict.fromkeys(names, "string"), "search": True, "limits": {"record_size": "8MiB"}}
+    with cluster(1, {"collections": {"notes": declared}}) as [node]:
+
+        def peak_bytes():
+            status = pathlib.Path(f"/proc/{node.process.pid}/status").read_text()
+            return int(status.partition("VmHWM:")[2].split()[0]) << 10
+
+        node.ask("PUT", "/api/notes/large", {})
+        before = peak_bytes()
+        for start in range(0, len(names), 10):
+            node.ask("PATCH", "/api/notes/large", {name: record[name] for name in names[start : start + 10]})
+        assert peak_bytes() - before < 100 << 20
+        first, last = record[names[0]][:7], record[names[-1]][-7:]
+        assert found(node, f"{first} {last}") == ["large"]
+        node.ask("PATCH", "/api/notes/large", {names[0]: None})
+        assert (entries(node, first[:3]), found(node, last)) == (0, ["large"])
+        node.ask("DELETE", "/api/notes/large")
+        assert entries(node, last[:3]) == 0
 
 
 def load_long_texts(node, count, seconds):

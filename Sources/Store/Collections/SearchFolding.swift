@@ -1,6 +1,7 @@
 internal import Foundation
 
-/// The form in which a search compares texts: NFKC in small letters, without accents, and with one apostrophe.
+/// The form in which a search compares texts: NFKC in small letters, without accents and invisible characters, and with
+/// one apostrophe.
 /// Any change to it needs a new `SearchScope.form`.
 ///
 /// Foundation only fills the tables. Its normalisation is too slow for a scan.
@@ -15,12 +16,17 @@ struct SearchFolding: Sendable {
 
     /// Built for the first text that is not ASCII.
     private static let tables = SearchFolding()
-    /// No later scalar changes.
+    /// No later scalar changes, but for `lateInvisibles`.
     private static let end: UInt32 = 0x2fa20
+    /// Tags and variation selectors.
+    private static let lateInvisibles: ClosedRange<UInt32> = 0xe0000...0xe0fff
     /// Marks are sorted only so far, which keeps the time linear (UAX #15, "Stream-Safe Text Format").
     private static let maxMarkCount: Int = 30
-    /// Those of Latin, Greek and Cyrillic without the stroke of `≠`, and Arabic madda and hamza. All other marks count.
-    private static let accents: [ClosedRange<UInt32>] = [0x300...0x337, 0x339...0x36f, 0x653...0x655]
+    /// The blocks whose marks people leave out: those of Latin, Greek and Cyrillic without the stroke of `≠`, and those of
+    /// Hebrew and Arabic. All other marks count.
+    private static let accents: [ClosedRange<UInt32>] = [0x300...0x337, 0x339...0x36f, 0x591...0x6ff, 0x898...0x8ff]
+    /// It only stretches an Arabic word.
+    private static let tatweel: Unicode.Scalar = "\u{640}"
     private static let apostrophes: Set<Unicode.Scalar> = Set("`´ʹʻʼʽ‘’‛′\u{1fbd}\u{1fbf}\u{1ffd}".unicodeScalars)
     /// Letters that Unicode does not decompose, and that people type without their stroke or ligature.
     private static let spellings: [Unicode.Scalar: String] = [
@@ -62,7 +68,7 @@ struct SearchFolding: Sendable {
         for scalar in text.unicodeScalars {
             let place: Int = scalar.value < Self.end ? Int(places[Int(scalar.value)]) : 0
             guard place > 0 else {
-                parts.append(Part(value: scalar.value))
+                if !Self.lateInvisibles.contains(scalar.value) { parts.append(Part(value: scalar.value)) }
                 continue
             }
             for part in decompositions[place] {
@@ -151,10 +157,15 @@ struct SearchFolding: Sendable {
                 folded.append("'")
             } else if let spelling = spellings[part] {
                 folded += spelling.unicodeScalars
-            } else if !accents.contains(where: { $0.contains(part.value) }) {
+            } else if !isIgnored(part) {
                 folded.append(part)
             }
         }
         return folded
+    }
+
+    private static func isIgnored(_ scalar: Unicode.Scalar) -> Bool {
+        if scalar == tatweel || scalar.properties.isDefaultIgnorableCodePoint { return true }
+        return scalar.properties.generalCategory == .nonspacingMark && accents.contains { $0.contains(scalar.value) }
     }
 }

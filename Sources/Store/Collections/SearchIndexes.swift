@@ -156,10 +156,15 @@ struct SearchIndexes {
             pending.append((index.write, $0, $1, false))
         }
         try flush(connection)
+        if last == .max, try Self.isEmptied(name, connection) {
+            // No record has a text. Without an entry, each `open` would begin the build again. No search asks for blanks.
+            pending.append((index.write, 0, "   ", false))
+            try flush(connection)
+        }
         try advance(name, to: last, connection)
     }
 
-    /// Hands over id and indexed text of the collection's next records. Returns the last id that was read; `.max` at the end.
+    /// Hands over id and indexed texts of the collection's next records. Returns the last id that was read; `.max` at the end.
     static func readTexts(
         of scope: SearchScope, after start: Int64, maxBytes: Int, _ connection: borrowing Connection,
         _ take: (Int64, String) -> Void
@@ -172,7 +177,7 @@ struct SearchIndexes {
             bytes += 32
             if rows.withRawBytes(1, { $0.starts(with: prefix.utf8) }), let row = rows.verifiedRecord(in: .records) {
                 let strings: [ArraySlice<UInt8>] = scope.strings(of: row.record)
-                if !strings.isEmpty { take(rows.integer(0), SearchWord.indexedText(of: strings)) }
+                for text in SearchWord.indexedTexts(of: strings) { take(rows.integer(0), text) }
                 bytes += row.bytes.count + 256
             }
             if bytes >= maxBytes { return rows.integer(0) }
@@ -195,10 +200,10 @@ struct SearchIndexes {
     }
 
     private mutating func append(_ strings: [ArraySlice<UInt8>], id: Int64, isRemoval: Bool, to index: Index) {
-        guard !strings.isEmpty else { return }
-        let text: String = SearchWord.indexedText(of: strings)
-        pending.append((index.write, id, text, isRemoval))
-        pendingBytes += text.utf8.count + MemoryLayout<Change>.stride
+        for text in SearchWord.indexedTexts(of: strings) {
+            pending.append((index.write, id, text, isRemoval))
+            pendingBytes += text.utf8.count + MemoryLayout<Change>.stride
+        }
     }
 
     /// Call this before each commit. The sort is stable, so the changes of one id keep their order.

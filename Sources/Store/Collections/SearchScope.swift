@@ -2,8 +2,9 @@ internal import ACSReplication
 
 /// The texts that a search index has. An index serves only queries of the same scope.
 struct SearchScope: Equatable {
-    /// The version of `SearchFolding`. Release 0.5.0 had the first, and its key was the bare name of the collection.
-    private static let form: String = "2"
+    /// The version of `SearchWord.indexedTexts`. Release 0.5.0 had the first, and its key was the bare name of the collection. Release
+    /// 0.6.0 had the second.
+    private static let form: String = "3"
 
     let collection: String
     /// Stored names. Empty: all strings, declared or not, so that no change of the fields needs a new index.

@@ -4,6 +4,8 @@ internal import Foundation
 /// A word to look for in texts. Both are compared as `SearchFolding` has them.
 package struct SearchWord: Hashable, Sendable {
     private static let blank: UInt8 = 0x20
+    /// FTS5 holds all trigrams of a text in memory, which takes up to 60 times the text's size.
+    private static let maxIndexedBytes: Int = 128 << 10
 
     /// Folded, and not empty.
     package let text: String
@@ -47,16 +49,21 @@ package struct SearchWord: Hashable, Sendable {
         return missing.isEmpty
     }
 
-    /// What the search index gets for these strings. FTS5 would end at a NUL, so that becomes a blank.
-    static func indexedText(of strings: [ArraySlice<UInt8>]) -> String {
+    /// What the search index gets for the strings of one record: one text, or several for a large record. FTS5 would end at
+    /// a NUL, so that becomes a blank.
+    static func indexedTexts(of strings: [ArraySlice<UInt8>]) -> [String] {
+        var texts: [String] = []
         var bytes: [UInt8] = []
-        bytes.reserveCapacity(strings.reduce(0) { $0 + $1.count + 1 })
-        for string in strings {
+        bytes.reserveCapacity(min(maxIndexedBytes, strings.reduce(0) { $0 + $1.count + 1 }))
+        for (place, string) in strings.enumerated() {
             if !bytes.isEmpty { bytes.append(blank) }
             string.withUnsafeBufferPointer { SearchFolding.withFolded($0) { bytes.append(contentsOf: $0) } }
+            guard bytes.count >= maxIndexedBytes || place == strings.count - 1 else { continue }
+            for index in bytes.indices where bytes[index] == 0 { bytes[index] = blank }
+            texts.append(String(decoding: bytes, as: UTF8.self))
+            bytes.removeAll(keepingCapacity: true)
         }
-        for index in bytes.indices where bytes[index] == 0 { bytes[index] = blank }
-        return String(decoding: bytes, as: UTF8.self)
+        return texts
     }
 
     /// The elements of a JSON array of strings, with blanks between them. No word has a blank.
