@@ -288,6 +288,9 @@ def cells():
         for place, btree in enumerate(btrees):
             for is_zeroed in [False, True]:
                 events = [restart] if place else [restart, kill, write, full_disk, drop, backup, restore, dump]
+                if kind == "search" and not place:
+                    # A backup has no search index.
+                    events.remove(restore)
                 for event in [condemnation] if kind == "keys" and is_zeroed else events:
                     is_quick = kind != "tree" and event in [restart, kill, condemnation]
                     marks = [] if is_quick else [pytest.mark.extended]

@@ -59,6 +59,9 @@ package struct Snapshot: Sendable {
         let connection = try Connection(path: path, mode: .readWrite, vfsName: files.system.vfsName)
         // Without a write-ahead log the backup stays one file, also on a medium that is read-only.
         try connection.execute("PRAGMA journal_mode = OFF")
+        // `PageEraser` overwrites the freed pages, at its pace.
+        try connection.execute("PRAGMA secure_delete = OFF")
+        try connection.dropStaleCopies()
         try connection.transaction { () throws(StoreError) in
             try ChangeLog.revert(connection, path: files.path)
             try connection.revertLateEdits()

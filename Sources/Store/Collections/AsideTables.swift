@@ -1,16 +1,24 @@
 internal import ACSReplication
 
-/// Tables that keep what other programs have written and no record holds. The operator drops them.
+/// Tables that keep what other programs have written and no record holds. The operator drops them, or their collection.
 enum AsideTables {
+    /// The condition for the tables of `keepRows` in `sqlite_schema`.
+    static let isReplaced: String = "name GLOB '* (replaced [0-9]*)'"
+    private static let select: String =
+        "SELECT name FROM sqlite_schema WHERE type = 'table' AND (\(isReplaced) OR name GLOB '* (invalid ids)')"
     private static let maxNamedCount: Int = 20
 
     /// The first few that the file has.
     static func names(_ connection: borrowing Connection) throws(StoreError) -> [String] {
-        try connection.texts(
-            """
-            SELECT name FROM sqlite_schema WHERE type = 'table'
-              AND (name GLOB '* (replaced [0-9]*)' OR name GLOB '* (invalid ids)') ORDER BY name LIMIT \(maxNamedCount)
-            """)
+        try connection.texts("\(select) ORDER BY name LIMIT \(maxNamedCount)")
+    }
+
+    /// Drops those of a collection. Returns the `names` that are left.
+    static func drop(of collection: String, _ connection: borrowing Connection) throws(StoreError) -> [String] {
+        for name in try connection.texts(select) where name.utf8.starts(with: "\(collection) (".utf8) {
+            try connection.execute("DROP TABLE \(name.quotedForSQL)")
+        }
+        return try names(connection)
     }
 
     /// Copies all rows of a collection's table. A rename would take the indexes and triggers of other programs along, and

@@ -78,13 +78,18 @@ extension Connection {
         if part.kind != .statistics { try execute(create) }
     }
 
-    /// Removes the part's table or index, within the caller's transaction. `DROP` would follow the pointers of damaged pages,
-    /// and fail or free the pages of rows. So such a part only loses its entry in the schema.
+    /// Removes the part's table or index, within the caller's transaction.
     func discard(_ part: DerivedPart) throws(StoreError) {
         guard part.hasDamagedPages else {
             return try execute("DROP \(part.kind == .indexes ? "INDEX" : "TABLE") IF EXISTS \(part.name.quotedForSQL)")
         }
+        try abandonPages(of: part.name)
+    }
+
+    /// Removes a damaged table or index from the schema. `DROP` would follow the pointers of its pages, and fail or free the
+    /// pages of rows.
+    func abandonPages(of name: String) throws(StoreError) {
         try execute("CREATE TABLE IF NOT EXISTS acs_lost_pages (unused)")
-        try editSchema("DELETE FROM sqlite_schema WHERE name = ?1 OR tbl_name = ?1 COLLATE NOCASE", part.name)
+        try editSchema("DELETE FROM sqlite_schema WHERE name = ?1 OR tbl_name = ?1 COLLATE NOCASE", name)
     }
 }

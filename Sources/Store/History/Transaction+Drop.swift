@@ -98,6 +98,7 @@ extension Transaction {
         for name in changes.drops.arrived.sorted() {
             guard let drop = try lastDrop(of: name) else { continue }
             try state.history.clear(name, at: wallReading.milliseconds, database.connection)
+            changes.asideTables = try AsideTables.drop(of: name, database.connection)
             // A later stamp would advance the clock before the writes that wait.
             arrival = drop.milliseconds
             defer { arrival = nil }
