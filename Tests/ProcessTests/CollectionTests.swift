@@ -109,9 +109,9 @@ struct CollectionTests {
         try await cluster.converged(count: 0)
         cluster.crash(0)
         #expect(try run("", "--replace", on: 1, status: 1).contains("would delete all"))
-        #expect(
-            try run("a,A,1\nb,B,\ne,E,5\n", "--replace", on: 1)
-                == "Created 1 record, updated 1, deleted 1, skipped 1 that were equal\n")
+        let replaced = try run("a,A,1\nb,B,\ne,E,5\n", "--replace", on: 1)
+        #expect(replaced.contains("will delete 1 of the 3 records"), "\(replaced)")
+        #expect(replaced.hasSuffix("\nCreated 1 record, updated 1, deleted 1, skipped 1 that were equal\n"))
         try cluster.start(0)
         try await cluster.ready(0)
         try await cluster.converged(count: 0)
