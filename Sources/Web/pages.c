@@ -60,6 +60,7 @@ static const unsigned char live_script[] = {
 #embed "live/live-record-filters.js" suffix(,)
 #embed "live/live-record-widths.js" suffix(,)
 #embed "live/live-record-selection.js" suffix(,)
+#embed "live/live-record-switches.js" suffix(,)
 #embed "live/live-record-schema.js" suffix(,)
 #embed "live/live-record-table.js" suffix(,)
 #embed "live/live-record-sidebar.js" suffix(,)

@@ -112,8 +112,8 @@ export class RecordAccess {
         return bearer(this.#ofRole.has(name) && this.#token);
     }
 
-    request(collection, method, path, body, parse) {
-        return this.node.request(method, path, body, this.headers(collection), parse);
+    request(collection, method, path, body, parse, headers) {
+        return this.node.request(method, path, body, { ...this.headers(collection), ...headers }, parse);
     }
 
     /** Words for a 401 or a 403. `action` is "read", "create", "update", "delete" or "read and write". */

@@ -5,7 +5,10 @@ import { FieldInput } from "./live-record-fields.js";
 import { idTwin, matchesURL, recordName } from "./live-record-names.js";
 import { ReferenceInput } from "./live-record-reference.js";
 import { RecordRequests } from "./live-record-requests.js";
-import { durationText, keepDraft, onSubmit, patch, timeElement, valueText } from "./live-view.js";
+import { durationText, keepDraft, onSubmit, patch, quoted, timeElement, valueText } from "./live-view.js";
+
+/** A busy counter changes a record's tag all the time. So after this many 412s, a save goes by its last read alone. */
+const conditionalAttempts = 3;
 
 function expiryText({ ttl }, record) {
     return [
@@ -47,6 +50,36 @@ function formFields(requests, record, presets) {
     return [...fields, new FieldInput("id", { type: "string", remarks }, null, false)];
 }
 
+/**
+ * Writes `values`, unless that would replace a value that is not the `seen` one. Then it throws a fault that shows
+ * those values, and notes them as seen, so a second save replaces them. Counters and sets merge, and need no such care.
+ */
+async function changeSeen(requests, seen, values) {
+    const { fields } = requests.collection;
+    const replaced = Object.keys(values).filter((name) => !["counter", "set"].includes(fields[name].type));
+    for (let attempt = 0; replaced.length > 0; attempt++) {
+        const { record, tag } = await requests.current(seen.id).catch((fault) => {
+            throw Object.assign(fault, { isUnsent: true });
+        });
+        const text = (value, name) => valueText(value[name], fields[name].type);
+        const errors = replaced.filter((name) => ![text(seen, name), text(values, name)].includes(text(record, name)))
+            .map((name) => {
+                seen[name] = record[name];
+                const deed = text(record, name) ? `changed this to ${quoted(text(record, name))}` : "emptied this";
+                const message = `Not saved: someone has ${deed} meanwhile. Save again to replace that.`;
+                return { location: `body.${name}`, message };
+            });
+        if (errors.length > 0) throw Object.assign(new Error("Nothing is saved."), { errors, isUnsent: true });
+        if (attempt === conditionalAttempts) break;
+        try {
+            return await requests.change(seen.id, values, tag);
+        } catch (fault) {
+            if (fault.status !== 412) throw fault;
+        }
+    }
+    return requests.change(seen.id, values);
+}
+
 async function referrerLinks({ access, collection }, record) {
     const links = await Promise.all(access.referrers(collection).map(async ({ source, field }) => {
         const value = valueText(record[await new RecordRequests(access, source).referredBy(field).referredField()]);
@@ -59,6 +92,7 @@ export class RecordForm {
     /** The fragment of the URL under which the form was opened. */
     url;
     #requests;
+    /** A copy, with the values that the reader has seen. */
     #record;
     #fields = [];
     /** The `#fields` of the request that is under way. A second press must not add to a counter again. */
@@ -83,7 +117,7 @@ export class RecordForm {
     /** Without `record`, for a new one. `presets` is a map with values for its fields. */
     open(requests, record, presets) {
         const { collection } = this.#requests = requests;
-        [this.#record, this.url] = [record, location.hash];
+        [this.#record, this.url] = [record && { ...record }, location.hash];
         this.#fields = formFields(requests, record, presets);
         byID("record-fields").replaceChildren(...this.#fields.map(({ name, kindText, element, nodes }) => make("div",
             {}, make("label", { for: element.id }, name, " ", make("span", { class: "note" }, kindText)), nodes,
@@ -142,8 +176,8 @@ export class RecordForm {
         const values = Object.fromEntries(changes.map(({ name, value }) => [name, value]));
         const counters = this.#fields.filter(({ increment }) => increment);
         const fault = await this.#send(this.#record ? "update" : "create", () =>
-            (this.#record ? this.#requests.change(this.#record.id, values) : this.#requests.create(values)));
-        if (!fault || fault.status < 500) return;
+            (this.#record ? changeSeen(this.#requests, this.#record, values) : this.#requests.create(values)));
+        if (!fault || fault.isUnsent || fault.status < 500) return;
         // The increments may have counted, so another press of Save must not send them again.
         for (const counter of counters) {
             counter.revert();
@@ -178,15 +212,13 @@ export class RecordForm {
     }
 
     #showRefusal(verb, fault) {
-        const { access, collection } = this.#requests;
+        const { collection } = this.#requests;
         if (verb === "create" && fault.status === 409) {
             const key = collection.key && new Intl.ListFormat("en").format(collection.key);
             if (key) this.#showFaults([], `A record with this ${key} already exists.`);
             else this.#showFaults([{ location: "body.id", message: fault.message }]);
-        } else if (verb !== "create" && fault.status === 404 && (collection.owner || collection.team)) {
-            this.#showFaults([], `Your token may not ${verb} this record, or the record is gone.`);
         } else {
-            this.#showFaults(fault.errors, access.explain(collection, verb, fault));
+            this.#showFaults(fault.errors, this.#requests.explain(verb, fault));
         }
     }
 

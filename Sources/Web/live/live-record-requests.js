@@ -66,6 +66,12 @@ export class RecordRequests {
         return this.first({ "id:eq": id });
     }
 
+    /** The `record` as it is now, and its `tag` for a `change`. A missing record is a fault. */
+    async current(id) {
+        const { value, headers } = await this.#send("GET", this.#path(id));
+        return { record: value, tag: headers.get("ETag") };
+    }
+
     /** The first record of a list, if it has one. */
     async first(query, isWanted = () => true, limit = 1) {
         const { value } = await this.#send("GET", `${this.#path()}?${new URLSearchParams({ ...query, limit })}`);
@@ -82,14 +88,16 @@ export class RecordRequests {
         return this.#batch([{ method: "PUT", url: this.#path(record.id), body: record, headers }]);
     }
 
-    /** Writes the named fields only. */
-    change(id, values) {
+    /** Writes the named fields only. With a `tag`, a record that has changed since gets 412. */
+    change(id, values, tag) {
         const { fields } = this.collection;
         // A patch would merge an object into the old one, so the batch clears such a field first.
         const cleared = Object.keys(values).filter((name) => fields[name].type === "json")
             .map((name) => [name, fields[name].required ? 0 : null]);
         const bodies = cleared.length > 0 ? [Object.fromEntries(cleared), values] : [values];
-        return this.#batch(bodies.map((body) => ({ method: "PATCH", url: this.#path(id), body })));
+        const patches = bodies.map((body) => ({ method: "PATCH", url: this.#path(id), body }));
+        if (tag) patches[0].headers = { "If-Match": tag };
+        return this.#batch(patches);
     }
 
     delete(id) {
@@ -121,6 +129,15 @@ export class RecordRequests {
 
     dismiss(id, field) {
         return this.#send("POST", "/api/_conflicts/dismiss", { collection: this.collection.name, id, field });
+    }
+
+    /** Words for the fault of a write to one record. `verb` is "create", "update" or "delete". */
+    explain(verb, fault) {
+        const { owner, team } = this.collection;
+        if (verb === "create" || fault.status !== 404 || !(owner || team)) {
+            return this.access.explain(this.collection, verb, fault);
+        }
+        return `Your token may not ${verb} this record, or the record is gone.`;
     }
 
     get #isSmall() {

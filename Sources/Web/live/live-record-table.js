@@ -12,6 +12,7 @@ import { idTwin, recordName, referenceLink } from "./live-record-names.js";
 import { RecordRequests } from "./live-record-requests.js";
 import { showSchema } from "./live-record-schema.js";
 import { RecordSelection } from "./live-record-selection.js";
+import { RecordSwitches } from "./live-record-switches.js";
 import { TodoRequests } from "./live-record-todos.js";
 import { ColumnWidths } from "./live-record-widths.js";
 import { counted, notice, patch, quoted, valueText } from "./live-view.js";
@@ -59,6 +60,7 @@ export class RecordTable {
         Object.assign(this, { node, access, list: new ScrollingList(this, byID("grid"), byID("grid-rows")) });
         const onWritten = (answer, deletedIDs) => this.showWritten(answer, deletedIDs);
         this.selection = new RecordSelection(this);
+        this.switches = new RecordSwitches(this);
         this.history = new RecordHistory(onWritten);
         this.conflicts = new RecordConflicts(node, onWritten);
         this.form = new RecordForm(this.history, onWritten);
@@ -146,6 +148,11 @@ export class RecordTable {
         this.list.loader.refresh();
     }
 
+    showRefused(title, reason) {
+        this.#remark(notice("bad", title, reason));
+        this.list.loader.refresh();
+    }
+
     /** Each read of a view runs its SQL, and a search among todos may read them all. */
     get refreshMilliseconds() {
         const { isView, isTodos } = this.collection ?? {};
@@ -176,11 +183,13 @@ export class RecordTable {
             const { isView } = this.collection ?? {};
             element.ariaRowIndex = index + 2;
             element.onclick = ({ target, shiftKey }) => {
-                if (target.matches("input")) this.selection.toggle(record.id, shiftKey);
-                else if (!isView && !target.closest("a, .tick")) this.form.open(this.requests, record);
+                if (target.matches("[role=switch]")) this.switches.set(record, target.name, target.checked);
+                else if (target.matches("input")) this.selection.toggle(record.id, shiftKey);
+                else if (!isView && !target.closest("a, label")) this.form.open(this.requests, record);
             };
             patch(element, this.#columns.map((column) => this.#cell(record, column, isView)));
             if (!isView) element.querySelector("input").checked = this.selection.has(record.id);
+            this.switches.draw(element, record);
         };
         return { element, show };
     }
@@ -231,6 +240,7 @@ export class RecordTable {
             return make("div", attributes,
                 make("label", { class: "tick" }, box), button(record.id, undefined, { class: "quiet" }));
         }
+        if (this.switches.has(column)) return make("div", attributes, this.switches.nodes(record, name));
         // No form shows the whole text of a view's cell.
         if (isView) attributes.title = valueText(record[name], type).slice(0, 1000);
         return make("div", attributes, target ? referenceLink(record, column) : valueNodes(record[name], type, 100));

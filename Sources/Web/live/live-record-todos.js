@@ -63,8 +63,13 @@ export class TodoRequests extends RecordRequests {
         }
     }
 
-    change(id, values) {
-        return this.#send("PUT", todoPath(id), values);
+    async current(id) {
+        const { value, headers } = await this.#send("GET", todoPath(id));
+        return { record: todoRecord(value), tag: headers.get("ETag") };
+    }
+
+    change(id, values, tag) {
+        return this.#send("PUT", todoPath(id), values, tag && { "If-Match": tag });
     }
 
     delete(id) {
@@ -87,7 +92,7 @@ export class TodoRequests extends RecordRequests {
         });
     }
 
-    #send(method, path, body) {
-        return this.access.request(this.collection, method, path, body);
+    #send(method, path, body, headers) {
+        return this.access.request(this.collection, method, path, body, undefined, headers);
     }
 }

@@ -6,7 +6,7 @@ import { referenceText } from "./live-record-names.js";
 const measuredRows = 100;
 /** In pixels. A cell has `padding`, and a column is at least as wide as the `filter` above it. */
 const cellPixels = {
-    padding: 18, filter: 66, element: 18, usualText: 160, usualLink: 120, usualID: 100, longestText: 640,
+    padding: 18, filter: 66, element: 18, switch: 36, usualText: 160, usualLink: 120, usualID: 100, longestText: 640,
 };
 /** On a narrow screen a row is a card: a `frame` with the id, and a `line` for each other column. */
 const cardPixels = { frame: 62, line: 24 };
@@ -60,6 +60,7 @@ export class ColumnWidths {
         if (type === "set" && Array.isArray(value)) {
             return this.#width(value.slice(0, 20).join("").slice(0, 100)) + cellPixels.element * value.length;
         }
+        if (type === "boolean") return this.#width("false") + cellPixels.switch;
         // The table shows all digits equally wide.
         return this.#width(briefText(value, type).slice(0, 100).replace(/\d/g, "0"));
     }
