@@ -42,7 +42,10 @@ package final class NodeParts: Sendable {
     package var readiness: NodeReadiness { signals?.isAsked == true ? .stopping : node.readiness }
 
     /// Why the last reload has failed; empty if it has not.
-    package var reloadFaults: [String] { ReloadStep.allCases.flatMap { faultsByStep.value[$0] ?? [] } }
+    var reloadFaults: [String] { reloadFaults(of: ReloadStep.allCases) }
+
+    /// The same for some steps.
+    package func reloadFaults(of steps: [ReloadStep]) -> [String] { steps.flatMap { faultsByStep.value[$0] ?? [] } }
 
     /// Replaces the result of this step. `faults` is empty after a success.
     package func noteReload(of step: ReloadStep, faults: [String]) { faultsByStep.update { $0[step] = faults } }

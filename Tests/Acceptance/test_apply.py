@@ -129,7 +129,7 @@ def test_running_returning_and_new_nodes_follow(nodes):
     assert in_force(south) == in_force(office)
     has(
         operate(office, "apply", "-", text=in_force(south))[0],
-        "has these declarations already",
+        "changes no declaration",
     )
 
 
@@ -166,6 +166,8 @@ def test_a_restart_keeps_the_tables_and_the_history(nodes):
         stalls(node),
         "for office to confirm the shared declarations: cluster.declarations is local",
     )
+    # The node's own file would take the history from all nodes that follow.
+    has(operate(node, "apply", "-", text=in_force(node))[0], "The whole history goes for good")
 
 
 def test_a_withdrawal_ends_a_live_query_and_a_missing_role_admits_nobody(nodes):
@@ -355,6 +357,7 @@ def test_a_node_without_room_for_the_table_obeys_the_new_rights(nodes, free_kilo
         for _ in range(2):
             Client(north, BUYER).expect(403, "GET /api/products/p1")
             assert "unit" not in Client(north, CLERK).get("/api/products?limit=1").json[0]
+            assert in_force(north) == in_force(office)
             switch([north], [north])
         filler.unlink()
         await_followed([office, north], "unit")

@@ -97,7 +97,7 @@ struct OtherToolsTests {
     func vacuumInto() async throws {
         let root = URL(fileURLWithPath: #filePath).appendingPathComponent("../../..").standardized
         let manual = try String(contentsOf: root.appendingPathComponent("docs/swift.md"), encoding: .utf8)
-        let advice = try #require(manual.firstMatch(of: /`(sqlite3 FILE [^`]*)`/)?.1)
+        let advice = try #require(manual.firstMatch(of: /`(sqlite3 [^`]*FILE [^`]*)`/)?.1)
         try shell(String(advice).replacing("FILE", with: file))
         cluster.crash(0)
         try shell("rm -f \(file) \(file)-wal \(file)-shm; mv copy.db \(file)")

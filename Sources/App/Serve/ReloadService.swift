@@ -64,10 +64,11 @@ struct ReloadService: Service {
     }
 
     private func reloadDeclarations() async {
-        let answersSignal: Bool = isSignalled.exchange(false)
-        if answersSignal { parts.noteReload(of: .declarations, faults: await declarations.run()) }
+        if isSignalled.exchange(false) {
+            parts.noteReload(of: .declarations, faults: await declarations.run())
+            if !isSignalled.value { await verdict?.write(parts.reloadFaults(of: [.credentials, .declarations])) }
+        }
         parts.noteReload(of: .sharedDeclarations, faults: await declarations.follow())
-        if answersSignal, !isSignalled.value { await verdict?.write(parts.reloadFaults) }
     }
 
     private func retryFollowing() async throws {

@@ -65,9 +65,8 @@ extension Node {
         _ body: @escaping @Sendable (BackupFile, BackupLabel) throws -> Value
     ) async throws -> Value {
         try await turns.backups.run {
-            let present: Declarations = declarations
-            let file = CollectionsFile(collections: present.collections, views: present.views)
-            let snapshot: Snapshot = try await openedStore.snapshot(doubt: await doubt, declarations: file.text)
+            let snapshot: Snapshot = try await openedStore.snapshot(
+                doubt: await doubt, declarations: declarationsInForce)
             return try await Blocking.run {
                 try snapshot.withBackup(isCancelled: isCancelled) {
                     try body(try BackupFile($0, isTemporary: true), snapshot.label)

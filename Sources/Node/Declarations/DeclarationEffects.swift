@@ -152,10 +152,12 @@ struct DeclarationEffects {
 }
 
 extension Node {
-    /// What a change from the present declarations to `file` would do to this node's records. Counts for up to 10 s.
-    package func effects(of file: CollectionsFile) async throws(NodeError) -> [DeclarationEffect] {
+    /// What a change from `old` to `file` would do to this node's records. Counts for up to 10 s.
+    package func effects(of file: CollectionsFile, after old: CollectionsFile) async throws(NodeError)
+        -> [DeclarationEffect]
+    {
         let search = DeclarationEffects(store: try servingStore, countsTypes: true)
-        do { return try await search.all(from: keeper.ofTables.collections, to: file.collections) } catch {
+        do { return try await search.all(from: old.collections, to: file.collections) } catch {
             throw NodeError(error)
         }
     }

@@ -17,6 +17,14 @@ extension Node {
         }
     }
 
+    /// What the node is meant to serve, as a document for `collections_file`. It may still build the tables for that.
+    package var declarationsInForce: String { keeper.pending?.text ?? keeper.ofTables.file.text }
+
+    /// What an `apply` replaces: the shared declarations, also if this node does not follow them, or else its own.
+    package var replacedByApply: CollectionsFile {
+        sharedDeclarations.map { CollectionsFile.readablePart(of: $0.text).file } ?? keeper.ofTables.file
+    }
+
     /// Whether the tables have yet to follow the shared declarations.
     package var hasToFollow: Bool { keeper.pending != nil }
 

@@ -14,7 +14,7 @@ struct DeclarationEndpoints: Sendable {
 
     var all: [Endpoint] {
         [
-            Endpoint(.showDeclarations) { _ in .json(.ok, ["yaml": .string(node.declarations.file.text)]) },
+            Endpoint(.showDeclarations) { _ in .json(.ok, ["yaml": .string(node.declarationsInForce)]) },
             Endpoint(.applyDeclarations) { try await apply($0.body) },
         ]
     }
@@ -26,8 +26,9 @@ struct DeclarationEndpoints: Sendable {
         } catch {
             throw Problem(status: .unprocessableContent, detail: "the declarations have faults:\n\(error)")
         }
-        let changes: [String] = file.changes(from: node.declarations.file)
-        let effects: [DeclarationEffect] = try await node.effects(of: file)
+        let old: CollectionsFile = node.replacedByApply
+        let changes: [String] = file.changes(from: old)
+        let effects: [DeclarationEffect] = try await node.effects(of: file, after: old)
         var laggards: [Node.Laggard]
         if body.boolean("dry_run") == true {
             laggards = await node.laggards(afterApplying: file)
@@ -79,7 +80,8 @@ extension Operation {
                     "yaml", Schema.string().noted("A document for `collections_file`.").example("collections: {}")),
                 .optional("dry_run", Schema.boolean.noted("Store nothing, and tell what would change.").example(true)),
             ]),
-        answer: Answer(status: .ok, note: "What changes on this node.", schema: .applied), isAdmin: true
+        answer: Answer(status: .ok, note: "What changes. The counts are those of this node.", schema: .applied),
+        isAdmin: true
     ).onRecords()
 }
 

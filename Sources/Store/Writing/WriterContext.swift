@@ -8,7 +8,7 @@ final class WriterContext {
     let configuration: StoreConfiguration
     let queue: WriteQueue
     let replaced: LockedBox<ReplacedRegisters>
-    /// A time that may have reached the disk is never given out again. `WriterCore.attempt` takes the others back.
+    /// A time that was committed is never given out again. `WriterCore.attempt` takes back those of a rollback.
     var clock: HybridClock
     /// See `WriteTerms.writer`. It changes whenever rows may have gone back to earlier versions.
     var shareWriter: UInt64

@@ -63,7 +63,7 @@ final class WriterCore {
             return value
         } catch {
             database.rollBack(after: error)
-            // A commit whose sync has failed may be on the disk, with its stamps.
+            // Nothing runs again on a failing disk, and it may have kept the commit with its stamps.
             if DiskFault(error) != .failing { context.clock = clock }
             throw error
         }

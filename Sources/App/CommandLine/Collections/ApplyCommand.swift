@@ -44,7 +44,7 @@ struct ApplyCommand: AsyncParsableCommand {
     private func lines(of answer: JSONObject) -> [String] {
         let terminal: Terminal = .output
         let changes: [String] = answer.strings("changes")
-        var lines: [String] = (changes.isEmpty ? ["The node has these declarations already."] : changes).map {
+        var lines: [String] = (changes.isEmpty ? ["The file changes no declaration."] : changes).map {
             terminal.paint($0)
         }
         for effect in answer.objects("effects") {
