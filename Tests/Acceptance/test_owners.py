@@ -96,6 +96,8 @@ ROUTES: dict[str, tuple[object, tuple[int, int, int, int]]] = {
     "POST /admin/collections/{collection}/undo": ({}, ADMIN),
     "POST /admin/collections/{collection}/compact": ({}, ADMIN),
     "POST /admin/collections/{collection}/drop": ({}, ADMIN),
+    "GET /admin/declarations": (None, ADMIN),
+    "PUT /admin/declarations": ({}, ADMIN),
     "GET /admin/rescued": (None, ADMIN),
     "POST /admin/rescued/restore": ({}, ADMIN),
     "POST /admin/rescued/drop": ({}, ADMIN),
