@@ -122,12 +122,16 @@ def reload(turn: Turn) -> None:
     declaration = turn.host.settings["collections"][turn.collection]
     declaration["indexes"] = [] if declaration.get("indexes") else [["hits"]]
     declaration["search"] = turn.pick([False, True, ["title", "tags"], ["text", "title", "link"]])
-    hang_up(turn, f"{turn.collection} with search: {declaration['search']}")
+    redeclare(turn, f"{turn.collection} with search: {declaration['search']}")
 
 
-def hang_up(turn: Turn, what: str) -> None:
+def redeclare(turn: Turn, what: str) -> None:
     """Makes the node follow its changed settings."""
     host = turn.host
+    if host.settings["cluster"].get("declarations") == "shared":
+        turn.world.tell(f"-- the next input is {what}")
+        turn.command("apply", "-", "--yes", text=host.declarations)
+        return
     count = host.log.read_text().count(RELOADED)
     turn.world.tell(f"{host.name} reloads {what}")
     host.configuration.write_text(json.dumps(host.settings))

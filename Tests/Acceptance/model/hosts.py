@@ -2,6 +2,7 @@
 
 import collections
 import copy
+import json
 import pathlib
 import shlex
 import subprocess
@@ -144,6 +145,11 @@ class Host(Node):
             rules = [f"rule {'add' if is_cut else 'del'} from {one} to {other} prohibit\n" for one, other in pairs]
             run("ip", "-batch", "-", text="".join(rules))
         self.is_cut = is_cut
+
+    @property
+    def declarations(self) -> str:
+        """The file for `apply` that has this node's settings."""
+        return json.dumps({name: self.settings[name] for name in DECLARATIONS})
 
     @property
     def files(self) -> list[pathlib.Path]:

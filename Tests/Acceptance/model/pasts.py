@@ -3,6 +3,7 @@
 A `yield` with a cue runs that one step. It supplies what chance brings too rarely for a short run.
 """
 
+import json
 import random
 import time
 from collections.abc import Callable, Iterator
@@ -18,7 +19,8 @@ from .hosts import Host
 from .ideal import Ideal
 from .rights import USERS
 from .steps import Cue, Skipped, Step
-from .world import COLLECTIONS, World, patiently
+from .transfers import toggle_weight
+from .world import COLLECTIONS, World, patiently, read
 
 PASTS: dict[str, Step] = {}
 # The clock of a node that starts from a killed node's file, or from a backup, can be this far ahead of that moment.
@@ -89,13 +91,14 @@ def other_than(world: World, host: Host, chance: random.Random) -> Host:
     return chance.choice([other for other in world.hosts if other is not host])
 
 
-def operate(world: World, host: Host, *words: str) -> None:
-    def attempt() -> None:
-        result = host.command(*words)
+def operate(world: World, host: Host, *words: str, text: str = "") -> str:
+    def attempt() -> str:
+        result = host.command(*words, text=text)
         require(result.returncode == 0, f"{words[0]} failed: {result.stderr}")
+        return result.stdout
 
     world.tell(f"-- {host.name} $ {' '.join(words)}")
-    patiently(attempt)
+    return patiently(attempt)
 
 
 @past()
@@ -135,6 +138,38 @@ def backed_up_by_schedule(world: World, host: Host, chance: random.Random) -> It
         text = run(executable(), "export", "--from", path, "--collection", collection)
         same(exported(collection, text), host.ideal.records(collection), f"{collection} in the scheduled backup")
     world.outputs["backups"].append(Backup(path, Ideal(host.ideal)))
+
+
+@past("apply", "declare", "GET /admin/declarations", "PUT /admin/declarations")
+def follows_the_cluster(world: World, host: Host, chance: random.Random) -> Iterator[Cue | None]:
+    """The node misses an `apply`, and follows it on its return. Meanwhile its reloads are further ones.
+
+    The other nodes keep their own declarations, which unequal.py needs.
+    """
+    stop(world, host, kills=bool(chance.randrange(2)))
+    toggle_weight(host)
+    file, member = host.declarations, other_than(world, host, chance)
+    output = operate(world, member, "apply", "-", "--yes", text=file)
+    require(f"{host.name}: " in output, f"apply does not name {host.name}: {output}")
+    await_equal(world.side(member))
+    toggle_weight(host)
+    host.settings["cluster"]["declarations"] = "shared"
+    start(world, host)
+    toggle_weight(host)
+
+    def require_file() -> None:
+        for text in [file, operate(world, host, "declare")]:
+            changes = json.loads(operate(world, host, "apply", "-", "--json", text=text))["changes"]
+            same(changes, [], f"what {host.name} has not followed")
+        same("weight" in read(host, "/api").text, "weight" in file, f"whether {host.name} serves the field")
+
+    patiently(require_file)
+    rejoin(world, host)
+    yield Cue(host, "reload_transfers")
+    yield
+    stop(world, host)
+    del host.settings["cluster"]["declarations"]
+    rejoin(world, host)
 
 
 @past("adopt")

@@ -19,7 +19,7 @@ REASONS: dict[str, list[str]] = {
     "only for the cluster's keys": [
         "keys", "GET /admin/keys", "POST /admin/keys/add", "POST /admin/keys/use", "POST /admin/keys/remove",
     ],
-    "works without a node": ["check-config", "completions", "declare", "init", "token"],
+    "works without a node": ["check-config", "completions", "init", "token"],
     "measures with data of its own": ["bench", "simulate"],
     "changes only timestamps of a wrong clock, and the model's nodes share a right one": ["clock"],
 }

@@ -8,8 +8,8 @@ import contextlib
 from harness.clients import Record
 from harness.nodes import await_equal
 
-from .admin import hang_up
-from .hosts import TRANSFERS
+from .admin import redeclare
+from .hosts import TRANSFERS, Host
 from .invariants import forbid, judge_reach
 from .rights import MANAGERS, OWNERS, TEAMS
 from .steps import Refused, Turn, step
@@ -67,19 +67,25 @@ def try_to_read_more(turn: Turn) -> None:
         raise Refused
 
 
+def toggle_weight(host: Host) -> None:
+    """Adds or removes a field in the node's settings."""
+    fields = host.settings["collections"][TRANSFERS]["fields"]
+    if not fields.pop("weight", None):
+        fields["weight"] = "integer"
+
+
 @step()
 def reload_transfers(turn: Turn) -> None:
     """Adds or removes a field on one node, or lets it write without history."""
     declaration = turn.host.settings["collections"][TRANSFERS]
     if turn.one_in(2):
-        if not declaration["fields"].pop("weight", None):
-            declaration["fields"]["weight"] = "integer"
-        return hang_up(turn, f"with the fields {list(declaration['fields'])}")
+        toggle_weight(turn.host)
+        return redeclare(turn, f"with the fields {list(declaration['fields'])}")
     history = declaration.pop("history")
     turn.host.breaks[TRANSFERS] += 1
-    hang_up(turn, f"without the history of {TRANSFERS}")
+    redeclare(turn, f"without the history of {TRANSFERS}")
     attempt(turn, "office", f"PUT /api/{TRANSFERS}/tea", some_write(turn, "tea")["body"])
     with contextlib.suppress(Refused):
         turn.send(f"GET /api/_changes?collection={TRANSFERS}", expect=422)
     declaration["history"] = history
-    hang_up(turn, f"with the history of {TRANSFERS}")
+    redeclare(turn, f"with the history of {TRANSFERS}")
