@@ -12,6 +12,11 @@ struct EvictCommand: AsyncParsableCommand {
         with its database. It then catches up before it serves: deleted data stays deleted, and its own new data is kept.
         """, failure: "no member was evicted")
 
+    private static let secrets: String = """
+        Its secrets stay valid: the cluster key, its API and admin tokens, a JWT secret, and its keys for TLS and WireGuard.
+        If a stranger may have the machine, see docs/security.md#a-lost-machine.
+        """
+
     @Argument(help: "The node.name of the member.") var name: String
     @Flag(help: "Evict a member that is alive. It counts as a replica again once it has caught up.") var force = false
     @OptionGroup var node: NodeOptions
@@ -20,7 +25,7 @@ struct EvictCommand: AsyncParsableCommand {
     func run() async throws {
         let body: JSONValue = ["name": .string(name), "force": .boolean(force)]
         let answer = try await NodeClient.with(node) { try await $0.call(.evict, body) }
-        try result.show(
-            "Evicted \(name). Members: \(answer.strings("roster").joined(separator: ", "))", .object(answer))
+        let members: String = answer.strings("roster").joined(separator: ", ")
+        try result.show("Evicted \(name). Members: \(members)\n\(Self.secrets)", .object(answer))
     }
 }
