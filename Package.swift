@@ -243,9 +243,9 @@ let package = Package(
             [
                 "ACSAPIValues", "ACSBenchmarks", "ACSCluster", "ACSCommands", "ACSImport", "ACSMembership",
                 "ACSNodeConfiguration", "ACSOperations", "ACSREST", "ACSReplication", "ACSRuntime", "ACSServer",
-                "ACSStore", "ACSWorkloads", "AutoClusterSyncNode", "CACSPages", "Keys", "Transport", "TransportKit",
-                argumentParser, deques, httpTypes, hummingbirdCore, lifecycle, logging, nioCore, nioHTTP1, nioPosix,
-                nioSSL, unixSignals,
+                "ACSStore", "ACSWorkloads", "AutoClusterSyncNode", "CACSPages", "CACSSodium", "Keys", "Transport",
+                "TransportKit", argumentParser, deques, httpTypes, hummingbirdCore, lifecycle, logging, nioCore,
+                nioHTTP1, nioPosix, nioSSL, unixSignals,
             ], exclude: ["Serf/DESIGN.md"], settings: unoptimized),
         .executableTarget(
             name: "ACSExecutable",

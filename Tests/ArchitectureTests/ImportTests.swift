@@ -16,7 +16,7 @@ struct ImportTests {
             "Foundation", "Glibc",
             "HTTPTypes", "HummingbirdCore", "Import", "Workloads", "Keys", "Logging", "Membership", "NIOCore", "NIOSSL",
             "Operations",
-            "CPages", "NIOHTTP1", "NIOPosix",
+            "CPages", "CSodium", "NIOHTTP1", "NIOPosix",
             "Replication", "Runtime", "ServiceLifecycle", "Store", "Transport", "TransportKit",
             "UnixSignals",
             "APIValues", "NodeConfiguration", "REST", "Server", "Yams",

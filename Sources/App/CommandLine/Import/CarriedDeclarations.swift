@@ -1,9 +1,10 @@
 internal import ACSAPIValues
 internal import ACSCommands
 internal import ACSNodeConfiguration
+internal import ACSRuntime
 internal import ACSStore
 
-/// The declarations in a backup, and what a configuration needs besides them.
+/// The declarations in a backup or a YAML file, and what a configuration needs besides them.
 struct CarriedDeclarations {
     /// A whole document for `collections_file`.
     let yaml: String
@@ -30,6 +31,15 @@ struct CarriedDeclarations {
             )
         }
         if let warning = file.warning { warnings.append(warning) }
+    }
+
+    /// Takes a file as `collections_file` does, with its comments.
+    init(yamlFile path: String) throws {
+        yaml = try UnusableFile.read(path, key: "--from", maximumBytes: CollectionsFile.maximumBytes).text
+        do {
+            let read = try CollectionsFile(text: yaml)
+            all = read.collections + read.views
+        } catch { throw CommandFailure("\(path) has no valid declarations:\n\(error)") }
     }
 
     var isEmpty: Bool { all.isEmpty }

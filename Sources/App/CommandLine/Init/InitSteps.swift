@@ -3,51 +3,67 @@ internal import ACSNodeConfiguration
 internal import Foundation
 internal import TransportKit
 
-/// What remains after `init`, as a shell script: each line is a command or a comment.
+/// What remains after `init` has written a new cluster, as a shell script: each line is a command or a comment.
 struct InitSteps {
     let cluster: ClusterFiles
     /// The file to import or to restore.
     let source: String?
-    let isBackup: Bool
     /// The names of the declared collections.
     let collections: [String]
+    /// Whether `access` may close them to the ordinary token.
+    let mayBeClosed: Bool
     /// The options with which `source` was declared.
     let importArguments: [String]
 
     var lines: [String] { starts + [""] + load + [""] + hints }
 
+    private var hosts: [String] { cluster.hosts.all }
+
     private var starts: [String] {
-        let nodes: [String?] = cluster.hosts.isEmpty ? [nil] : cluster.hosts
+        let nodes: [String?] = hosts.isEmpty ? [nil] : hosts
         let wrote: String = "# Wrote the files of \(nodes.count.counted("node")) into \(cluster.directory)."
-        let backup: String? = isBackup ? source.map(Self.word) : nil
-        guard !cluster.isLocal else {
-            var lines: [String] = [wrote] + secrets + [""]
-            if let backup { lines.append("auto-cluster-sync restore \(backup) \(file("todos.db")) --new-cluster") }
-            return lines + nodes.map { Self.word(cluster.folder(of: $0) + "start") }
+        let backup: String? = cluster.isRestored ? source?.shellPath : nil
+        let commands: [String] = nodes.map { HostFolder(of: $0, in: cluster.directory).command(for: $0) }
+        guard !cluster.hosts.isLocal else {
+            let restore: String? = backup.map { "auto-cluster-sync restore \($0) \(file("todos.db")) --new-cluster" }
+            return [wrote] + secrets + [""] + (restore.map { [$0] } ?? []) + commands
         }
-        let port: UInt16 = ClusterFiles.clusterPort
-        let ports: String =
-            cluster.publishes
-            ? "TCP ports \(port) and \(ClusterFiles.publishPort)"
-            : "port \(port), over \(cluster.transport.kind.uppercased()) and TCP"
-        let notes: [String] = [
-            wrote + " They hold the cluster key and the API tokens.",
-            "# The hosts must reach each other at \(ports).",
+        var notes: [String] = [wrote + " They hold the cluster key and the API tokens."] + network
+        notes += [
             "# The API at port \(cluster.port) has no TLS, so API tokens travel unencrypted. Unless you trust the network, first",
             "# turn it on: docs/deploy.md#tls.",
             "# These commands need the Debian package in this directory or on the hosts, and ssh with root or sudo.",
-            "# For other hosts, see docs/deploy.md#without-the-package.",
+            cluster.hosts.hub == nil ? "# For other hosts, see docs/deploy.md#without-the-package." : Self.withoutSSH,
         ]
-        let installs: [String] = cluster.hosts.map { host in
-            let command: String = Self.word(cluster.folder(of: host) + "install") + " auto-cluster-sync_*.deb"
-            guard let backup, host == cluster.hosts.first else { return command }
-            return "\(command) --restore \(backup)"
-        }
-        return notes + secrets + [""] + installs
+        let first: String = commands[0] + (backup.map { " --restore \($0)" } ?? "")
+        return notes + secrets + ["", first] + commands.dropFirst()
     }
 
+    static let withoutSSH: String =
+        "# Where ssh does not reach a site, take its folder and the package there, and add --here."
+
+    private var network: [String] {
+        if let hub = cluster.hosts.hub {
+            return [
+                "# Each host has tokens of its own. The sites must reach \(hub) at UDP port \(Tunnel.port), and need no open port."
+            ] + (cluster.hosts.hasNeighbours ? [Self.neighbours] : [])
+        }
+        let port: UInt16 = Placement.clusterPort
+        let ports: String =
+            cluster.publishes
+            ? "TCP ports \(port) and \(Placement.publishPort)"
+            : "port \(port), over \(cluster.transport.kind.uppercased()) and TCP"
+        return ["# The hosts must reach each other at \(ports)."]
+    }
+
+    static let neighbours: String =
+        "# The hosts of one site must reach each other by their names, at UDP port \(Tunnel.port)."
+
     private var secrets: [String] {
-        guard isBackup else { return [] }
+        guard cluster.isRestored else {
+            return cluster.needsJWT
+                ? ["# JWTs are checked with the new file jwt-secret. For a login service, set node.http.jwt."] : []
+        }
         let tokens: String =
             "# A backup has no secrets, so all API tokens are new. Put in the old ones if you have them."
         let jwt: String = "# Set node.http.jwt in each config.yaml as it was. Until then, your users' JWTs get 401."
@@ -55,9 +71,11 @@ struct InitSteps {
     }
 
     private var load: [String] {
-        let wait: String = "auto-cluster-sync probe --synced --wait 5m \(options("tokens"))"
-        guard let source, !isBackup else { return [wait] }
-        let words: String = ([Self.word(source)] + importArguments.map(Self.quoted)).joined(separator: " ")
+        // Sites may be installed on other days.
+        let state: String = cluster.hosts.hub == nil ? "--synced " : ""
+        let wait: String = "auto-cluster-sync probe \(state)--wait 5m \(options("tokens"))"
+        guard let source, !cluster.isRestored else { return [wait] }
+        let words: String = ([source.shellPath] + importArguments.map(\.shellWord)).joined(separator: " ")
         return [
             wait, "auto-cluster-sync import \(words) \(options("admin-tokens"))",
             "# The first scheduled backup precedes this import, and the next follows after \(cluster.backupInterval).",
@@ -66,32 +84,71 @@ struct InitSteps {
     }
 
     private var hints: [String] {
-        let list: String = Self.quoted(url + (collections.first.map { "/api/\($0)" } ?? "/todos"))
-        // A restored collection may be closed to the ordinary token.
-        let tokens: String = file(isBackup && !collections.isEmpty ? "admin-tokens" : "tokens")
+        let list: String = (url + (collections.first.map { "/api/\($0)" } ?? "/todos")).shellWord
+        let tokens: String = file(mayBeClosed && !collections.isEmpty ? "admin-tokens" : "tokens")
         return [
             "# To look at the result:", "#   auto-cluster-sync status \(options("tokens"))",
             "#   curl --oauth2-bearer \"$(cat \(tokens))\" \(list)",
-            cluster.isLocal
+            cluster.hosts.isLocal
                 ? "# No node starts again after a reboot. For production, use --hosts: docs/deploy.md#a-new-cluster."
                 : "# On each host, root's commands need no options. The manual is in /usr/share/doc/auto-cluster-sync.",
         ]
     }
 
     /// That of the first node.
-    private var url: String { "http://\(HostAndPort(host: cluster.hosts.first ?? "127.0.0.1", port: cluster.port))" }
+    private var url: String { "http://\(HostAndPort(host: hosts.first ?? "127.0.0.1", port: cluster.port))" }
 
-    private func options(_ tokens: String) -> String { "--url \(Self.quoted(url)) --token-file \(file(tokens))" }
+    private func options(_ tokens: String) -> String { "--url \(url.shellWord) --token-file \(file(tokens))" }
 
-    private func file(_ name: String) -> String { Self.word(cluster.folder(of: cluster.hosts.first) + name) }
+    private func file(_ name: String) -> String {
+        (HostFolder(of: hosts.first, in: cluster.directory).path + name).shellPath
+    }
+}
 
+extension ClusterDirectory {
+    /// What remains after `add`, in the form of `InitSteps`.
+    func steps(after addition: Addition, of list: HostList) -> [String] {
+        let model: String = HostFolder(of: addition.model, in: path).path
+        var lines: [String] = [
+            "# Added \(addition.newHosts.joined(separator: ", ")) to \(path), with the settings and the cluster key of \(model)."
+        ]
+        if addition.hasHub {
+            lines += ["# Each new host has tokens of its own.", InitSteps.withoutSSH]
+            if list.hasNeighbours { lines.append(InitSteps.neighbours) }
+            if case .secretFile? = addition.settings.http.jwt?.keys {
+                lines.append("# The JWT secret is new too. For a login service, see docs/security.md#jwt-public-keys.")
+            }
+            if addition.settings.http.hasInlineToken {
+                lines.append("# But config.yaml itself has a token, which is a copy. Replace it first.")
+            }
+        } else {
+            lines.append("# The other hosts need no change.")
+        }
+        if addition.settings.http.tls != nil {
+            lines.append(
+                "# The TLS certificate and its key are copies. Replace them first, unless they are for all hosts.")
+        }
+        let old: [String] = addition.changedHosts.map { (HostFolder(of: $0, in: path).path + "install").shellPath }
+        return lines + [""] + old + addition.newHosts.map { HostFolder(of: $0, in: path).command(for: $0) }
+    }
+}
+
+extension HostFolder {
+    /// The command that gives this folder's host its node.
+    fileprivate func command(for host: String?) -> String {
+        guard let host, !HostList.isLoopback(host) else { return (path + "start").shellPath }
+        return (path + "install").shellPath + " auto-cluster-sync_*.deb"
+    }
+}
+
+extension String {
     /// A path that no program takes for an option.
-    private static func word(_ path: String) -> String { quoted(path.hasPrefix("-") ? "./" + path : path) }
+    fileprivate var shellPath: String { (hasPrefix("-") ? "./" + self : self).shellWord }
 
-    private static func quoted(_ text: String) -> String {
-        let isPlain: Bool = text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_./:".contains($0)) }
-        guard !isPlain || text.isEmpty else { return text }
+    fileprivate var shellWord: String {
+        let isPlain: Bool = allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_./:".contains($0)) }
+        guard !isPlain || isEmpty else { return self }
         // A quote with a combining mark is another character to Swift, but not to a shell.
-        return "'" + text.unicodeScalars.map { $0 == "'" ? "'\\''" : String($0) }.joined() + "'"
+        return "'" + unicodeScalars.map { $0 == "'" ? "'\\''" : String($0) }.joined() + "'"
     }
 }

@@ -2,7 +2,8 @@
 struct InstallScript {
     /// A checked name or address.
     let host: String
-    /// Differs for each run of `init`, so that the files of one cluster never replace those of another.
+    let cluster: String
+    /// Differs for each folder, so that the files of one cluster never replace those of another.
     let id: String
 
     var text: String {
@@ -16,6 +17,7 @@ struct InstallScript {
         name=auto-cluster-sync
         etc=/etc/$name
         data=/var/lib/$name
+        tunnel=/etc/wireguard/wg0.conf
         # The checksums of what this folder has installed.
         record=$etc/.installed-\#(id)
 
@@ -24,10 +26,18 @@ struct InstallScript {
         is_shipped() {
             dpkg-query --show --showformat='${Conffiles}' $name 2>/dev/null | grep -qF "$1 $(md5sum <"$1" | cut -c -32)"
         }
-        install_package() {
+        try_install() {
             DEBIAN_FRONTEND=noninteractive apt-get install -qqy -o Dpkg::Options::=--force-confold \
-                -o APT::Sandbox::User=root "$stage/package.deb" </dev/null
+                -o APT::Sandbox::User=root "$@" </dev/null
         }
+        install_packages() { try_install "$@" || { apt-get update -qq && try_install "$@"; }; }
+        # The package starts a standalone node.
+        is_unused() {
+            [ ! -e "$record" ] && (cd / && $name status --json 2>/dev/null) |
+                grep '"cluster_mode":false' | grep '"todo_count":0[,}]' | grep -qv '"record_count"\|"waiting_edits"'
+        }
+        \#(StartScript.firstDatabaseFunctions(cluster: cluster))
+        run_unit() { systemctl "$1" "$2" || { journalctl --unit "$2" --lines 10 --no-pager >&2; false; }; }
         stage_as() {
             [ -f "$2" ] || fail "$2 is no file; expected [--here] [--restore BACKUP] [PACKAGE.deb]"
             [ -r "$2" ] || fail "cannot read $2"
@@ -48,9 +58,15 @@ struct InstallScript {
             esac
             shift
         done
+        folder=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
+        add="add a host with: $name init DIRECTORY --hosts NAME"
+        $is_here || [ "${folder##*/}" = "$host" ] || fail "this script is for $host, but lies in $folder; $add"
+        [ ! -e "$folder/wg0.conf" ] || grep -qxF "  name: \"$host\"" "$folder/config.yaml" ||
+            fail "wg0.conf is for $host, but config.yaml has another node.name; $add"
         mkdir "$stage/files"
-        for file in "$(dirname -- "$0")"/*; do
+        for file in "$folder"/*; do
             case ${file##*/} in
+            first.db) stage_as files/first.db "$file" ;;
             install | start | node.log | node.pid | *.deb | *.db | *.db[-.]*) ;;
             *) [ -d "$file" ] || stage_as "files/${file##*/}" "$file" ;;
             esac
@@ -69,22 +85,36 @@ struct InstallScript {
 
         [ "$(id -u)" = 0 ] || fail "--here needs root"
         cd "$stage/files"
+        must_restart=false
         for file in *; do
-            case $file in *.yaml) grep -q '[^[:space:]]' "./$file" || fail "$file is empty" ;; esac
+            target=$etc/$file
+            case $file in
+            first.db) continue ;;
+            wg0.conf) target=$tunnel ;;
+            *.yaml) grep -q '[^[:space:]]' "./$file" || fail "$file is empty" ;;
+            esac
             [ ! -e "$data/$file" ] || fail "$data/$file would hide the new file: move it away"
-            [ ! -e "$etc/$file" ] || cmp -s "./$file" "$etc/$file" || is_recorded "$etc/$file" || is_shipped "$etc/$file" ||
-                fail "$etc/$file exists, and is not from this folder: copy it into the folder, or remove it"
+            [ ! -e "$target" ] || cmp -s "./$file" "$target" || is_recorded "$target" || is_shipped "$target" ||
+                fail "$target exists, and is not from this folder: copy it into the folder, or remove it"
+            [ "$file" = wg0.conf ] || { cmp -s "./$file" "$target" && is_recorded "$target"; } || must_restart=true
         done
         if [ -e ../backup.db ] && [ -e "$record" ]; then
             is_recorded ../backup.db || fail "only a new node takes --restore: see docs/backup.md#going-back-in-time"
             rm ../backup.db
         fi
+        if [ -e ../backup.db ] && has_first; then
+            fail "--restore founds another cluster than first.db: remove that file from the folders of all hosts"
+        fi
         PATH=/usr/bin:$PATH
         was_synced=false
-        if [ -e "$record" ] && (cd / && $name probe --synced >/dev/null 2>&1); then was_synced=true; fi
-        [ ! -e ../package.deb ] || install_package || { apt-get update -qq && install_package; }
+        # Sites may be away for days, and a hub that restarts is not synced without them.
+        if [ -e "$record" ] && [ ! -e wg0.conf ] && (cd / && $name probe --synced >/dev/null 2>&1); then was_synced=true; fi
+        [ ! -e ../package.deb ] || install_packages "$stage/package.deb"
         [ -x /usr/bin/$name ] || fail "the package is not installed: name its file, ${name}_VERSION_ARCH.deb"
         $name check-config config.yaml
+        if [ -e wg0.conf ] && ! { command -v wg-quick && command -v ip; } >/dev/null; then
+            install_packages --no-install-recommends wireguard-tools iproute2
+        fi
 
         if [ -e ../backup.db ]; then
             install -d -m 700 -o $name -g $name $data
@@ -97,13 +127,36 @@ struct InstallScript {
             mv $data/restored.db $data/todos.db
             echo "$(sha256sum <../backup.db) backup.db" >"$record"
             echo "$host: restored the backup. The former database is in $former."
+        elif has_first && { ! has_database $data || is_unused; }; then
+            install -d -m 700 -o $name -g $name $data
+            draft_first $data
+            chown $name: $data/draft.db
+            systemctl stop $name
+            rm -f $data/todos.db $data/todos.db-wal $data/todos.db-shm
+            mv $data/draft.db $data/todos.db
         fi
+        rm -f first.db
 
-        install -m 640 -g $name -- * $etc/
         sums=$(grep -s ' backup.db$' "$record" || true; for file in *; do echo "$(sha256sum <"$file") $file"; done)
+        action=
+        if [ -e wg0.conf ]; then
+            # A reload changes the peers, and keeps the connections of the others.
+            action=reload-or-restart
+            [ "$(grep -s '^Address\|^PostUp' $tunnel)" = "$(grep '^Address\|^PostUp' wg0.conf)" ] || action=restart
+            install -d -m 700 ${tunnel%/*}
+            install -m 600 wg0.conf $tunnel
+            rm wg0.conf
+        fi
+        install -m 640 -g $name -- * $etc/
         echo "$sums" >"$record"
         cd /
-        systemctl restart $name || { journalctl --unit $name --lines 10 --no-pager >&2; fail "the node did not start"; }
+        if [ -n "$action" ]; then
+            systemctl --quiet enable wg-quick@wg0
+            run_unit $action wg-quick@wg0 || fail "the tunnel did not start"
+        fi
+        action=start
+        if $must_restart; then action=restart; fi
+        run_unit $action $name || fail "the node did not start"
         # The next host may stop only after this one is back.
         if $was_synced; then
             $name probe --synced --wait 5m >/dev/null

@@ -1,0 +1,164 @@
+internal import ACSCommands
+internal import ACSNodeConfiguration
+internal import ACSRuntime
+internal import ACSStore
+internal import ArgumentParser
+internal import Foundation
+internal import TransportKit
+
+/// The directory of a cluster that `init` has written. A new host gets the files of an old one, with the operator's edits.
+struct ClusterDirectory {
+    /// What `add` has done.
+    struct Addition {
+        let newHosts: [String]
+        /// The old hosts whose tunnels have changed, the hub first.
+        let changedHosts: [String]
+        /// The host whose files were copied.
+        let model: String
+        let hasHub: Bool
+        /// Those of a new host.
+        let settings: Settings
+    }
+
+    let path: String
+    /// The names of the folders, sorted.
+    let hosts: [String]
+
+    /// `nil` unless a folder in it has a configuration and the script `start`.
+    init?(_ path: String) {
+        let names: [String] = (try? FileManager.default.contentsOfDirectory(atPath: path)) ?? []
+        let hosts: [String] = names.sorted().filter { name in
+            let folder = HostFolder(of: name, in: path)
+            guard folder.has("start"), let text = try? folder.read(HostFolder.configuration).text else { return false }
+            return text.contains("\ncluster:")
+        }
+        guard !hosts.isEmpty else { return nil }
+        self.path = path
+        self.hosts = hosts
+    }
+
+    /// Writes the folders of the new hosts. In the old folders it replaces only `first.db` and `wg0.conf`.
+    func add(_ list: HostList) throws -> Addition {
+        let old: Tunnels? = try readTunnels()
+        let newHosts: [String] = try newHosts(in: list, hub: old?.hub.host)
+        var tunnels: Tunnels? = old
+        for site in list.sites { try tunnels?.connect(site) }
+        // The hub may have settings and secrets that no site should have.
+        let model: String = old?.sites.first?.host ?? hosts[0]
+        let settings: Settings = try folder(model).settings()
+        guard let cluster = settings.cluster else { throw CommandFailure("\(folder(model).path) has no cluster") }
+        let changed: [Tunnel] = (tunnels?.all ?? []).filter {
+            hosts.contains($0.host) && old?[$0.host]?.text != $0.text
+        }
+        return try FileChanges.make { changes in
+            let first: [UInt8]? = try firstDatabase(of: model, cluster: cluster.name, members: hosts + newHosts)
+            let written: [Settings] = try newHosts.map { host in
+                let seeds: [HostAndPort] =
+                    tunnels.map { Placement.seeds($0.seeds(of: host, in: list)) }
+                    ?? cluster.seeds + Placement.seeds(newHosts).filter { !cluster.seeds.contains($0) }
+                let placement = Placement(host: host, tunnelAddress: tunnels?[host]?.address, seeds: seeds)
+                var files: [String: [UInt8]] = try files(of: model, settings, for: placement)
+                files[Tunnel.fileName] = tunnels?[host].map { Array($0.text.utf8) }
+                files[HostFolder.firstDatabase] = first
+                try changes.createFolder(folder(host).path)
+                for (name, content) in files { try changes.create(folder(host).path + name, content) }
+                try folder(host).createScripts(for: host, cluster: cluster.name, &changes)
+                return try checkedSettings(of: placement, model: model)
+            }
+            for tunnel in changed { try changes.replace(folder(tunnel.host).path + Tunnel.fileName, tunnel.text.utf8) }
+            // An old host that loses its disk has to wait for the new ones too.
+            for host in hosts where folder(host).has(HostFolder.firstDatabase) {
+                if let first { try changes.replace(folder(host).path + HostFolder.firstDatabase, first) }
+            }
+            return Addition(
+                newHosts: newHosts, changedHosts: changed.map(\.host), model: model, hasHub: old != nil,
+                settings: written[0])
+        }
+    }
+
+    private func folder(_ host: String) -> HostFolder { HostFolder(of: host, in: path) }
+
+    private func readTunnels() throws -> Tunnels? {
+        let all: [Tunnel] = try hosts.filter { folder($0).has(Tunnel.fileName) }.map { host in
+            let text: String = try folder(host).read(Tunnel.fileName).text
+            do { return try Tunnel(host: host, text: text) } catch {
+                throw CommandFailure("\(folder(host).path + Tunnel.fileName): \(error)")
+            }
+        }
+        guard !all.isEmpty else { return nil }
+        guard let tunnels = Tunnels(all) else { throw CommandFailure("\(path) lacks the folder of its hub") }
+        return tunnels
+    }
+
+    private func newHosts(in list: HostList, hub: String?) throws -> [String] {
+        let known: String = "\(path) has the hosts \(hosts.joined(separator: ", "))"
+        guard list.hub == nil || list.hub == hub else {
+            throw ValidationError("--hub: \(known), and \(hub.map { "the hub \($0)" } ?? "no hub")")
+        }
+        guard hub != nil || !list.hasNeighbours else { throw ValidationError("--hosts: + needs a cluster with a hub") }
+        guard !list.sites.isEmpty else { throw CommandFailure("\(known). Name further ones with --hosts") }
+        for site in list.sites {
+            let found: [String] = site.filter { host in hosts.contains { $0.lowercased() == host.lowercased() } }
+            // An old site may be named beside a new neighbour.
+            guard found.count < site.count, found.allSatisfy({ hosts.contains($0) && $0 != hub }) else {
+                throw CommandFailure("\(known), so \(found.joined(separator: "+")) exists already")
+            }
+        }
+        guard list.isLocal == hosts.allSatisfy(HostList.isLoopback) else {
+            throw ValidationError("--hosts: other hosts cannot reach a loopback address, and \(known)")
+        }
+        return list.sites.joined().filter { !hosts.contains($0) }
+    }
+
+    /// `nil` if the cluster has none, or has got another name since.
+    private func firstDatabase(of model: String, cluster: String, members: [String]) throws -> [UInt8]? {
+        guard folder(model).has(HostFolder.firstDatabase) else { return nil }
+        let first = try FirstDatabase(path: folder(model).path + HostFolder.firstDatabase)
+        return first.clusterName == cluster ? try folder(model).content(of: first, members: members) : nil
+    }
+
+    /// The configuration, and the files in the model's folder that it names. With a hub, tokens and a JWT secret are new.
+    private func files(of model: String, _ settings: Settings, for placement: Placement) throws -> [String: [UInt8]] {
+        let source: HostFolder = folder(model)
+        let text: String = try source.read(HostFolder.configuration).text
+        let words: Set<Substring> = Set(text.split { $0.isWhitespace || "\"',{}[]/".contains($0) })
+        let secrets: [String] = placement.tunnelAddress == nil ? [] : settings.http.secretFiles
+        var files: [String: [UInt8]] = [:]
+        for name in try FileManager.default.contentsOfDirectory(atPath: source.path) where words.contains(name[...]) {
+            // A node that `start` has run keeps its data in the folder.
+            let isOwn: Bool = name.hasSuffix(".db") || ["start", "install", "node.log", "node.pid"].contains(name)
+            guard !isOwn, !ConfigurationFile.isPipe(source.path + name) else { continue }
+            let isSecret: Bool = secrets.contains { $0 == name || $0.hasSuffix("/" + name) }
+            files[name] = isSecret ? Array(HostFolder.newToken().utf8) : try source.read(name).bytes
+        }
+        files[HostFolder.configuration] = Array(placement.applied(to: text).utf8)
+        return files
+    }
+
+    private func checkedSettings(of placement: Placement, model: String) throws -> Settings {
+        guard let settings = try? folder(placement.host).settings(), settings.nodeName == placement.host,
+            let cluster = settings.cluster, cluster.seeds == placement.seeds,
+            cluster.bindAddress.host == placement.bindHost,
+            cluster.advertiseAddress == nil || cluster.advertiseAddress?.host == placement.host
+        else {
+            throw CommandFailure(
+                "\(folder(model).path + HostFolder.configuration): expected name, bind_addr, advertise_addr and seeds "
+                    + "each on a line of its own, as init writes them, and the files that it names in its folder")
+        }
+        return settings
+    }
+}
+
+extension Settings.HTTP {
+    private var tokenSources: [Settings.TokenSource] { [tokens, adminTokens].compactMap { $0 } + roles.values }
+
+    /// The paths of the files with tokens, and of a JWT secret.
+    fileprivate var secretFiles: [String] {
+        var paths: [String] = tokenSources.compactMap { if case .file(let path) = $0 { path } else { nil } }
+        if case .secretFile(let path)? = jwt?.keys { paths.append(path) }
+        return paths
+    }
+
+    /// Whether the configuration itself has a token.
+    var hasInlineToken: Bool { tokenSources.contains { if case .token = $0 { true } else { false } } }
+}
