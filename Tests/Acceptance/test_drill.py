@@ -215,7 +215,7 @@ def misspell_a_reload(desk: Desk, host: Machine) -> None:
     status, journal = look.splitlines()
     assert "acess" in on(host, status)
     eventually("the journal warns", lambda: re.search("acess.*Could not reload", host.run(journal)))
-    assert "Node is ready" not in on(host, journal)
+    assert not re.search("Node is ready(?!, but not synced)", on(host, journal))
     assert desk.ask(host.name, "/api/wages")[0] == 403
     on(host, f"{MEND}; systemctl reload {NAME}")
     await_metric(0)

@@ -10,7 +10,7 @@ from .nodes import ROOT as PROJECT, Failure
 
 CACHE = PROJECT / ".build/debian"
 ROOT = CACHE / "root"
-PACKAGES = "ca-certificates,libsqlite3-0,libzmq5,libsodium23,systemd"
+PACKAGES = "ca-certificates,libsqlite3-0,libzmq5,libsodium23,systemd,iproute2,wireguard-tools,wireguard-go"
 # A file system in memory, which only the test sees. The machines can read SHARED, at /mnt.
 WORK = pathlib.Path("/run/check")
 SHARED = WORK / "shared"
@@ -117,6 +117,11 @@ def remove_group(group):
 class Machine:
     """A container that runs systemd. It has its own copy of the root, its own host name and its own address."""
 
+    # What systemd starts at a boot.
+    target = "basic.target"
+    # The start of the command that boots it.
+    nspawn = ("systemd-nspawn",)
+
     def __init__(self, number, libraries=()):
         """The machine can read the folders `libraries` of this one."""
         self.name, self.address, self.libraries = "abc"[number - 1], f"192.0.2.{number}", libraries
@@ -130,40 +135,48 @@ class Machine:
             run("ip", "-n", self.name, "link", "set", link, "up")
         self.boot()
 
+    def names(self):
+        """As on Debian, a host's own name leads to a loopback address."""
+        return HOSTS.replace(self.address, "127.0.1.1")
+
     def boot(self):
         for name in "root", "upper", "work":
             (self.directory / name).mkdir(parents=True)
         run("mount", "-t", "overlay", "overlay", self.root,
             "-o", f"lowerdir=.,upperdir={self.directory}/upper,workdir={self.directory}/work", cwd=ROOT)
         (self.root / "etc/hostname").write_text(self.name + "\n")
-        # As on Debian, a host's own name leads to a loopback address.
-        (self.root / "etc/hosts").write_text(HOSTS.replace(self.address, "127.0.1.1"))
+        (self.root / "etc/hosts").write_text(self.names())
         # apt reaches no mirror, and would take seconds to read its list.
         (self.root / "etc/apt/sources.list").write_text("")
         # On a busy machine, apt loses the end of what dpkg writes to a terminal.
         (self.root / "etc/apt/apt.conf").write_text('Dpkg::Use-Pty "false";\n')
+        self.power_on()
 
+    def power_on(self):
         # Each systemd needs a control group of its own.
         group = pathlib.Path("/sys/fs/cgroup") / self.name
         group.mkdir()
         self.process = subprocess.Popen(
-            ["systemd-nspawn", "--boot", "--register=no", "--keep-unit", "--link-journal=no", "--console=read-only",
+            [*self.nspawn, "--boot", "--register=no", "--keep-unit", "--link-journal=no", "--console=read-only",
              f"--machine={self.name}", f"--directory={self.root}", f"--bind-ro={SHARED}:/mnt",
              *(f"--bind-ro={folder}" for folder in self.libraries),
-             f"--network-namespace-path=/run/netns/{self.name}", "--", "systemd.unit=basic.target"],
+             f"--network-namespace-path=/run/netns/{self.name}", "--", f"systemd.unit={self.target}"],
             stdin=subprocess.DEVNULL, stdout=self.console.open("w"), stderr=subprocess.STDOUT,
             preexec_fn=lambda: enter_group(group))
 
-    def destroy(self):
-        """Cuts the power, and erases the disk. `boot` then gives a new machine with this name and address."""
+    def power_off(self):
         os.kill(int(self.systemd()), signal.SIGKILL)
         self.process.wait(PATIENCE)
         eventually(f"{self.name} has ended", lambda: remove_group(f"/sys/fs/cgroup/{self.name}"))
+
+    def destroy(self):
+        """Cuts the power, and erases the disk. `boot` then gives a new machine with this name and address."""
+        self.power_off()
         run("umount", self.root)
         shutil.rmtree(self.directory)
 
     def wait_for_boot(self):
-        eventually(f"{self.name} has booted", lambda: self.run("systemctl is-active basic.target"))
+        eventually(f"{self.name} has booted", lambda: self.run(f"systemctl is-active {self.target}"))
         (self.directory / "pid").write_text(self.systemd())
 
     def systemd(self):
