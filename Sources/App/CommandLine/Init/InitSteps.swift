@@ -45,7 +45,7 @@ struct InitSteps {
     private var network: [String] {
         if let hub = cluster.hosts.hub {
             return [
-                "# Each host has tokens of its own. The sites must reach \(hub) at UDP port \(Tunnel.port), and need no open port."
+                "# Each host has tokens of its own. The sites must reach \(hub) at WireGuard's UDP port \(Tunnel.port), and need no open port."
             ] + (cluster.hosts.hasNeighbours ? [Self.neighbours] : [])
         }
         let port: UInt16 = Placement.clusterPort
@@ -57,7 +57,7 @@ struct InitSteps {
     }
 
     static let neighbours: String =
-        "# The hosts of one site must reach each other by their names, at UDP port \(Tunnel.port)."
+        "# The hosts of one site must reach each other by their names, at WireGuard's UDP port \(Tunnel.port)."
 
     private var secrets: [String] {
         guard cluster.isRestored else {

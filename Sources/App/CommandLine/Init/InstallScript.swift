@@ -37,6 +37,10 @@ struct InstallScript {
                 grep '"cluster_mode":false' | grep '"todo_count":0[,}]' | grep -qv '"record_count"\|"waiting_edits"'
         }
         \#(StartScript.firstDatabaseFunctions(cluster: cluster))
+        set_database_aside() {
+            former=$(mktemp -d $data/former.XXXXXX)
+            find $data/ -maxdepth 1 -name 'todos.db*' -exec mv -t "$former" {} +
+        }
         run_unit() { systemctl "$1" "$2" || { journalctl --unit "$2" --lines 10 --no-pager >&2; false; }; }
         stage_as() {
             [ -f "$2" ] || fail "$2 is no file; expected [--here] [--restore BACKUP] [PACKAGE.deb]"
@@ -122,8 +126,7 @@ struct InstallScript {
             $name restore ../backup.db $data/restored.db --new-cluster >/dev/null
             systemctl stop $name
             # The package has started a standalone node, which may have data.
-            former=$(mktemp -d $data/former.XXXXXX)
-            find $data/ -maxdepth 1 -name 'todos.db*' -exec mv -t "$former" {} +
+            set_database_aside
             mv $data/restored.db $data/todos.db
             echo "$(sha256sum <../backup.db) backup.db" >"$record"
             echo "$host: restored the backup. The former database is in $former."
@@ -132,7 +135,9 @@ struct InstallScript {
             draft_first $data
             chown $name: $data/draft.db
             systemctl stop $name
-            rm -f $data/todos.db $data/todos.db-wal $data/todos.db-shm
+            # The package has started a standalone node, whose file may have tables of other programs.
+            if [ -e $data/todos.db ]; then set_database_aside; fi
+            rm -f $data/todos.db-wal $data/todos.db-shm
             mv $data/draft.db $data/todos.db
         fi
         rm -f first.db
@@ -161,7 +166,7 @@ struct InstallScript {
         if $was_synced; then
             $name probe --synced --wait 5m >/dev/null
         fi
-        echo "$host: the node runs."
+        echo "$host: the node runs. '$name status' there tells what it waits for."
 
         """#
     }
