@@ -210,6 +210,8 @@ def misspell_a_reload(desk: Desk, host: Machine) -> None:
     _, look, restart = blocks("deploy.md", "Changing a file")
     on(host, MISSPELL)
     with pytest.raises(Failure, match="Job for .* failed"):
+        on(host, f"systemctl reload {NAME}")
+    with pytest.raises(Failure, match="acess"):
         on(host, restart)
     await_metric(1)
     status, journal = look.splitlines()
