@@ -102,7 +102,7 @@ class Firm:
 
 def set_up(firm: Firm, transport: str) -> None:
     (firm.desk.folder / "collections.yaml").write_text(COLLECTIONS)
-    [init] = blocks("deploy.md", "An office and its shops")
+    [init] = blocks("sites.md", "Setting up")
     printed = firm.desk.type(f"{init.strip()} --transport {transport}").splitlines()
     *installs, wait = (line for line in printed if line and not line.startswith("#"))
     with concurrent.futures.ThreadPoolExecutor() as pool:
@@ -115,7 +115,7 @@ def set_up(firm: Firm, transport: str) -> None:
 
 
 def change_declarations(firm: Firm) -> None:
-    [apply] = blocks("deploy.md", "Changing fields and rights")
+    [apply] = blocks("sites.md", "Changing fields and rights")
     firm.perform("sed -i 's/{total: integer}/{total: integer, note: string}/' collections.yaml", apply)
     firm.sell("north-1", "noted", note="a gift")
     firm.perform(r"sed -i 's/write: \[buyer, /write: [/' collections.yaml", apply)
@@ -124,7 +124,7 @@ def change_declarations(firm: Firm) -> None:
 
 def add_shop(firm: Firm) -> None:
     process = process_of(firm.machines[HUB])
-    [commands] = blocks("deploy.md", "Adding a shop")
+    [commands] = blocks("sites.md", "Adding a shop")
     printed = [line for line in firm.perform(commands).splitlines() if line.startswith("firm/")]
     assert printed == commands.splitlines()[1:]
     assert process_of(firm.machines[HUB]) == process
@@ -134,7 +134,7 @@ def add_shop(firm: Firm) -> None:
 
 
 def lock_out(firm: Firm) -> None:
-    assert "stay valid" in firm.perform(*blocks("security.md", "With a hub"))
+    assert "stay valid" in firm.perform(*blocks("sites.md", "A lost machine"))
     assert firm.ask("west", "PUT /api/sales/stolen?w=majority", {"total": 1})[0] == 202
     for host in HUB, "north-1":
         for tokens in "tokens", "admin-tokens", "manager.tokens":
