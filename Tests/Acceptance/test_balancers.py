@@ -52,7 +52,8 @@ class Shop:
             text, options = blocks("deploy.md", "Several nodes behind a balancer")[0], ["-f"]
             run(*self.front.command("sh", "-ec", re.findall(r"# (cat .*)", text)[0]))
         else:
-            text, options = NGINX % blocks("deploy.md", "Several nodes behind nginx")[0], ["-p", "./", "-c"]
+            [block] = blocks("internals/packaging.md", "Several nodes behind nginx")
+            text, options = NGINX % block, ["-p", "./", "-c"]
         (self.front.disk / "balancer.conf").write_text(text)
         self.front.start(program, *options, "balancer.conf")
 

@@ -161,7 +161,8 @@ class Desk:
 @contextlib.contextmanager
 def no_failed_request(desk: Desk) -> Iterator[None]:
     """Clients read and increment through the manual's nginx. Each increment must count exactly once."""
-    (desk.folder / "nginx.conf").write_text(NGINX % blocks("deploy.md", "Several nodes behind nginx")[0])
+    [block] = blocks("internals/packaging.md", "Several nodes behind nginx")
+    (desk.folder / "nginx.conf").write_text(NGINX % block)
     program = shutil.which(PROJECT / ".build/tools/nginx") or "/usr/sbin/nginx"
     stopped = threading.Event()
 
@@ -348,7 +349,7 @@ def test_hosts_of_a_release_are_upgraded_under_load(released: str, control_group
             on(hosts[0], f"{MEND}; dpkg --configure {NAME}\n{upgrade.splitlines()[-1]}")
             for host in hosts[1:]:
                 on(host, upgrade)
-        [move] = blocks("upgrading.md", "Hosts with the package")
+        [move] = blocks("internals/old-releases.md", "Hosts with the package")
         on(hosts[0], f"echo a-token-that-was-withdrawn >{ETC}/tokens")
         with pytest.raises(Failure, match="tokens differ"):
             on(hosts[0], move)
