@@ -168,6 +168,7 @@ def test_a_restart_keeps_the_tables_and_the_history(nodes):
     )
     # The node's own file would take the history from all nodes that follow.
     has(operate(node, "apply", "-", text=in_force(node))[0], "The whole history goes for good")
+    has(apply(node, OWN | {"products": {"fields": {}}}), "read from [buyer, clerk] to every client")
 
 
 def test_a_withdrawal_ends_a_live_query_and_a_missing_role_admits_nobody(nodes):
@@ -384,7 +385,7 @@ def test_a_change_says_what_it_does_and_its_advice_works(nodes):
     apply(node, old, "--yes")
     node.ask("PUT", "/api/pages/home", {})
     for name in "abc":
-        node.ask("PUT", f"/api/sales/{name}", {"size": 1} if name != "c" else {})
+        node.ask("PUT", f"/api/sales/{name}", {"size": 1, "gone": "x"} if name != "c" else {})
     text = apply(node, new)
     has(
         text,
@@ -403,11 +404,13 @@ def test_a_change_says_what_it_does_and_its_advice_works(nodes):
     assert found == [
         ("history", None),
         ("another type", 2),
+        ("removed", 2),
         ("owner", 3),
         *[("default", 3)] * 5,
         ("removed", 1),
     ]
     apply(node, new, "--yes")
+    del effects[2]
     eventually(
         "the log has each effect",
         lambda: all(each["message"] in node.log.read_text() for each in effects),

@@ -186,6 +186,21 @@ def test_a_later_site_gets_the_edits_and_no_secret_of_another_host() -> None:
         assert desk.type(keys) == desk.type("awk '/^PublicKey/ {print $3}' firm/192.0.2.1/wg0.conf")
 
 
+def test_the_tills_of_a_shop_know_a_new_till_and_forget_a_replaced_one() -> None:
+    with new_desk() as desk:
+        desk.type("auto-cluster-sync init firm --hub 192.0.2.1 --hosts north,a+b")
+        desk.type("auto-cluster-sync init firm --hosts a+c; rm -r firm/b")
+        assert "firm/c/install" in desk.type("auto-cluster-sync init firm --hosts b")
+        keys = {
+            host: desk.type(f"sed -n 's/^PrivateKey = //p' firm/{host}/wg0.conf | wg pubkey").strip()
+            for host in ["192.0.2.1", "a", "b", "c"]
+        }
+        for till in "abc":
+            peers = desk.type(f"awk '/^PublicKey/ {{print $3}}' firm/{till}/wg0.conf").split()
+            assert sorted(peers) == sorted(key for host, key in keys.items() if host != till)
+        assert "is empty" in desk.type(": >empty.yaml; auto-cluster-sync init shop --from empty.yaml", status=1)
+
+
 def test_a_copied_folder_is_not_installed() -> None:
     with new_desk() as desk:
         desk.type("auto-cluster-sync init shop --hosts a,b; cp -a shop/a shop/east")

@@ -25,7 +25,7 @@ struct DeclarationCheck {
             }
         }
         guard let former else { return }
-        let search = DeclarationEffects(store: store, countsTypes: false)
+        let search = DeclarationEffects(store: store, countsValues: false)
         for effect in (try? await search.all(from: former, to: collections)) ?? [] { log(effect) }
     }
 

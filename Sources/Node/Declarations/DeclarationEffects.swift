@@ -36,13 +36,13 @@ struct DeclarationEffects {
     }
 
     let store: Store
-    /// After a change, the store knows the values of other types without a reading.
-    let countsTypes: Bool
+    /// Only a dry run counts the values of changed and removed fields. A reload must not take longer for each such change.
+    let countsValues: Bool
     private let deadline: ContinuousClock.Instant = .now + .seconds(10)
 
-    init(store: Store, countsTypes: Bool) {
+    init(store: Store, countsValues: Bool) {
         self.store = store
-        self.countsTypes = countsTypes
+        self.countsValues = countsValues
     }
 
     func all(from former: [CollectionDeclaration], to collections: [CollectionDeclaration]) async throws(StoreError)
@@ -89,9 +89,18 @@ struct DeclarationEffects {
         let retyped: [CollectionLayout.Column] = new.fields.map(\.column).filter {
             former($0)?.type != $0.type || former($0)?.column.kind != $0.kind
         }
-        if countsTypes, !retyped.isEmpty {
+        if countsValues, !retyped.isEmpty {
             tallies.append(
                 Tally(effect: .mistyped(new, count: 0)) { record in retyped.count { $0.hides(record[$0.storedName]) } })
+        }
+        for field in old?.fields ?? [] where countsValues {
+            let name: ArraySlice<UInt8> = field.column.storedName
+            guard !new.fields.contains(where: { $0.column.storedName == name }) else { continue }
+            let stored = String(decoding: name, as: UTF8.self)
+            let effect = DeclarationEffect(
+                collection: new.name, message: "The values of a removed field are hidden, and stay stored",
+                advice: "To rename \(field.name) instead, give the new field stored_as: \(stored)")
+            tallies.append(Tally(effect: effect) { $0[name] == .null ? 0 : 1 })
         }
         for (column, before) in [(new.team?.column, old?.layout.team), (new.owner, old?.layout.owner)] {
             guard let column, column.storedName != before else { continue }
@@ -156,7 +165,7 @@ extension Node {
     package func effects(of file: CollectionsFile, after old: CollectionsFile) async throws(NodeError)
         -> [DeclarationEffect]
     {
-        let search = DeclarationEffects(store: try servingStore, countsTypes: true)
+        let search = DeclarationEffects(store: try servingStore, countsValues: true)
         do { return try await search.all(from: old.collections, to: file.collections) } catch {
             throw NodeError(error)
         }

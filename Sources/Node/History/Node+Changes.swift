@@ -38,7 +38,7 @@ extension Node {
 extension LostCursor {
     fileprivate var cause: String {
         switch self {
-        case .otherNode: "the cursor is of another node"
+        case .otherNode: "the cursor is of another node, or from before a restore"
         case .earlierFile: "the database of this node has gone back to a time before the cursor"
         case .beyondHistory: "the history of this collection does not reach back to the cursor"
         }

@@ -38,9 +38,10 @@ extension CollectionDeclaration {
     }
 
     private var rights: [(String, String)] {
-        guard !readers.followsServer else { return [] }
-        return (layout.view == nil ? Verb.allCases : [.read]).map {
-            ("the right to \($0.rawValue)", access(to: $0).json.yaml)
+        (layout.view == nil ? Verb.allCases : [.read]).map { verb in
+            let holders: String =
+                readers.followsServer ? "every client that may use the todos" : access(to: verb).json.yaml
+            return ("the right to \(verb.rawValue)", holders)
         }
     }
 

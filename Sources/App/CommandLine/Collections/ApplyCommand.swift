@@ -60,7 +60,8 @@ struct ApplyCommand: AsyncParsableCommand {
         }
         guard isConfirmed else {
             let heading: [String] = laggards.isEmpty ? [] : ["These replicas would not follow now:"]
-            return lines + heading + laggards + ["Nothing is changed yet. To do it, add --yes."]
+            let action: String = changes.isEmpty ? "To store it anyway" : "To do it"
+            return lines + heading + laggards + ["Nothing is changed yet. \(action), add --yes."]
         }
         let outcome: String =
             laggards.isEmpty ? "Applied. All replicas have followed." : "Applied. These replicas have not followed yet:"

@@ -36,6 +36,7 @@ struct CarriedDeclarations {
     /// Takes a file as `collections_file` does, with its comments.
     init(yamlFile path: String) throws {
         yaml = try UnusableFile.read(path, key: "--from", maximumBytes: CollectionsFile.maximumBytes).text
+        guard !yaml.allSatisfy(\.isWhitespace) else { throw CommandFailure("\(path) is empty") }
         do {
             let read = try CollectionsFile(text: yaml)
             all = read.collections + read.views

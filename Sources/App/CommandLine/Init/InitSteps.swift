@@ -90,7 +90,7 @@ struct InitSteps {
             "# To look at the result:", "#   auto-cluster-sync status \(options("tokens"))",
             "#   curl --oauth2-bearer \"$(cat \(tokens))\" \(list)",
             cluster.hosts.isLocal
-                ? "# No node starts again after a reboot. For production, use --hosts: docs/deploy.md#a-new-cluster."
+                ? "# No node starts again after a reboot. For production, name other machines in --hosts: docs/deploy.md#a-new-cluster."
                 : "# On each host, root's commands need no options. The manual is in /usr/share/doc/auto-cluster-sync.",
         ]
     }

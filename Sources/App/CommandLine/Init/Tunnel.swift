@@ -50,6 +50,8 @@ struct Tunnel {
 
     var isHub: Bool { lines.contains(Self.forwarding) }
 
+    func hasPeer(named name: String) -> Bool { lines.contains("[Peer] # \(name)") }
+
     /// The first three numbers of each address, with their dots.
     private var network: String { address.components(separatedBy: ".").dropLast().joined(separator: ".") + "." }
 

@@ -16,8 +16,10 @@ struct Tunnels {
 
     subscript(host: String) -> Tunnel? { all.first { $0.host == host } }
 
-    /// Connects the hosts of one site to the hub and to each other. Some of them may be there already.
-    mutating func connect(_ hosts: [String]) throws {
+    /// Connects the hosts of one site to the hub and to each other. Some of them may be there already. Their neighbours
+    /// belong to the site too, so these forget the key of a replaced machine.
+    mutating func connect(_ named: [String]) throws {
+        let hosts: [String] = named + sites.filter { site in named.contains(where: site.hasPeer) }.map(\.host)
         for host in hosts where self[host] == nil {
             var site = try Tunnel(host: host, address: try hub.freeAddress(among: all), isHub: false)
             site.dial(hub)
