@@ -155,7 +155,10 @@ struct CollectionTables {
     /// Whether the table is sound, and has the form of this release.
     func isCurrent(_ name: String) -> Bool { sound[name] == true }
 
-    func lacksRowids(_ name: String) -> Bool { sound[name] == false }
+    /// The declared collections whose table is to get rowids. Each commit asks, so the usual answer hashes no name.
+    var outdated: [CollectionLayout] {
+        sound.values.contains(false) ? declared.filter { sound[$0.name] == false } : []
+    }
 
     /// The tables that `reconcile` would drop or change, or give other triggers, for these declarations.
     func changing(for layouts: [CollectionLayout]) -> [String] {

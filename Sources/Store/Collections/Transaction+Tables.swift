@@ -2,11 +2,6 @@ internal import ACSReplication
 
 /// Keeps the tables of collections in step with their declarations.
 extension Transaction {
-    /// The collections whose table is to get rowids.
-    private var outdated: [CollectionLayout] {
-        collections.filter { state.tables.lacksRowids($0.name) }
-    }
-
     /// The collections that wait for their table.
     private var replaced: [CollectionLayout] { collections.filter { state.tables.isReplaced($0.name) } }
 
@@ -16,7 +11,8 @@ extension Transaction {
     }
 
     var hasBuilds: Bool {
-        !state.search.areComplete || !replaced.isEmpty || !outdated.isEmpty || !state.tables.postponed.isEmpty
+        !state.search.areComplete || !replaced.isEmpty || !state.tables.outdated.isEmpty
+            || !state.tables.postponed.isEmpty
     }
 
     /// Makes the tables those of these collections. Throws `nameTaken`.
@@ -43,7 +39,7 @@ extension Transaction {
         try state.tables.open(database.connection)
         try state.search.open(keeping: searched, database.connection)
         try takeEditsBeforeChanges()
-        let renewed: [CollectionLayout] = try state.tables.log.isEmpty() ? outdated : []
+        let renewed: [CollectionLayout] = try state.tables.log.isEmpty() ? state.tables.outdated : []
         changes.outside += try state.tables.reconcile(
             renewing: renewed, withViews: state.hasManyColumns, savesRoom: options.savesRoom, database.connection)
         if state.tables.hasIndexedLargeTable { try checkRoomForBuild() }
@@ -88,7 +84,7 @@ extension Transaction {
         } else if state.search.areComplete {
             // Nobody has asked for a table with the same fields, so it begins only if it is likely to fit.
             try checkRoomForBuild(share: state.tables.isBuilding ? 0 : 0.5)
-            try build(outdated)
+            try build(state.tables.outdated)
         } else {
             try checkRoomForBuild()
             try state.search.fillPart(maxBytes: min(TableBuild.partBytes, bytesForLog), database.connection)
