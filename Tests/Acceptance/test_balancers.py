@@ -114,9 +114,15 @@ def test_clients_meet_neither_a_stopping_node_nor_a_full_one(tmp_path: pathlib.P
         eventually("the balancer avoids the full node", lambda: {shop.sell() for _ in range(6)} == {200})
         eventually("each sale counts once", lambda: json.loads(shop.ask("GET", TEA)[1])["sold"] == shop.sold)
         if balancer == "haproxy":
-            shop.fill(c)
             log = shop.front.directory / "log"
-            eventually("the last node is out", lambda: "'writers' has no server available" in log.read_text())
+
+            def are_all_out() -> bool:
+                # A node that has emptied its log has that space again.
+                shop.fill(b)
+                shop.fill(c)
+                return "'writers' has no server available" in log.read_text()
+
+            eventually("the last node is out", are_all_out, pause=0.5)
             require((shop.ask("GET", TEA)[0], shop.sell()) == (200, 507), "full nodes do not answer")
         # A clean stop would take the time of the drain.
         for host in b, c:
