@@ -62,6 +62,11 @@ class Firm:
 
         eventually(f"the office has compared itself with {shop}", has_compared, pause=0.1)
 
+    def await_placeholder_gone(self, shop: str) -> None:
+        """The office retires it only while the shop runs, which a visit of a second may be too short for."""
+        self.await_comparison(shop)
+        eventually(f"{shop} is one replica", lambda: self.info()["collection"]["roster"].count(shop) == 1, pause=0.1)
+
     @contextlib.contextmanager
     def turn(self, shop: str) -> Iterator[None]:
         self.start(shop)
@@ -78,6 +83,8 @@ def test_hosts_that_never_run_together_become_synced(transport: str) -> None:
             for shop in NORTH, SOUTH:
                 with firm.turn(shop):
                     firm.write(shop, f"{shop}-{day}")
+                    if day == "tuesday":
+                        firm.await_placeholder_gone(shop)
         firm.command("probe --synced --wait 30", tokens="tokens")
         assert len(firm.todos()) == 4
         assert firm.info()["collection"]["roster"] == [OFFICE, NORTH, SOUTH]
