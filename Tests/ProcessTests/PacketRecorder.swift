@@ -3,7 +3,7 @@ import Foundation
 /// Records the UDP packets that nodes on this machine send each other, and replays them unchanged, with the addresses
 /// of their senders.
 final class PacketRecorder {
-    private static let maxPackets = 2_000
+    private static let maxPacketsPerPort: Int = 700
 
     private(set) var sentCount = 0
     private let ports: Set<Int>
@@ -11,8 +11,8 @@ final class PacketRecorder {
     private let ear: Int32
     /// Socket that sends whole IPv4 packets.
     private let mouth: Int32
-    /// Recorded packets, each from its IP header on.
-    private var packets: [[UInt8]] = []
+    /// Recorded packets by their receiver's port, each from its IP header on. The ear also hears the replayed ones.
+    private var packets: [Int: Set<[UInt8]>] = [:]
 
     /// `nil` without root.
     init?(ports: [Int]) {
@@ -30,18 +30,25 @@ final class PacketRecorder {
         close(mouth)
     }
 
-    /// Records the packets since the last call, then replays up to 50 recorded ones at random.
+    /// Records the packets since the last call, then replays 20 to each node, chosen at random.
     func replay() {
+        record()
+        for recorded in packets.values {
+            for packet in (0..<20).compactMap({ _ in recorded.randomElement() }) {
+                let sent = Loopback.with(0) { sendto(mouth, packet, packet.count, 0, $0, $1) }
+                if sent > 0 { sentCount += 1 }
+            }
+        }
+        // The ear needs its buffer for what the nodes send next.
+        record()
+    }
+
+    private func record() {
         var buffer = [UInt8](repeating: 0, count: 65_536)
         for _ in 0..<1_000 {
             let count = recv(ear, &buffer, buffer.count, Int32(MSG_DONTWAIT))
             guard count > 0 else { break }
-            if packets.count < Self.maxPackets { note(Array(buffer.prefix(count))) }
-        }
-        for _ in 0..<50 {
-            guard let packet = packets.randomElement() else { return }
-            let sent = Loopback.with(0) { sendto(mouth, packet, packet.count, 0, $0, $1) }
-            if sent > 0 { sentCount += 1 }
+            note(Array(buffer.prefix(count)))
         }
     }
 
@@ -55,6 +62,7 @@ final class PacketRecorder {
         var packet = packet
         // Zero means no checksum. The system computes none for packets that stay on this machine.
         (packet[headerBytes + 6], packet[headerBytes + 7]) = (0, 0)
-        packets.append(packet)
+        let port = Int(packet[headerBytes + 2]) << 8 | Int(packet[headerBytes + 3])
+        if packets[port, default: []].count < Self.maxPacketsPerPort { packets[port, default: []].insert(packet) }
     }
 }
