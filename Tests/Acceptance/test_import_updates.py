@@ -154,3 +154,25 @@ def test_other_surplus_cells_are_no_row_names(text: str) -> None:
     with node_with(READINGS) as (node, _):
         _, errors = command(node, "import", "--collection", "readings", text=text, status=1)
         has(errors, "line 2: the row has 3 fields", "double quotes", "row names")
+
+
+def test_an_empty_last_column_of_r_is_not_read_one_column_off() -> None:
+    text = '"degrees","place"\n"1",4.5,\n"2",5,\n'
+    with node_with(READINGS) as (node, _):
+        _, errors = command(node, "import", "--collection", "readings", text=text, status=1)
+        has(errors, "line 1: ", "row names", "give it a heading")
+        assert values(node, "readings") == []
+        command(node, "import", "--collection", "readings", text='"id",' + text)
+        assert values(node, "readings") == [["1", None, 4.5], ["2", None, 5]]
+        spaced = text.replace(",", " ").replace("4.5", "6")
+        command(node, "import", "--collection", "readings", "--update", "--id", "column 1", text=spaced)
+        assert values(node, "readings") == [["1", None, 6], ["2", None, 5]]
+
+
+@pytest.mark.parametrize("text", ["id,degrees\n1,4.5,\n", '"id","degrees"\n"1","4.5",\n'])
+def test_rows_that_end_with_a_separator_are_read_with_a_warning(text: str) -> None:
+    with node_with(READINGS) as (node, _):
+        has(command(node, "import", "--collection", "readings", text=text)[1], "row names", "end the header")
+        assert values(node, "readings") == [["1", None, 4.5]]
+        _, notes = command(node, "import", "--collection", "readings", text=text.replace("\n", ",\n", 1))
+        assert "row names" not in notes

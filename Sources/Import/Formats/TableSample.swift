@@ -36,7 +36,7 @@ struct TableSample {
     ) {
         let beginsWithHeader: Bool = dialect.headerLine != nil
         var lines: [Line] = Self.lines(in: window, hasMore: hasMore, separator: separator, hasQuotes: dialect.hasQuotes)
-        let named: Int? = dialect.headerLine == 0 ? nil : Self.headerAboveRowNames(in: lines)
+        let named: Int? = dialect.headerLine == 0 ? nil : Self.headerAboveRowNames(in: lines, separator)
         if let named { lines[named].row?.prependEmptyCell() }
         guard var place = beginsWithHeader ? lines.indices.first : named ?? Self.likelyHeader(in: lines, window) else {
             return nil
@@ -89,6 +89,25 @@ struct TableSample {
         return marks
     }
 
+    /// A sentence for rows that all have one cell more than the header, an empty one at their end. Some programs end each
+    /// row with a separator, and R writes the same for row names and an empty last column. Throws if R is the likelier one.
+    func doubtOfRowNames(line: Int) throws -> String? {
+        let rows: [Line] = lines[(place + 1)...].filter { !$0.isComment && $0.row?.cells != header.cells }
+        guard !rows.isEmpty, header.filled.count == header.cells.count,
+            rows.allSatisfy({ $0.width == header.cells.count + 1 && $0.cells.count < $0.width })
+        else { return nil }
+        let doubt: String =
+            "row has one field more than the header, and its last one is empty. If the first column has row names, as R "
+            + "writes them, give it a heading. Otherwise end the header with a separator too"
+        let hasQuotesOfR: Bool =
+            header.quoted.count == header.cells.count && rows.allSatisfy { $0.row?.quoted.first == 0 }
+        let isNumbered: Bool = rows.enumerated().allSatisfy { $1.cells.first == "\($0 + 1)" }
+        // A program that puts its own numbers in quotes does so in each column.
+        let hasBareCells: Bool = rows.contains { $0.row?.quoted.count ?? 0 < $0.cells.count }
+        if hasQuotesOfR, isNumbered, hasBareCells { throw RecordFault(line: line, "each \(doubt)") }
+        return "Each \(doubt)."
+    }
+
     /// Sentences on the choice of the header, which begins in this line of the file.
     func doubts(_ window: ArraySlice<UInt8>, line: Int) -> [String] {
         var notes: [String] = []
@@ -137,14 +156,14 @@ struct TableSample {
 
     /// The header of R's `write.table`, which has no cell above the row names. R quotes all headings and all row names,
     /// and that tells its rows from those in which a text lacks its quotes.
-    private static func headerAboveRowNames(in lines: [Line]) -> Int? {
+    private static func headerAboveRowNames(in lines: [Line], _ separator: UInt8) -> Int? {
         guard let place = lines.firstIndex(where: { !$0.isComment }), let header = lines[place].row,
             header.quoted.count == header.cells.count, header.filled.count == header.cells.count
         else { return nil }
         let rows: [Line] = lines[(place + 1)...].filter { !$0.isComment && $0.row?.cells != header.cells }
         let width: Int = header.cells.count + 1
         guard rows.allSatisfy({ $0.width == width && $0.row?.quoted.first == 0 }),
-            rows.contains(where: { $0.cells.count == width }), let first = rows.first
+            separator == UInt8(ascii: " ") || rows.contains(where: { $0.cells.count == width }), let first = rows.first
         else { return nil }
         // Otherwise the line is a title, and the next one is the header.
         let isNumbered: Bool = first.cells.first.flatMap { UInt($0) } != nil
