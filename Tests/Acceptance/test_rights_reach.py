@@ -1,7 +1,10 @@
 """A write never widens what its writer may read."""
 
+import subprocess
+
 import pytest
 from harness.clients import Client
+from harness.nodes import executable
 from test_owners import moment
 from test_rights import LOGIN, batch, serving, staff, user
 from test_undo import bring_back
@@ -76,3 +79,44 @@ def test_a_create_takes_no_record_that_its_node_lacks(body):
         for node in [a, b]:
             assert manager(node).get("/api/stock").ids == ["mia:north:1"]
             assert user(node, "sam", "south").get("/api/stock/tea").json["memo"] == "secret"
+
+
+TRANSFERS = {
+    "fields": {"source": "string", "target": {"type": "string", "stored_as": "goal"}, "memo": "string"},
+    "team": {"field": "source", "claim": "groups"},
+    "access": {"read": ["team", "staff"], "write": ["staff"], "update": ["manager", "staff"]},
+}
+INCOMING = "SELECT id, target AS receiver, memo FROM transfers"
+OUTGOING = "SELECT 'out-' || id, source, memo FROM transfers"
+
+
+@pytest.mark.parametrize("sql", [INCOMING, f"SELECT * FROM ({INCOMING}) -- all", f"{INCOMING} UNION ALL {OUTGOING}"])
+@pytest.mark.parametrize(
+    ("role", "column", "own"),
+    [("team", {"field": "receiver", "claim": "groups"}, "north"), ("owner", "receiver", "mia")],
+)
+def test_a_manager_cannot_bring_a_record_into_her_part_of_a_view(sql, role, column, own):
+    view = {"sql": sql, role: column, "access": {"read": [role]}}
+    with serving({"transfers": TRANSFERS}, {"parcels": view}) as [node]:
+        mia, grab = manager(node), ("PATCH /api/transfers/t", {"target": own})
+        staff(node).expect(201, "PUT /api/transfers/t", {"source": "south", "target": "east", "memo": "secret"})
+        mia.expect(403, *grab)
+        mia.expect(403, "POST /api/_batch", batch(grab))
+        mia.expect(200, "PATCH /api/transfers/t", {"target": "west", "memo": own})
+        assert mia.get("/api/parcels").ids == []
+        for readable in [{"target": own}, {"source": "north", "target": "east"}]:
+            staff(node).expect(200, "PATCH /api/transfers/t", readable)
+            mia.expect(200, *grab)
+
+
+def warnings(node):
+    command = [executable(), "check-config", node.configuration]
+    return subprocess.check_output(command, stderr=subprocess.STDOUT, text=True)
+
+
+def test_a_role_that_may_create_more_than_it_reads_gets_a_warning_whose_advice_works(node):
+    assert "manager reads only some records" in warnings(node)
+    with serving({"stock": STOCK | {"access": STOCK["access"] | {"create": ["team", "staff"]}}}) as [other]:
+        assert "reads only some" not in warnings(other)
+        manager(other).expect(404, "PUT /api/stock/tea", {"depot": "north"})
+        manager(other).expect(201, "PUT /api/stock/mia:north:1", {"depot": "north"})

@@ -36,6 +36,12 @@ extension Settings {
                     ".fields.\(field.name).references",
                     "expands to null, since users cannot take their name as an id; give \(name) key: [\(user.name)]")
             }
+            if http.jwt?.rolesClaim != nil, let role = each.partialReaderWithFreeIDs, http.roles[role] == nil {
+                warn(
+                    ".access",
+                    "\(role) reads only some records, and may create any id, so its create can merge with another team's or "
+                        + "owner's record on another node; allow create only to owner, team, and roles that read all")
+            }
             if each.team != nil, !named.contains(CollectionDeclaration.Team.role) {
                 warn(".team", "shares no record unless access names team, as in {read: [team]}")
             }
@@ -165,6 +171,13 @@ extension Access {
 }
 
 extension CollectionDeclaration {
+    /// A named role that may create and update any id, while its holders read only as owners or members.
+    fileprivate var partialReaderWithFreeIDs: String? {
+        guard key.isEmpty, !readers.admitsAnyUser, readers.roles.contains(where: isRoleOfStrangers) else { return nil }
+        let writers: Set<String> = access(to: .create).roles.intersection(access(to: .update).roles)
+        return writers.subtracting(readers.roles).filter { !isRoleOfStrangers($0) }.min()
+    }
+
     /// A create is bound to the caller's `sub` by a quota, by a key unless the caller may update all records, and by a
     /// `write` of the owner field. `Creation` enforces that.
     fileprivate var letsStrangersNameOwner: Bool {

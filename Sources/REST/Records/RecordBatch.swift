@@ -39,14 +39,19 @@ struct RecordBatch {
     private(set) var problem: Problem?
 
     private let caller: Caller
+    private let views: [CollectionDeclaration]
     /// By resource. Rights take long to make for a caller with many teams.
     private var knownRights: [ObjectIdentifier: Rights] = [:]
 
     /// The write concerns of the collections.
     var concerns: [WriteConcern] { Array(Set(resources.compactMap(\.declaration.writeConcern))) }
 
-    init(_ body: JSONObject, _ all: [String: RecordResource], basePath: String, caller: Caller = Caller()) {
+    init(
+        _ body: JSONObject, _ all: [String: RecordResource], basePath: String, caller: Caller = Caller(),
+        views: [CollectionDeclaration] = []
+    ) {
         self.caller = caller
+        self.views = views
         do throws(Problem) {
             for request in body.objects("requests") { try add(request, all, basePath) }
         } catch { problem = Self.placed(error, at: plans.count) }
@@ -95,7 +100,7 @@ struct RecordBatch {
             action: RecordWrite.Action(method, creates: creates), id: id,
             body: method == .delete ? JSONObject() : request.object("body"), faults: faults.list,
             conditions: conditions, ttl: ttl)
-        plans.append(try resource.plan(asked, for: caller, rights))
+        plans.append(try resource.plan(asked, for: caller, rights, views: views))
         resources.append(resource)
         preconditions.append(conditions)
     }

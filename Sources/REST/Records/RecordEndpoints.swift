@@ -120,7 +120,8 @@ struct RecordEndpoints: Sendable {
             body: arguments.body, faults: arguments.bodyFaults, conditions: try Preconditions(arguments),
             ttl: arguments.text(TimeToLive.parameter.name))
         let plan: RecordResource.Plan = try resource.plan(
-            request, for: arguments.caller, Rights(arguments.caller, resource.declaration))
+            request, for: arguments.caller, Rights(arguments.caller, resource.declaration),
+            views: presentViews(for: arguments.caller))
         try resource.admit(plan, arguments, on: node)
         return Consistency.Transaction(writes: [plan.write], concerns: concerns) { outcomes in
             guard let outcome = outcomes.first else { throw Problem.unexpected }
@@ -130,8 +131,15 @@ struct RecordEndpoints: Sendable {
         }
     }
 
+    /// The views that may confine the caller, which takes a JWT. A reload may have added one since the request began.
+    private func presentViews(for caller: Caller) -> [CollectionDeclaration] {
+        caller.claim == nil ? [] : node.declarations.views
+    }
+
     private func batch(of all: [String: RecordResource], _ arguments: Arguments) throws -> Consistency.Transaction {
-        let batch: RecordBatch = .init(arguments.body, all, basePath: basePath, caller: arguments.caller)
+        let batch = RecordBatch(
+            arguments.body, all, basePath: basePath, caller: arguments.caller,
+            views: presentViews(for: arguments.caller))
         try batch.admit(arguments, on: node)
         return Consistency.Transaction(
             writes: batch.writes, mode: batch.problem == nil ? .atomic : .dryRun, concerns: batch.concerns

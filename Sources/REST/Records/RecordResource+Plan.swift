@@ -35,7 +35,9 @@ extension RecordResource {
         }
     }
 
-    func plan(_ request: Request, for caller: Caller, _ rights: Rights) throws(Problem) -> Plan {
+    func plan(_ request: Request, for caller: Caller, _ rights: Rights, views: [CollectionDeclaration]) throws(Problem)
+        -> Plan
+    {
         guard request.action.verbs.contains(where: { rights[$0] != .nothing }) else { throw caller.refusal }
         // The record may have the faulty values already. Only a reader may learn whether it has.
         let broken: BrokenRules? =
@@ -44,6 +46,9 @@ extension RecordResource {
         guard request.faults.isEmpty || broken != nil else { throw .invalid(RequestFaults(list: request.faults)) }
         if rights.isUnbound { return Plan(try write(request, request.body, despite: broken), rights) }
         var judge: WriteGuard = try writeGuard(for: request, caller, rights)
+        if !views.isEmpty, !rights.read.isSuperset(of: rights.update) {
+            judge.viewFilters = views.compactMap { ReadFilter(Rights(caller, $0).read, of: $0, over: declaration.name) }
+        }
         let creation: Creation? =
             request.action.verbs.contains(.create)
             ? Creation(request, by: caller, rights, declaration) : nil

@@ -19,6 +19,8 @@ struct WriteGuard: WriteRights {
     var kept: [String] = []
     /// Further rights that the write needs to an existing record.
     var needs: [(reach: Reach, refusal: Problem)] = []
+    /// Those of the views that show the caller a part of the collection.
+    var viewFilters: [ReadFilter] = []
     /// The values that a new record gets as defaults. A default loses to each written value, so a repeated create on a
     /// node that lacks the record resets none of them.
     private(set) var defaults: [RecordWrite.Value] = []
@@ -55,16 +57,15 @@ struct WriteGuard: WriteRights {
         // Written again, a field that is not the caller's would undo a concurrent change.
         let left: [Rights.Column] = fixed + rules.declaration.layout.fields.filter { kept.contains($0.name) }
         write.changes.values.removeAll { value in left.contains { $0.storedName == value.name } }
-        if !rights.read.contains(ownership), rights.read.contains(self.ownership(after: write, from: ownership)) {
+        if !rights.read.contains(ownership), filters.contains(where: { $0.isEntered(by: write, over: record) }) {
             throw Problem.widerReach
         }
         restrictExpiry(&write, of: record, mayDelete: rights.delete.contains(ownership))
     }
 
-    private func ownership(after write: RecordWrite, from old: Ownership) -> Ownership {
-        func value(_ name: ArraySlice<UInt8>?) -> FieldValue? { write.changes.values.last { $0.name == name }?.value }
-        return Ownership(
-            owner: value(rights.membership.ownerName) ?? old.owner, team: value(rights.membership.teamName) ?? old.team)
+    /// All ways in which a record can come to show to the caller.
+    private var filters: [ReadFilter] {
+        viewFilters + [ReadFilter(rights.read, of: rules.declaration, over: rules.declaration.name)].compactMap(\.self)
     }
 
     /// An earlier end is a delete, and a later one than the declared would evade the limits.

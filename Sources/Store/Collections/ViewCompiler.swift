@@ -15,6 +15,7 @@ final class ViewCompiler {
     private(set) var isVolatile: Bool = false
     /// See `ViewQuery`.
     private(set) var plan: (copied: Set<String>, nestedScans: [String]) = ([], [])
+    private(set) var origins: Set<ViewQuery.Origin> = []
     /// The first thing that the authorizer has denied.
     private var denied: String?
     private let connection: Connection
@@ -23,10 +24,10 @@ final class ViewCompiler {
     init(_ collections: [CollectionLayout]) throws(StoreError) {
         connection = try Connection(path: ":memory:", mode: .readWrite)
         self.collections = collections
-        for layout in collections {
+        for (table, layout) in collections.enumerated() {
             // SQLite reports the declared type of each column that the SQL passes on.
-            let columns: [String] = layout.columns.map {
-                "\($0.quoted) \($0.type.sqlType)_\($0.kind.rawValue)_\($0.type)"
+            let columns: [String] = layout.columns.enumerated().map { index, column in
+                "\(column.quoted) \(column.type.sqlType)_\(table)_\(index)_\(column.kind.rawValue)_\(column.type)"
             }
             try connection.execute(
                 "CREATE TABLE \(layout.quoted) (\(columns.joined(separator: ", ")), PRIMARY KEY (id)) WITHOUT ROWID")
@@ -57,7 +58,7 @@ final class ViewCompiler {
         sqlite3_set_authorizer(connection.handle, nil, nil)
         try findTables(of: String(Substring(text)))
         choosePlan(for: String(Substring(text)))
-        let mixed: Set<Int> = mixedColumns(of: String(Substring(text)), columns)
+        let mixed: Set<Int> = inspectArms(of: String(Substring(text)), columns)
         for index in mixed { columns[index] = Column(result: columns[index].name, nil) }
         return (String(Substring(text)), columns)
     }
@@ -68,27 +69,36 @@ final class ViewCompiler {
         return (try? prepare("SELECT * FROM (SELECT * FROM (\(text)\n))")) == nil ? nil : text
     }
 
-    /// The places of the columns that have another type in some arm of a compound SELECT. SQLite reports the types of one
-    /// arm only, which in a subquery is the last. So each arm becomes the last in its turn.
-    private func mixedColumns(of sql: String, _ columns: [Column]) -> Set<Int> {
+    /// Notes the `origins`, and returns the places of the columns that have another type in some arm of a compound SELECT.
+    /// SQLite reports the types of one arm only, which in a subquery is the last. So each arm becomes the last in its turn.
+    private func inspectArms(of sql: String, _ columns: [Column]) -> Set<Int> {
         let arms: [String] = ViewTokens(sql).arms(constant: "(SELECT value FROM acs_constant)")
-        guard arms.count > 1 else { return [] }
         try? connection.execute("CREATE TABLE acs_constant (value constant)")
         var mixed: Set<Int> = []
-        for arm in arms {
+        for arm in arms.count > 1 ? arms : [sql + "\n"] {
             var statement: OpaquePointer?
             defer { sqlite3_finalize(statement) }
             let code: Int32 = sqlite3_prepare_v2(connection.handle, "SELECT * FROM (\(arm))", -1, &statement, nil)
             guard code == SQLITE_OK else { continue }
             for (index, column) in columns.enumerated() {
-                let type: Substring? = Self.declaredType(statement, Int32(index)).last
+                let declared: [Substring] = Self.declaredType(statement, Int32(index))
+                noteOrigin(of: column, declared)
+                let type: Substring? = declared.last
                 // Without its type, a column would show JSON as texts and booleans as numbers. So an arm may compute those.
                 let mayBeComputed: Bool = column.type == .json || column.type == .boolean
                 if type == "constant" || type == nil && mayBeComputed { continue }
                 if type != "\(column.type)" { mixed.insert(index) }
             }
         }
-        return mixed
+        return arms.count > 1 ? mixed : []
+    }
+
+    private func noteOrigin(of column: Column, _ declaredType: [Substring]) {
+        let indexes: [Int] = declaredType.compactMap { Int($0) }
+        guard indexes.count == 2 else { return }
+        let table: CollectionLayout = collections[indexes[0]]
+        let field: Column = table.columns[indexes[1]]
+        origins.insert(ViewQuery.Origin(column: column.name, collection: table.name, storedName: field.storedName))
     }
 
     /// The words of the type that `init` has given a column; none for a computed column.

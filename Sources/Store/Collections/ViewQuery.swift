@@ -8,6 +8,13 @@ package struct ViewQuery: Hashable, Sendable {
         package let message: String
     }
 
+    /// A field that a column of the view passes on as it is.
+    struct Origin: Hashable {
+        let column: String
+        let collection: String
+        let storedName: ArraySlice<UInt8>
+    }
+
     /// The most bytes of the SQL.
     package static let maxBytes: Int = 64 << 10
     /// The most bytes of a value, or of a row, that SQLite computes for a view.
@@ -29,6 +36,12 @@ package struct ViewQuery: Hashable, Sendable {
     let copied: Set<String>
     /// The names in the SQL of the tables that SQLite reads whole for each row of another.
     package let nestedScans: [String]
+    let origins: Set<Origin>
+
+    /// The stored names of the fields that this column of the view passes on, in no order.
+    package func fields(of collection: String, behind column: CollectionLayout.Column) -> [ArraySlice<UInt8>] {
+        origins.filter { $0.column == column.name && $0.collection == collection }.map { $0.storedName }
+    }
 }
 
 extension RecordQuery {
@@ -72,7 +85,7 @@ extension CollectionLayout {
             sql: text, retestingSQL: compiler.retesting(text),
             tables: collections.filter { compiler.tables.contains($0.name) },
             isVolatile: compiler.isVolatile, hasMovingValues: compiler.isVolatile && ViewTokens(text).hasMovingValues,
-            copied: compiler.plan.copied, nestedScans: compiler.plan.nestedScans)
+            copied: compiler.plan.copied, nestedScans: compiler.plan.nestedScans, origins: compiler.origins)
         return CollectionLayout(view: name, query, columns: columns)
     }
 }

@@ -1,0 +1,30 @@
+internal import ACSNodeConfiguration
+internal import ACSReplication
+internal import ACSStore
+
+/// The values of a record that show it to a confined reader, in its collection or in one view.
+struct ReadFilter {
+    /// Any of these values suffices. The names are stored ones.
+    private var tests: [(name: ArraySlice<UInt8>, values: [FieldValue])] = []
+
+    /// `reach`: the caller's right to read `source`, which is the collection itself or a view. `nil`: no field decides.
+    init?(_ reach: Reach, of source: CollectionDeclaration, over collection: String) {
+        guard case .confined(let owner, let teams) = reach else { return nil }
+        let own: [FieldValue] = owner.map { [$0] } ?? []
+        for (column, values) in [(source.owner, own), (source.team?.column, teams)] {
+            guard let column else { continue }
+            let names: [ArraySlice<UInt8>] =
+                source.layout.view?.fields(of: collection, behind: column) ?? [column.storedName]
+            for name in names { tests.append((name, values)) }
+        }
+        if tests.isEmpty { return nil }
+    }
+
+    /// Whether the record passes only after the write.
+    func isEntered(by write: RecordWrite, over record: UserRecord) -> Bool {
+        guard !tests.contains(where: { $0.values.contains(record[$0.name]) }) else { return false }
+        return write.changes.values.contains { new in
+            tests.contains { $0.name == new.name && $0.values.contains(new.value) }
+        }
+    }
+}
