@@ -173,6 +173,35 @@ def test_an_export_is_refused_where_it_could_count_twice(pair: list[Node], tmp_p
     same(settled(pair), {"home": 500}, "the counters")
 
 
+@pytest.mark.parametrize("key", ["home", "new"])
+def test_an_export_with_increments_of_an_evicted_node_is_refused(
+    pair: list[Node], tmp_path: pathlib.Path, key: str
+) -> None:
+    first, second = pair
+    shared, unshared = tmp_path / "shared", tmp_path / "unshared"
+    add(second, "home", 1)
+    await_equal(pair)
+    command(second, "export", shared)
+    first.stop()
+    add(second, key, 400)
+    expected = counts(second)
+    run(executable(), "export", unshared, "--collection", "hits", "--url", second.url, statuses=(0, 3))
+    second.stop()
+    first.start_ready()
+    run(executable(), "evict", second.name, "--force", "--url", first.url)
+    _, errors = command(first, "import", unshared, "--update", status=1)
+    require("an evicted node" in errors and "--force" in errors, errors)
+    command(first, "import", unshared, "--update", "--force", "--dry-run")
+    add(first, "home", 5)
+    command(first, "import", shared, "--update")
+    same(counts(first), {"home": 101}, "the counters after an export that the cluster knows")
+    second.start()
+    same(settled(pair), expected, "the counters after the return")
+    add(first, key, 5)
+    command(first, "import", unshared, "--update")
+    same(settled(pair), expected, "the counters after the import")
+
+
 def test_other_imports_work_while_a_member_is_down(pair: list[Node], tmp_path: pathlib.Path) -> None:
     first, second = pair
     exported, new = tmp_path / "exported", tmp_path / "new"

@@ -88,22 +88,22 @@ final class HistoryTests: SingleNode {
         for id in ["p1", "p2"] {
             try await client.expect(#"PATCH /api/products/\#(id) {"stock": {"$add": -3}, "tags": {"$add": ["a"]}}"#)
         }
-        let (right, before) = (try command("export"), try await moment())
+        let (right, before) = (try command("export --format csv"), try await moment())
         try replace(with: ["p0,Product 0,0,10", "p1,Other,,99", "new,New,1,1"])
-        let (wrong, after) = (try command("export"), try await moment())
+        let (wrong, after) = (try command("export --format csv"), try await moment())
 
         let plan = try command("undo --to \(before)")
         for words in ["bring back 2498 records", "change 1 record: 'p1'", "delete 1 record: 'new'", "--yes"] {
             #expect(plan.contains(words), "\(plan)")
         }
         #expect(try command("undo --to 10m --yes", status: 1).contains("history"))
-        #expect(try command("export") == wrong)
+        #expect(try command("export --format csv") == wrong)
         try command("undo --to \(before) --yes")
-        let isRestored = try command("export") == right
+        let isRestored = try command("export --format csv") == right
         #expect(isRestored)
         #expect(try command("undo --to \(before)").contains("bring back 0 records\n  change 0 records\n  delete 0"))
         try command("undo --to \(after) --yes")
-        #expect(try command("export") == wrong)
+        #expect(try command("export --format csv") == wrong)
         node.stop()
     }
 

@@ -157,7 +157,7 @@ struct ExportedLines {
             })
         else { return nil }
         var faults: RequestFaults = RequestFaults()
-        let plain: JSONValue = .object(JSONObject(members.map { ($0.name, $0.value) }))
+        let plain: JSONValue = .object(JSONObject(members.map { ($0.name, $0.value) } + exported.increments.members))
         schema.check(plain, at: "", &faults)
         return faults.list.isEmpty && !Self.isDeeper(plain, than: Self.maxDepth) ? plain : nil
     }

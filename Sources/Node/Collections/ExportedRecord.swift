@@ -14,6 +14,7 @@ internal import Transport
 /// - `names`: the stored name of each member that has another one.
 /// - `types`: by stored name, each type that JSON does not tell.
 /// - `hidden`: by stored name, the values that the line does not show. One of the type `json` is its text.
+/// - `increments`: see `LastIncrements`.
 /// - `check`: a hash of the collection's name and of all that comes before. A line that was edited is new input. The hash
 ///   has no key, so it guards against mistakes only.
 package struct ExportedRecord: Sendable {
@@ -32,12 +33,15 @@ package struct ExportedRecord: Sendable {
     package let createdAtMilliseconds: Int64
     /// The fields that the line names. Their names differ.
     package var values: [RecordWrite.Value]
+    /// What the totals of its counters include.
+    package let increments: LastIncrements
 
     /// `nil` for a tombstone.
     package init?(_ record: UserRecord) {
         guard let time = record.createdAtMilliseconds else { return nil }
         (key, createdAtMilliseconds) = (record.key, time)
         values = record.values
+        increments = LastIncrements(of: record)
     }
 
     /// `nil` unless the line is as an export of this collection has written it.
@@ -51,6 +55,7 @@ package struct ExportedRecord: Sendable {
             case .timestamp(let time)? = line["created_at"].flatMap(FieldType.timestamp.content)
         else { return nil }
         (self.key, createdAtMilliseconds, values) = (key, time, [])
+        increments = LastIncrements(line: line)
         let (names, types, hidden) = (stored.object("names"), stored.object("types"), stored.object("hidden"))
         for member in shown.members where !["id", "created_at", UserRecord.collectionMember].contains(member.name) {
             let name: String = names.string(member.name) ?? member.name
@@ -85,7 +90,9 @@ package struct ExportedRecord: Sendable {
             guard value != .null, value.content == nil || value.type != Self.usualType(of: json) else { continue }
             types.append(name, .string((value.content == nil ? nil : value.type).map { "\($0)" } ?? "unknown"))
         }
-        let parts: [(String, JSONObject)] = [("names", names), ("types", types), ("hidden", hidden)]
+        let parts: [(String, JSONObject)] = [
+            ("names", names), ("types", types), ("hidden", hidden), (LastIncrements.member, increments.json),
+        ]
         let stored: JSONObject = JSONObject(parts.filter { !$1.members.isEmpty }.map { ($0, JSONValue.object($1)) })
         let check: String = Self.write(line, stored, of: key.collection, to: &text)
         text.writeString("\"check\":\"\(check)\"}}")

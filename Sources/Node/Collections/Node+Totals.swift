@@ -4,20 +4,32 @@ internal import ACSStore
 
 /// An exported counter is a total. Increments that the importing node lacks count on top of it, although it has them.
 extension Node {
-    /// For a node that may lack writes of the replicas in `notAsked`. Throws if a write of an import would set a counter
-    /// of a record that they may have. Every export has `created_at`, so a record without it is new input.
-    package func refuseTotals(in writes: [RecordWrite], by rules: RecordRules, notAsked: [String])
+    /// Whether the node may lack increments after a catch-up that has missed the replicas in `notAsked`.
+    package func mayLackIncrements(notAsked: [String]) throws(NodeError) -> Bool {
+        let store: Store = try servingStore
+        return !notAsked.isEmpty || store.gc.state.roster.hasEvictedReplicas
+    }
+
+    /// Throws if the write of an import would set a counter to a total with increments that may yet arrive. Every export has
+    /// `created_at`, so a record without it is new input.
+    ///
+    /// A replica in `notAsked` may have increments of any record. An evicted node may never return, so it holds up only the
+    /// rows that name its increments.
+    package func refuseTotals(in rows: [(RecordWrite, LastIncrements)], by rules: RecordRules, notAsked: [String])
         async throws(NodeError)
     {
-        guard !notAsked.isEmpty else { return }
         let store: Store = try servingStore
+        let roster: Roster = store.gc.state.roster
         let counters: [ArraySlice<UInt8>] = rules.declaration.layout.counters.map(\.storedName)
         // All replicas had the same records at that time. So an older one that is missing here was deleted.
         let collectedUpTo: Int64 = await doubt == nil ? store.gc.state.floor.time.milliseconds : .min
-        for write in writes {
+        for (write, increments) in rows where !notAsked.isEmpty || increments.includeEvicted(of: roster, beyond: nil) {
             let totals: [RecordWrite.Value] = write.changes.values.filter { counters.contains($0.name) }
             guard !totals.isEmpty, let createdAt = write.createdAtMilliseconds else { continue }
-            if let record = try await row(write.key)?.record {
+            let record: UserRecord? = try await row(write.key)?.record
+            let isOfEvicted: Bool = increments.includeEvicted(of: roster, beyond: record)
+            guard isOfEvicted || !notAsked.isEmpty else { continue }
+            if let record {
                 if write.action == .create || totals.allSatisfy({ record[$0.name].count == $0.value.count }) {
                     continue
                 }
@@ -25,13 +37,17 @@ extension Node {
                 // The increments of a deleted or expired record do not reach its successor.
                 let ended: Int64?
                 do { ended = try await store.lastWrite(of: write.key) } catch { throw NodeError(error) }
-                if createdAt <= ended ?? collectedUpTo { continue }
+                if createdAt <= ended ?? (isOfEvicted ? .min : collectedUpTo) { continue }
             }
+            let names: String = isOfEvicted ? "an evicted node" : notAsked.prefix(10).joined(separator: ", ")
+            let remedy: String =
+                isOfEvicted
+                ? "let that node return first, or import with --force if it never will"
+                : "import when all replicas are up, or with --force"
             throw NodeError(
                 .unavailable,
-                "the node could not ask \(notAsked.prefix(10).joined(separator: ", ")), so increments in the record "
-                    + "\(write.key.id.debugDescription) could count twice; import when all replicas are up, or with --force"
-            )
+                "the node could not ask \(names), so increments in the record \(write.key.id.debugDescription) "
+                    + "could count twice; \(remedy)")
         }
     }
 }

@@ -65,14 +65,19 @@ final class ImportEndpoints: Sendable {
                 notAsked = try await catchUp(on: rules.declaration.name, for: arguments)
             }
             for (index, row) in partial { try await check(row, of: writes[index], at: index, rules) }
-            if !notAsked.isEmpty, arguments.body.boolean("force") != true {
+            if !rules.declaration.layout.counters.isEmpty, arguments.body.boolean("force") != true,
+                try node.mayLackIncrements(notAsked: notAsked)
+            {
                 // The totals are compared with those of the record that has the key.
                 for index in writes.indices where writes[index].uniqueKey?.selectsRecord == true {
                     if let holder = try await writes[index].foreseen(by: rules, on: node)?.record {
                         writes[index].key = holder.key
                     }
                 }
-                do { try await node.refuseTotals(in: writes, by: rules, notAsked: notAsked) } catch {
+                let increments: [LastIncrements] = arguments.body.objects("records").map(LastIncrements.init(line:))
+                do {
+                    try await node.refuseTotals(in: Array(zip(writes, increments)), by: rules, notAsked: notAsked)
+                } catch {
                     caughtUp.update { $0 = nil }
                     throw error
                 }

@@ -30,6 +30,11 @@ extension UserRecord {
         return share.value.count &- (applies ? offset?.value.count ?? 0 : 0)
     }
 
+    /// The stamp of the last increment of each share.
+    package var shareStamps: [Stamp] {
+        entryFieldNames.flatMap { name in entries[entries.range(of: .share, name)].map { $0.stamp } }
+    }
+
     /// The fields that have entries, in ascending order.
     var entryFieldNames: [ArraySlice<UInt8>] {
         var (names, next): ([ArraySlice<UInt8>], Int) = ([], 0)

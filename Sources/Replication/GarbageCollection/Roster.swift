@@ -28,6 +28,7 @@ package struct Roster: Hashable, Sendable {
         /// For a node that is out: empty, `unprovenMark` or `retiredMark`.
         var name: String
         var isOut: Bool { version % 2 == 1 }
+        var isEvicted: Bool { isOut && name != Roster.retiredMark }
     }
 
     private static let unprovenMark = "?"
@@ -63,8 +64,11 @@ package struct Roster: Hashable, Sendable {
     /// Whether some node has left for good, or was evicted.
     package var hasFormerReplicas: Bool { entries.values.contains(where: \.isOut) }
 
-    /// Whether some node is out that has neither left nor been replaced. It may run on, and return with its writes.
-    var hasEvictedReplicas: Bool { entries.values.contains { $0.isOut && $0.name != Self.retiredMark } }
+    /// Whether the node is out, and has neither left nor been replaced. It may run on, and return with its writes.
+    package func isEvicted(_ node: NodeID) -> Bool { entries[node]?.isEvicted == true }
+
+    /// Whether some node `isEvicted`.
+    package var hasEvictedReplicas: Bool { entries.values.contains { $0.isEvicted } }
 
     /// The nodes that are out, in no order.
     var formerIDs: [NodeID] { entries.compactMap { $1.isOut ? $0 : nil } }
