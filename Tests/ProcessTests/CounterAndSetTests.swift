@@ -153,11 +153,12 @@ final class CounterAndSetTests: SingleNode {
         let saved = try directory.command("\(export) \(url)")
         try directory.command("backup saved.db \(url)")
         #expect(try directory.command("\(export) --from saved.db") == saved)
+        let table = try directory.command("\(export) --format csv \(url)")
         for file in ["saved.jsonl", "saved.csv"] {
             try directory.command("\(export) \(file) \(url)")
             try await client.expect(change)
             try directory.command("import \(file) --collection products --update \(url)")
-            #expect(try directory.command("\(export) \(url)") == saved)
+            #expect(try directory.command("\(export) --format csv \(url)") == table)
         }
         try await client.expect(change)
         node.stop()

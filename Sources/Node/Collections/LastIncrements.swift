@@ -30,7 +30,7 @@ package struct LastIncrements: Sendable {
 
     /// The members that let a row of new input carry these times.
     package var members: [(String, JSONValue)] {
-        times.isEmpty ? [] : [(ExportedRecord.member, [Self.member: .object(json)])]
+        times.isEmpty ? [] : [(ExportedRecord.member, .object(JSONObject([(Self.member, .object(json))])))]
     }
 
     /// Whether an evicted node has increments that the record lacks. Those of a life that has ended never count.
