@@ -109,6 +109,21 @@ def test_a_manager_cannot_bring_a_record_into_her_part_of_a_view(sql, role, colu
             mia.expect(200, *grab)
 
 
+def test_a_create_brings_no_record_that_its_node_lacks_into_a_view():
+    transfers = {"fields": TRANSFERS["fields"], "access": {"read": ["staff"], "write": ["manager", "staff"]}}
+    sql = f"{INCOMING} UNION ALL SELECT 'out-' || id, source, NULL FROM transfers"
+    view = {"sql": sql, "team": {"field": "receiver", "claim": "groups"}, "access": {"read": ["team"]}}
+    with serving({"transfers": transfers}, {"parcels": view}, count=2) as [a, b]:
+        b.stop()
+        staff(a).expect(201, "PUT /api/transfers/t", {"source": "north", "target": "east", "memo": "secret"})
+        manager(a).expect(403, "PATCH /api/transfers/t", {"target": "north"})
+        a.stop()
+        b.start_ready()
+        manager(b).expect(201, "PUT /api/transfers/t", {"target": "north"})
+        bring_back([a, b], a)
+        assert manager(b).get("/api/parcels").ids == ["out-t"]
+
+
 def warnings(node):
     command = [executable(), "check-config", node.configuration]
     return subprocess.check_output(command, stderr=subprocess.STDOUT, text=True)

@@ -63,7 +63,9 @@ extension RecordResource {
             // Any other create may merge into a record that this node lacks.
             let mayEnd: Bool = !isFirst && shortensLife(request) && !rights.delete.contains(creation.ownership)
             judge.withoutRecord = creation.refusal ?? (mayEnd ? .earlierEnd : nil)
-            judge.judgeCreate(by: write.draft, of: creation.ownership, supplied: isFirst ? [] : creation.supplied)
+            let supplied: [ArraySlice<UInt8>] =
+                creation.supplied + judge.viewFilters.flatMap { $0.fields(claimedBy: write.draft, over: nil) }
+            judge.judgeCreate(by: write.draft, of: creation.ownership, supplied: isFirst ? [] : supplied)
         }
         let plan: Plan = bind(write, by: judge, verbs: request.action.verbs, owner: rights.membership.subject)
         if plan.isLimited, plan.write.timeToLive?.length ?? 0 > declaration.timeToLive?.length ?? 0 {

@@ -20,11 +20,11 @@ struct ReadFilter {
         if tests.isEmpty { return nil }
     }
 
-    /// Whether the record passes only after the write.
-    func isEntered(by write: RecordWrite, over record: UserRecord) -> Bool {
-        guard !tests.contains(where: { $0.values.contains(record[$0.name]) }) else { return false }
-        return write.changes.values.contains { new in
-            tests.contains { $0.name == new.name && $0.values.contains(new.value) }
-        }
+    /// The fields that the write gives a value of the reader's. Each may show another row of a view.
+    func fields(claimedBy write: RecordWrite, over record: UserRecord?) -> [ArraySlice<UInt8>] {
+        tests.filter { test in
+            !test.values.contains(record?[test.name] ?? .null)
+                && write.changes.values.contains { $0.name == test.name && test.values.contains($0.value) }
+        }.map { $0.name }
     }
 }

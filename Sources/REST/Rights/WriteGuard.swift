@@ -57,7 +57,9 @@ struct WriteGuard: WriteRights {
         // Written again, a field that is not the caller's would undo a concurrent change.
         let left: [Rights.Column] = fixed + rules.declaration.layout.fields.filter { kept.contains($0.name) }
         write.changes.values.removeAll { value in left.contains { $0.storedName == value.name } }
-        if !rights.read.contains(ownership), filters.contains(where: { $0.isEntered(by: write, over: record) }) {
+        if !rights.read.contains(ownership),
+            filters.contains(where: { !$0.fields(claimedBy: write, over: record).isEmpty })
+        {
             throw Problem.widerReach
         }
         restrictExpiry(&write, of: record, mayDelete: rights.delete.contains(ownership))
