@@ -162,6 +162,7 @@ def test_an_empty_last_column_of_r_is_not_read_one_column_off() -> None:
         _, errors = command(node, "import", "--collection", "readings", text=text, status=1)
         has(errors, "line 1: ", "row names", "give it a heading")
         assert values(node, "readings") == []
+        command(node, "import", "--collection", "readings", "--header", "1", "--dry-run", text=text)
         command(node, "import", "--collection", "readings", text='"id",' + text)
         assert values(node, "readings") == [["1", None, 4.5], ["2", None, 5]]
         spaced = text.replace(",", " ").replace("4.5", "6")

@@ -129,7 +129,9 @@ struct TableHeader {
                 "Found no separator, and read each line as a single column, \(RecordFault.quote(row.cells[0])). "
                     + "--separator names one.")
         }
-        if dialect.headerLine != 0, let doubt = try best.doubtOfRowNames(line: input.line(at: start)) {
+        if dialect.headerLine != 0,
+            let doubt = try best.doubtOfRowNames(line: input.line(at: start), isHeaderGiven: dialect.headerLine != nil)
+        {
             notes.append(doubt)
         }
         if dialect.headerLine == nil { notes += best.doubts(window, line: input.line(at: start)) }

@@ -91,7 +91,7 @@ struct TableSample {
 
     /// A sentence for rows that all have one cell more than the header, an empty one at their end. Some programs end each
     /// row with a separator, and R writes the same for row names and an empty last column. Throws if R is the likelier one.
-    func doubtOfRowNames(line: Int) throws -> String? {
+    func doubtOfRowNames(line: Int, isHeaderGiven: Bool) throws -> String? {
         let rows: [Line] = lines[(place + 1)...].filter { !$0.isComment && $0.row?.cells != header.cells }
         guard !rows.isEmpty, header.filled.count == header.cells.count,
             rows.allSatisfy({ $0.width == header.cells.count + 1 && $0.cells.count < $0.width })
@@ -99,13 +99,15 @@ struct TableSample {
         let doubt: String =
             "row has one field more than the header, and its last one is empty. If the first column has row names, as R "
             + "writes them, give it a heading. Otherwise end the header with a separator too"
-        let hasQuotesOfR: Bool =
-            header.quoted.count == header.cells.count && rows.allSatisfy { $0.row?.quoted.first == 0 }
-        let isNumbered: Bool = rows.enumerated().allSatisfy { $1.cells.first == "\($0 + 1)" }
-        // A program that puts its own numbers in quotes does so in each column.
-        let hasBareCells: Bool = rows.contains { $0.row?.quoted.count ?? 0 < $0.cells.count }
-        if hasQuotesOfR, isNumbered, hasBareCells { throw RecordFault(line: line, "each \(doubt)") }
-        return "Each \(doubt)."
+        guard !isHeaderGiven, Self.areNumberedByR(rows, below: header) else { return "Each \(doubt)." }
+        throw RecordFault(line: line, "each \(doubt), or use --header \(line)")
+    }
+
+    /// R puts the numbers of its rows in quotes, but no other numbers.
+    private static func areNumberedByR(_ rows: [Line], below header: TableRow) -> Bool {
+        header.quoted.count == header.cells.count
+            && rows.enumerated().allSatisfy { $1.row?.quoted.first == 0 && $1.cells.first == "\($0 + 1)" }
+            && rows.contains { ($0.row?.quoted.count ?? 0) < $0.cells.count }
     }
 
     /// Sentences on the choice of the header, which begins in this line of the file.
@@ -162,8 +164,9 @@ struct TableSample {
         else { return nil }
         let rows: [Line] = lines[(place + 1)...].filter { !$0.isComment && $0.row?.cells != header.cells }
         let width: Int = header.cells.count + 1
+        let isOfR: Bool = separator == UInt8(ascii: " ") && areNumberedByR(rows, below: header)
         guard rows.allSatisfy({ $0.width == width && $0.row?.quoted.first == 0 }),
-            separator == UInt8(ascii: " ") || rows.contains(where: { $0.cells.count == width }), let first = rows.first
+            isOfR || rows.contains(where: { $0.cells.count == width }), let first = rows.first
         else { return nil }
         // Otherwise the line is a title, and the next one is the header.
         let isNumbered: Bool = first.cells.first.flatMap { UInt($0) } != nil
