@@ -28,7 +28,7 @@ package enum Excuse: String, Sendable, CaseIterable {
             ("docs/concurrent-writes.md", "or for a node that was put back to an older copy of its own file")
         case .snapshot: ("docs/troubleshooting.md", "deleted records, which the snapshot has brought back")
         case .rescued:
-            ("docs/cluster.md", "quarantined if the cluster deleted a later record or todo from the same node")
+            ("docs/cluster.md", "rescued if the cluster deleted a later record or todo from the same node")
         case .unknownCreate:
             (
                 "docs/cluster.md",
