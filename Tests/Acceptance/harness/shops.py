@@ -66,8 +66,23 @@ class Internet:
         lines: list[str] = [f"192.168.1.{port} {name}" for port, name in enumerate(neighbours, 2)]
         return "\n".join(["127.0.0.1 localhost", *lines, *([f"{HUB_ADDRESS} {HUB}"] if knows_hub else []), ""])
 
+    def port(self, shop: str) -> str:
+        """The provider's end of the shop's link."""
+        return f"port{list(self.shops).index(shop) + 2}"
+
     def set_link(self, shop: str, is_up: bool) -> None:
-        ip(f"link set port{list(self.shops).index(shop) + 2} {'up' if is_up else 'down'}")
+        ip(f"link set {self.port(shop)} {'up' if is_up else 'down'}")
+
+    def throttle(self, shop: str, rate: str | None) -> None:
+        """Limits both directions of the shop's link, to a rate such as 64kbit."""
+        for side, device in [("", self.port(shop)), (f"-n {shop}-router", "wan")]:
+            limit: str = f"replace dev {device} root tbf rate {rate} burst 4kb latency 1s"
+            run("tc", *side.split(), "qdisc", *(limit if rate else f"delete dev {device} root").split())
+
+    def delay_count(self, shop: str) -> int:
+        """How often the present limit has held back a packet to the shop."""
+        [queue] = json.loads(run("tc", "-statistics", "-json", "qdisc", "show", "dev", self.port(shop)))
+        return int(queue["overlimits"])
 
 
 def ask(host: str, token: str, request: str, body: object = None) -> tuple[int, Any]:

@@ -20,6 +20,17 @@ LIBC: ctypes.CDLL = ctypes.CDLL(None, use_errno=True)
 LOCALHOST: str = "127.0.0.1 localhost\n::1 localhost\n"
 
 
+@contextlib.contextmanager
+def in_network(namespace: str) -> Iterator[None]:
+    """Sockets and processes that this thread opens meanwhile belong to the network namespace with this path."""
+    with open("/proc/thread-self/ns/net") as own, open(namespace) as other:
+        require(LIBC.setns(other.fileno(), CLONE_NEWNET) == 0, os.strerror(ctypes.get_errno()))
+        try:
+            yield
+        finally:
+            LIBC.setns(own.fileno(), CLONE_NEWNET)
+
+
 class Namespaces:
     """New namespaces for the network, the mounts and the host name."""
 
@@ -34,15 +45,8 @@ class Namespaces:
     def shell(self, script: str) -> str:
         return run(*self.enter, "sh", "-ec", script)
 
-    @contextlib.contextmanager
-    def inside(self) -> Iterator[None]:
-        """Sockets that this thread opens meanwhile belong to this network."""
-        with open("/proc/thread-self/ns/net") as own, open(f"/proc/{self.keeper.pid}/ns/net") as other:
-            require(LIBC.setns(other.fileno(), CLONE_NEWNET) == 0, os.strerror(ctypes.get_errno()))
-            try:
-                yield
-            finally:
-                LIBC.setns(own.fileno(), CLONE_NEWNET)
+    def inside(self) -> contextlib.AbstractContextManager[None]:
+        return in_network(f"/proc/{self.keeper.pid}/ns/net")
 
 
 class Site:

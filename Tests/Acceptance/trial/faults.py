@@ -1,0 +1,83 @@
+"""Each fault begins, yields while it lasts, and ends. It fails unless it has had its effect."""
+
+import filecmp
+import re
+import shutil
+import signal
+import time
+from collections.abc import Iterator
+
+from harness.files import query
+from harness.nodes import require, run
+
+from .firm import HOSTS, Firm
+from .notes import Attempt, Period
+
+
+def attempts_in(firm: Firm, period: Period) -> list[Attempt]:
+    return [attempt for attempt in firm.notes.attempts if attempt.overlaps(period)]
+
+
+def power_cut(firm: Firm, *tills: str) -> Iterator[None]:
+    require(firm.running(list(tills)) == list(tills), "a till is off before the power cut")
+    firm.switch_off(list(tills), "power", signal.SIGKILL)
+    yield
+    require(all(firm.machines[till].process.returncode == -signal.SIGKILL for till in tills), "a till was not killed")
+    firm.switch_on(list(tills), "power")
+
+
+def boots_in_1970_with_only_ipv4(firm: Firm, *tills: str) -> Iterator[None]:
+    """It holds for each boot meanwhile. At its end, a time server sets the clocks."""
+    for till in tills:
+        firm.machines[till].has_battery = False
+        firm.machines[till].set_ipv6(False)
+    yield
+    for till in tills:
+        lags = re.findall(r"ahead_ms=-(\d+)", firm.machines[till].log.read_text())
+        require(any(int(lag) / 1_000 > time.time() - 3_600 for lag in lags), f"{till} has never seen a clock in 1970")
+        require(not run("ip", "-n", till, "-6", "address"), f"{till} has IPv6")
+        firm.machines[till].has_battery = True
+        firm.machines[till].set_clock(firm.now())
+        firm.machines[till].set_ipv6(True)
+
+
+def slow_link(firm: Firm, shop: str) -> Iterator[None]:
+    firm.internet.throttle(shop, "64kbit")
+    yield
+    require(firm.internet.delay_count(shop), f"the link of {shop} has delayed no packet")
+    firm.internet.throttle(shop, None)
+
+
+def full_disk(firm: Firm, till: str) -> Iterator[None]:
+    period = Period(till, time.monotonic())
+    firm.notes.full_disks.append(period)
+    firm.machines[till].fill_disk()
+    yield
+    firm.machines[till].free_disk()
+    period.ended = time.monotonic()
+    require(any(attempt.status == 507 for attempt in attempts_in(firm, period)), f"{till} has never lacked space")
+
+
+def old_card(firm: Firm, till: str) -> Iterator[None]:
+    """It begins with an image of the card. At its end the card dies, and the till gets the image."""
+    machine = firm.machines[till]
+    firm.switch_off([till], "card", firm.chance.choice([signal.SIGTERM, signal.SIGKILL]))
+    image = shutil.copytree(machine.data, machine.home / "image")
+    period = Period(till, time.monotonic())
+    firm.switch_on([till], "card")
+    yield
+    firm.switch_off([till], "card", signal.SIGKILL)
+    period.ended = time.monotonic()
+    firm.notes.erased.append(period)
+    # A repeated sale counts once only on a disk that has kept its receipt.
+    firm.cashiers[till].pending = None
+    for host in firm.running(HOSTS):
+        firm.machines[host].await_state("ready", path="/health/ready")
+        firm.notes.seen |= {sale["receipt"] for sale in firm.machines[host].records("sales")}
+    machine.put_back(image)
+    require(filecmp.cmp(image / "todos.db", machine.data / "todos.db", shallow=False), f"{till} lacks the old file")
+    taken = {attempt.sale.receipt for attempt in attempts_in(firm, period) if attempt.is_taken}
+    forgotten = taken - set(query(image / "todos.db", "SELECT id FROM sales"))
+    require(forgotten, f"{till} has forgotten no sale")
+    print(f"{till} forgets {len(forgotten)} sales, of which {len(forgotten & firm.notes.seen)} were seen elsewhere")
+    firm.switch_on([till], "card")

@@ -1,0 +1,116 @@
+"""The machines of the firm, their power and their calendar."""
+
+import contextlib
+import random
+import signal
+import time
+
+from harness.files import on_disk
+from harness.nodes import PATIENCE_SECONDS, ROOT, await_settled, executable, require, run
+from harness.shops import HUB, Internet, ip
+
+from .cashier import Cashier, customers
+from .machine import CLOCK_LIBRARY, FOLDERS, WORK, Machine
+from .notes import Notes
+from .office import DECLARATIONS, Office, write_declarations
+
+SHOPS = {"north": ["north-1", "north-2"], "south": ["south"], "west": ["west"]}
+TILLS = [till for tills in SHOPS.values() for till in tills]
+HOSTS = [HUB, *TILLS]
+DISK_MEGABYTES = 64
+# Cashiers sell without a pause for so long before a kill, so that it meets sales under way.
+RUSH_SECONDS = 0.03
+
+
+class Firm:
+    def __init__(self, transport: str, chance: random.Random, ends: contextlib.ExitStack) -> None:
+        run("mount", "-t", "tmpfs", "tmpfs", WORK)
+        (WORK / "wireguard").mkdir()
+        run("cc", "-shared", "-fPIC", "-O1", "-o", CLOCK_LIBRARY, ROOT / "Tests/ProcessTests/Shims/clock.c", "-ldl")
+        ip("link set lo up", "link add internet up type bridge")
+        self.internet = Internet("internet", SHOPS)
+        write_declarations([])
+        hosts = ["--hub", HUB, "--hosts", ",".join(map("+".join, SHOPS.values()))]
+        run(executable(), "init", FOLDERS, *hosts, "--from", DECLARATIONS, "--transport", transport)
+
+        self.chance = chance
+        self.notes = Notes()
+        self.skipped_seconds = 0
+        self.machines = {host: Machine(host, self.internet.names(host)) for host in HOSTS}
+        # A machine runs while it has no reason to be off.
+        self.reasons = {host: {"night"} for host in HOSTS}
+        self.office = Office(self.machines[HUB], self.notes, chance)
+        sales = customers(chance)
+        self.cashiers = {till: Cashier(self.machines[till], sales, self.notes) for till in TILLS}
+        for machine in self.machines.values():
+            ends.enter_context(on_disk(machine, DISK_MEGABYTES))
+            ends.callback(machine.free_disk)
+        for cashier in self.cashiers.values():
+            ends.callback(cashier.end_shift)
+
+    def set_up(self) -> None:
+        """Gives all machines the products, and leaves them off."""
+        machines = list(self.machines.values())
+        for machine in machines:
+            machine.install()
+            machine.start_tunnel()
+            machine.start_node()
+        await_settled(machines)
+        self.office.import_products()
+        await_settled(machines)
+        self.halt(HOSTS, signal.SIGTERM)
+
+    def now(self) -> float:
+        return time.time() + self.skipped_seconds
+
+    def running(self, hosts: list[str]) -> list[str]:
+        return [host for host in hosts if not self.reasons[host]]
+
+    def skip_days(self, count: int) -> None:
+        """A running node would see by its monotonic clock that no day has passed, and would correct the others."""
+        require(not self.running(HOSTS), "a machine runs at midnight")
+        self.skipped_seconds += count * 86_400
+
+    def switch_on(self, hosts: list[str], reason: str) -> None:
+        for host in hosts:
+            self.reasons[host].remove(reason)
+        for host in self.running(hosts):
+            machine = self.machines[host]
+            machine.set_clock(self.now() if machine.has_battery else 10)
+            # The node's service does not wait for that of the tunnel.
+            is_tunnel_late = self.chance.random() < 0.5
+            if not is_tunnel_late:
+                machine.start_tunnel()
+            machine.start_node()
+            if host in self.cashiers:
+                self.cashiers[host].begin_shift()
+            if is_tunnel_late:
+                machine.start_tunnel()
+
+    def switch_off(self, hosts: list[str], reason: str, number: signal.Signals) -> None:
+        running = self.running(hosts)
+        for host in hosts:
+            self.reasons[host].add(reason)
+        cashiers = [self.cashiers[host] for host in running if host in self.cashiers]
+        if number == signal.SIGKILL:
+            for cashier in cashiers:
+                cashier.hurry.set()
+            time.sleep(RUSH_SECONDS)
+        for cashier in cashiers:
+            cashier.end_shift()
+        self.halt(running, number)
+        for cashier in cashiers:
+            cashier.await_end()
+
+    def halt(self, hosts: list[str], number: signal.Signals) -> None:
+        for host in hosts:
+            self.machines[host].signal_node(number)
+        for host in hosts:
+            status = self.machines[host].process.wait(PATIENCE_SECONDS)
+            require(status in (0, -number), f"{host} has ended with {status}")
+            self.machines[host].end_tunnel()
+
+    def stop_selling(self) -> None:
+        for cashier in self.cashiers.values():
+            cashier.end_shift()
+            cashier.await_end()

@@ -1,0 +1,110 @@
+"""A host that runs its folder from `init` as the package's service would, but as a plain process."""
+
+import contextlib
+import os
+import pathlib
+import shutil
+import struct
+import subprocess
+import time
+
+from harness.clients import Client, Record
+from harness.nodes import Node, eventually, executable, keep_logs, require, run
+from harness.shops import ip
+from harness.sites import in_network
+
+from .filler import Filler
+
+# A file system in memory that ends with the test's namespaces.
+WORK = pathlib.Path("/run")
+FOLDERS = WORK / "firm"
+CLOCK_LIBRARY = WORK / "clock.so"
+
+
+class Machine(Node):
+    """It has a network, a tunnel, a clock and a disk of its own. Requests come from a program beside the node."""
+
+    def __init__(self, name: str, names: str) -> None:
+        """`names` is its /etc/hosts."""
+        self.home = WORK / name
+        super().__init__(self.home, name)
+        self.folder = FOLDERS / name
+        self.port = 8080
+        self.token = (self.folder / "tokens").read_text().strip()
+        self.has_battery = True
+        self.filler: Filler | None = None
+        (self.home / "sockets").mkdir(parents=True)
+        (self.home / "hosts").write_text(names)
+        (self.home / "clock").write_bytes(bytes(8))
+        self.environment = {"LD_PRELOAD": str(CLOCK_LIBRARY), "CLOCK_OFFSET_FILE": str(self.home / "clock")}
+
+    @property
+    def data(self) -> pathlib.Path:
+        """The data directory, on the disk of `on_disk`."""
+        return self.database.parent / "data"
+
+    def inside(self) -> contextlib.AbstractContextManager[None]:
+        return in_network(f"/run/netns/{self.name}")
+
+    def exchange(self, *request, **options):
+        with self.inside():
+            return super().exchange(*request, **options)
+
+    def records(self, collection: str) -> list[Record]:
+        records, path = [], f"/api/{collection}?limit=1000"
+        with self.inside():
+            while path:
+                page = Client(self, self.token).get(path)
+                records += page.json
+                path = page.next
+        return records
+
+    def install(self) -> None:
+        self.data.mkdir()
+        run(executable(), "adopt", shutil.copy(self.folder / "first.db", self.data / "todos.db"))
+
+    def start_node(self) -> None:
+        command = [executable(), "-config", self.folder / "config.yaml"]
+        environment = os.environ | self.environment | {"AUTO_CLUSTER_SYNC_BACKUPS": str(self.data / "backups")}
+        with self.log.open("a") as log, self.inside():
+            self.process = subprocess.Popen(command, cwd=self.data, env=environment, stdout=log, stderr=log)
+        keep_logs(self.log)
+
+    def signal_node(self, number: int) -> None:
+        require(self.process.poll() is None, f"{self.name} has ended by itself, with {self.process.returncode}")
+        self.process.send_signal(number)
+
+    def start_tunnel(self) -> None:
+        mounts = f"mount --bind {self.home}/hosts /etc/hosts; mount --bind {self.home}/sockets /run/wireguard"
+        run("ip", "netns", "exec", self.name, "sh", "-ec", f"{mounts}; wg-quick up {self.folder}/wg0.conf")
+
+    def end_tunnel(self) -> None:
+        ip(f"-n {self.name} link delete wg0")
+        eventually("wireguard-go has ended", lambda: not any((self.home / "sockets").iterdir()))
+
+    def set_clock(self, now: float) -> None:
+        """Writes in place, since a running process has the file mapped."""
+        with (self.home / "clock").open("r+b") as file:
+            file.write(struct.pack("q", round((now - time.time()) * 1_000)))
+
+    def set_ipv6(self, is_on: bool) -> None:
+        ip(f"netns exec {self.name} sysctl net.ipv6.conf.all.disable_ipv6={int(not is_on)}")
+
+    def fill_disk(self) -> None:
+        self.filler = Filler(self.data.with_name("filler"))
+
+    def free_disk(self) -> None:
+        if self.filler:
+            self.filler.remove()
+        self.filler = None
+
+    def put_back(self, image: pathlib.Path) -> None:
+        """The files keep their inodes, as in the image of a whole card. A full disk stays full."""
+        was_full = self.filler is not None
+        self.free_disk()
+        for file in list(self.data.rglob("*")):
+            if file.is_file() and not (image / file.relative_to(self.data)).exists():
+                file.unlink()
+        shutil.copytree(image, self.data, dirs_exist_ok=True)
+        if was_full:
+            self.fill_disk()

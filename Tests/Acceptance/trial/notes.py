@@ -1,0 +1,79 @@
+"""What the clients have sent and seen. Times are seconds of the test's monotonic clock."""
+
+import dataclasses
+import math
+
+# The sales of a product take 1, 4, 16, ... items. So each digit of the missing stock tells how often one sale has
+# counted, and a lost sale cannot hide a doubled one.
+BASE = 4
+SALES_PER_PRODUCT = 24
+FIRST_STOCK = BASE**SALES_PER_PRODUCT
+
+# The outcomes of an attempt that are no HTTP status.
+NOT_LISTENING = 0
+UNANSWERED = 1
+
+
+@dataclasses.dataclass(frozen=True)
+class Sale:
+    product: str
+    digit: int
+
+    @property
+    def quantity(self) -> int:
+        return BASE**self.digit
+
+    @property
+    def receipt(self) -> str:
+        return f"{self.product}-{self.digit}"
+
+
+@dataclasses.dataclass
+class Period:
+    till: str
+    began: float
+    ended: float = math.inf
+
+
+@dataclasses.dataclass(frozen=True)
+class Attempt:
+    sale: Sale
+    # From the start of the till's process to the signal that ends it.
+    shift: Period
+    began: float
+    ended: float
+    status: int
+    # That of the new record, in the answer.
+    created_at: str = ""
+    problem: str = ""
+
+    @property
+    def is_taken(self) -> bool:
+        """A 409 means that an earlier attempt has stored the receipt."""
+        return self.status in (200, 409)
+
+    @property
+    def is_in_doubt(self) -> bool:
+        return self.status in (UNANSWERED, 503)
+
+    def overlaps(self, *periods: Period) -> bool:
+        own = (each for each in periods if each.till == self.shift.till)
+        return any(each.began <= self.ended and self.began <= each.ended for each in own)
+
+
+@dataclasses.dataclass
+class Notes:
+    attempts: list[Attempt] = dataclasses.field(default_factory=list)
+    full_disks: list[Period] = dataclasses.field(default_factory=list)
+    # From the image of a card to the moment when the image replaces the card.
+    erased: list[Period] = dataclasses.field(default_factory=list)
+    # The receipts that a client has read from a disk that survives.
+    seen: set[str] = dataclasses.field(default_factory=set)
+
+
+@dataclasses.dataclass(frozen=True)
+class Ledger:
+    """The sales and the stock that a client reads in one place."""
+
+    receipts: list[str]
+    stock: dict[str, int]
