@@ -23,7 +23,9 @@ FAULT_SUITES: set[str] = {
 SEED_SUITES: set[str] = {f"SimulationTests.{name}Tests" for name in ["Crowd", "Detection", "Meeting", "VirtualDisk"]}
 LONG_SUITES: set[str] = FAULT_SUITES | SEED_SUITES
 # These files wait for minutes, so they begin first.
-SLOW_FILES: set[str] = {"test_links.py", "test_model.py"}
+SLOW_FILES: set[str] = {"test_drill.py", "test_links.py", "test_model.py", "test_sites.py", "test_trial.py"}
+# The tests of these files share one lock. The wait for it must not count against the time limit of a job.
+MACHINE_FILES: set[str] = {"test_drill.py", "test_package.py", "test_package_reload.py", "test_sites.py"}
 # The start of the test program takes longer than most suites, so several suites of a module share one.
 SUITES_PER_PROCESS: int = 8
 
@@ -31,7 +33,7 @@ SUITES_PER_PROCESS: int = 8
 class Kind(enum.Enum):
     # Tests that may use sockets and have deadlines. The command takes the path of a JUnit report as its last argument.
     SUITE = enum.auto()
-    # A suite that bounds time or memory. It runs after all other jobs, with nothing beside it.
+    # A suite that bounds time or memory. It runs after all other suites, with only background jobs beside it.
     MEASUREMENT = enum.auto()
     # Only computes, so it gets the processor time that the others leave.
     BACKGROUND = enum.auto()
@@ -49,6 +51,8 @@ class Job:
     expected_status: int = 0
     # The Swift module whose suites may share a process with this one.
     module: str | None = None
+    # Only one such job runs at a time.
+    needs_machines: bool = False
 
 
 def lines_of(*command: str) -> list[str]:
@@ -103,7 +107,8 @@ def pytest_files(marks: str, kind: Kind = Kind.SUITE) -> Iterator[Job]:
     files = collections.Counter(line.split("::")[0] for line in lines if ".py::" in line)
     for file in sorted(files, key=lambda name: name not in SLOW_FILES):
         path = f"{ACCEPTANCE}/{file}"
-        yield Job(path, kind, [PYTEST, path, "-m", marks, "--junit-xml"], files[file])
+        command = [PYTEST, path, "-m", marks, "--junit-xml"]
+        yield Job(path, kind, command, files[file], needs_machines=file in MACHINE_FILES)
 
 
 def acceptance(_: Path) -> Iterator[Job]:

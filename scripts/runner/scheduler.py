@@ -119,7 +119,8 @@ def run_all(jobs: list[Job], folder: Path, launcher: list[str], width: int) -> G
 
     def has_room(kind: Kind) -> bool:
         if kind == Kind.MEASUREMENT:
-            return not running and all(job.kind == kind for job in waiting)
+            is_alone = all(run.job.kind == Kind.BACKGROUND for run in running)
+            return is_alone and all(job.kind in (kind, Kind.BACKGROUND) for job in waiting)
         count = sum(run.job.kind == kind for run in running)
         if kind != Kind.SUITE:
             return count < len(CORES)
@@ -127,10 +128,13 @@ def run_all(jobs: list[Job], folder: Path, launcher: list[str], width: int) -> G
             return False
         return (headroom.admits_one() or count < len(CORES)) and count < width
 
+    def lacks_machines(job: Job) -> bool:
+        return job.needs_machines and any(run.job.needs_machines for run in running)
+
     try:
         while waiting or running:
             for kind in Kind:
-                job = next((job for job in waiting if job.kind == kind), None)
+                job = next((job for job in waiting if job.kind == kind and not lacks_machines(job)), None)
                 if job and has_room(kind):
                     waiting.remove(job)
                     name = re.sub(r"[^\w.]+", "-", job.name)[:100]
