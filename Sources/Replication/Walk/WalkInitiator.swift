@@ -55,13 +55,15 @@ package struct WalkInitiator: Walk {
     private var hasToldOfSkip: Bool = false
     private var mayResume: Bool
     private var pages: PageBuffer
+    private var gathered: SortBuffer
     private var visit: WalkVisit
     private var outcome = WalkOutcome()
 
     /// `node`: this node's id, by which the donor notices a copied database.
     package init(node: NodeID, errand: WalkErrand = WalkErrand(), limit: WalkLimit = WalkLimit()) {
         (visit, mayResume) = (WalkVisit(errand), errand.mayResume)
-        pages = PageBuffer(pageBytes: limit.pageBytes, maxMemoryBytes: limit.sortedBytes)
+        pages = PageBuffer(limit)
+        gathered = SortBuffer(pageBytes: limit.pageBytes, maxMemoryBytes: limit.sortedBytes)
         self.node = node
         self.limit = limit
     }
@@ -105,7 +107,7 @@ package struct WalkInitiator: Walk {
         case (.merging(let after), .merge(let merge)):
             outcome.note(merge)
             // An empty message tells the donor that the walk goes on.
-            if pages.hasSorted { return storeSorted(then: after, sending: [WalkMessage.rows([]).encoded()]) }
+            if gathered.hasSorted { return storeSorted(then: after, sending: [WalkMessage.rows([]).encoded()]) }
             switch after {
             case .filling: state = .opened(isEmpty: true)
             case .resuming: state = .resuming
@@ -169,9 +171,9 @@ package struct WalkInitiator: Walk {
         case (.batchSent, .rows(let rows)):
             // The donor has found no difference so far, and goes on.
             guard !rows.isEmpty else { return WalkTurn(then: .receive) }
-            pages.append(rows)
+            gathered.append(rows)
             // A guest forgets refused rows between its merges.
-            return pages.isDueForSorting || visit.isGuest ? storeSorted(then: .batch) : WalkTurn(then: .receive)
+            return gathered.isFull || visit.isGuest ? storeSorted(then: .batch) : WalkTurn(then: .receive)
         case (.batchSent, .wants(let wants)):
             // The donor may want only rows whose digests it has got.
             guard wants.count <= Self.maxBatchBuckets,
@@ -207,7 +209,7 @@ package struct WalkInitiator: Walk {
 
     private mutating func storeSorted(then next: AfterMerge, sending messages: [[UInt8]] = []) -> WalkTurn {
         state = .merging(then: next)
-        return WalkTurn(sending: messages, then: .ask(pages.takeSorted(from: visit.donorFloor)))
+        return WalkTurn(sending: messages, then: .ask(gathered.take(from: visit.donorFloor)))
     }
 
     private mutating func end(_ done: WalkMessage.Done) -> WalkTurn {
@@ -242,7 +244,7 @@ package struct WalkInitiator: Walk {
                 hasToldOfSkip = true
                 return sendDigests()
             }
-            guard pages.isEmpty else { return storeSorted(then: .finishing) }
+            guard gathered.isEmpty else { return storeSorted(then: .finishing) }
             state = .finishing
             return WalkTurn(sending: [WalkMessage.finish.encoded()], then: .receive)
         }

@@ -42,7 +42,7 @@ package struct WalkResponder: Walk {
     /// One of the two sides was already asked to take over the other's cluster.
     private var hasAgreed = false
     private var hasResumed: Bool = false
-    private var pages: PageBuffer
+    private var gathered: SortBuffer
     private var hosting = WalkHosting()
     private var outcome = WalkOutcome()
 
@@ -59,7 +59,7 @@ package struct WalkResponder: Walk {
         self.isSynced = isSynced
         self.wallMilliseconds = wallMilliseconds
         self.limit = limit
-        pages = PageBuffer(pageBytes: limit.pageBytes, maxMemoryBytes: limit.sortedBytes / 4)
+        gathered = SortBuffer(pageBytes: limit.pageBytes, maxMemoryBytes: limit.sortedBytes / 4)
     }
 
     /// Waits for the initiator.
@@ -95,9 +95,9 @@ package struct WalkResponder: Walk {
             return compare(buckets[...])
         case (.serving, .rows(let rows)):
             guard !rows.isEmpty else { return WalkTurn(then: .receive) }
-            pages.append(rows)
-            return pages.isDueForSorting || hosting.hasGuest ? storeSorted(isLast: false) : WalkTurn(then: .receive)
-        case (.serving, .finish): return pages.isEmpty ? done() : storeSorted(isLast: true)
+            gathered.append(rows)
+            return gathered.isFull || hosting.hasGuest ? storeSorted(isLast: false) : WalkTurn(then: .receive)
+        case (.serving, .finish): return gathered.isEmpty ? done() : storeSorted(isLast: true)
         default: throw .malformed
         }
     }
@@ -176,14 +176,14 @@ package struct WalkResponder: Walk {
     }
 
     private mutating func goOn(isLast: Bool) -> WalkTurn {
-        if pages.hasSorted { return storeSorted(isLast: isLast) }
+        if gathered.hasSorted { return storeSorted(isLast: isLast) }
         state = .serving
         return isLast ? done() : WalkTurn(then: .receive)
     }
 
     private mutating func storeSorted(isLast: Bool) -> WalkTurn {
         state = .merging(isLast: isLast)
-        return WalkTurn(then: .ask(pages.takeSorted(from: hosting.peerFloor)))
+        return WalkTurn(then: .ask(gathered.take(from: hosting.peerFloor)))
     }
 
     /// Brings both sides to one cluster, since sums of two keys do not compare.
