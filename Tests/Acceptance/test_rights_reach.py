@@ -129,6 +129,15 @@ def warnings(node):
     return subprocess.check_output(command, stderr=subprocess.STDOUT, text=True)
 
 
+def test_a_role_that_reads_only_through_a_view_takes_no_id_of_another_team():
+    stock = STOCK | {"access": STOCK["access"] | {"read": ["staff"]}}
+    view = {"sql": "SELECT id, depot, memo FROM stock", "team": STOCK["team"], "access": {"read": ["team"]}}
+    with serving({"stock": stock}, {"shelves": view}) as [node]:
+        manager(node).expect(403, "PUT /api/stock/sam:south:1", {"depot": "north"})
+        manager(node).expect(201, "PUT /api/stock/mia:north:1", {"depot": "north"})
+        assert "manager reads only some records" in warnings(node)
+
+
 def test_a_role_that_may_create_more_than_it_reads_gets_a_warning_whose_advice_works(node):
     assert "manager reads only some records" in warnings(node)
     with serving({"stock": STOCK | {"access": STOCK["access"] | {"create": ["team", "staff"]}}}) as [other]:

@@ -36,7 +36,7 @@ extension Settings {
                     ".fields.\(field.name).references",
                     "expands to null, since users cannot take their name as an id; give \(name) key: [\(user.name)]")
             }
-            if http.jwt?.rolesClaim != nil, let role = each.partialReaderWithFreeIDs, http.roles[role] == nil {
+            if http.jwt?.rolesClaim != nil, let role = each.partialReaderWithFreeIDs(views), http.roles[role] == nil {
                 warn(
                     ".access",
                     "\(role) reads only some records, and may create any id, so its create can merge with another team's or "
@@ -171,9 +171,15 @@ extension Access {
 }
 
 extension CollectionDeclaration {
-    /// A named role that may create and update any id, while its holders read only as owners or members.
-    fileprivate var partialReaderWithFreeIDs: String? {
-        guard key.isEmpty, !readers.admitsAnyUser, readers.roles.contains(where: isRoleOfStrangers) else { return nil }
+    /// A named role that may create and update any id, while its holders read only as owners or members, here or in a view.
+    fileprivate func partialReaderWithFreeIDs(_ views: [CollectionDeclaration]) -> String? {
+        let ownViews: [CollectionDeclaration] = views.filter { view in
+            view.layout.view?.tables.contains { $0.name == name } == true
+        }
+        let hasPartialReaders: Bool = ([self] + ownViews).contains { source in
+            !source.readers.admitsAnyUser && source.readers.roles.contains(where: source.isRoleOfStrangers)
+        }
+        guard key.isEmpty, !readers.admitsAnyUser, hasPartialReaders else { return nil }
         let writers: Set<String> = access(to: .create).roles.intersection(access(to: .update).roles)
         return writers.subtracting(readers.roles).filter { !isRoleOfStrangers($0) }.min()
     }

@@ -62,10 +62,12 @@ extension RecordResource {
             let isFirst: Bool = request.id == nil && request.body["id"]?.recordID == nil && declaration.key.isEmpty
             // Any other create may merge into a record that this node lacks.
             let mayEnd: Bool = !isFirst && shortensLife(request) && !rights.delete.contains(creation.ownership)
-            judge.withoutRecord = creation.refusal ?? (mayEnd ? .earlierEnd : nil)
-            let supplied: [ArraySlice<UInt8>] =
-                creation.supplied + judge.viewFilters.flatMap { $0.fields(claimedBy: write.draft, over: nil) }
-            judge.judgeCreate(by: write.draft, of: creation.ownership, supplied: isFirst ? [] : supplied)
+            let claimed: [ArraySlice<UInt8>] =
+                judge.viewFilters.flatMap { $0.fields(claimedBy: write.draft, over: nil) }
+            let foreign: Problem? = creation.hasIDOfOthers && !claimed.isEmpty ? .foreignID : nil
+            judge.withoutRecord = creation.refusal ?? foreign ?? (mayEnd ? .earlierEnd : nil)
+            let supplied: [ArraySlice<UInt8>] = isFirst ? [] : creation.supplied + claimed
+            judge.judgeCreate(by: write.draft, of: creation.ownership, supplied: supplied)
         }
         let plan: Plan = bind(write, by: judge, verbs: request.action.verbs, owner: rights.membership.subject)
         if plan.isLimited, plan.write.timeToLive?.length ?? 0 > declaration.timeToLive?.length ?? 0 {

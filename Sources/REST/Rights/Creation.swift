@@ -17,6 +17,8 @@ struct Creation {
     private(set) var refusal: Problem?
     /// The fields whose values the token decides, or that let the caller read the record. They become defaults.
     private(set) var supplied: [ArraySlice<UInt8>] = []
+    /// Whether the caller has chosen an id that `isOfOthers`.
+    private(set) var hasIDOfOthers: Bool = false
 
     init(_ request: RecordResource.Request, by caller: Caller, _ rights: Rights, _ declaration: CollectionDeclaration) {
         let (given, id): (JSONObject, String?) = (request.body, request.id)
@@ -56,9 +58,10 @@ struct Creation {
             supplied += [declaration.owner, declaration.team?.column].compactMap { $0?.storedName }
         }
         guard let chosen, refusal == nil else { return }
+        hasIDOfOthers = isOfOthers(chosen, declaration)
         if rights.update != .all || isBound(declaration.owner) || isBound(declaration.team?.column) {
             refusal = refusal(of: chosen, isInPath: id != nil, rights, declaration)
-        } else if comesIntoReach, isOfOthers(chosen, declaration) {
+        } else if comesIntoReach, hasIDOfOthers {
             refusal = .foreignID
         }
     }
