@@ -50,7 +50,7 @@ def lasting_complaints(firm: Firm) -> list[str]:
     return []
 
 
-@pytest.mark.exhaustive
+@pytest.mark.measured
 @pytest.mark.isolated("net")
 def test_each_sale_counts_once_and_no_till_refuses_one(transport: str, pytestconfig: pytest.Config) -> None:
     shops.skip_without_tunnels()
@@ -102,9 +102,11 @@ def test_the_verdict_finds_a_miscount_in_the_books_and_in_the_stock(sales: list[
 def test_the_verdict_excuses_a_loss_only_if_no_surviving_disk_is_known_to_have_had_the_sale() -> None:
     for notes in Notes([attempt(FIRST)], erased=[Period("south", 5, 20)]), Notes([attempt(FIRST, UNANSWERED, 60)]):
         assert judge(notes, [], []) == judge(notes, [FIRST], [FIRST]) == []
-        assert judge(notes, [FIRST], []) == judge(notes, [], [FIRST]) == ["lost"]
+        assert judge(notes, [FIRST], []) == judge(notes, [], [FIRST]) == ([] if notes.erased else ["lost"])
         notes.seen.add(FIRST.receipt)
-        assert judge(notes, [], []) == ["lost"]
+        assert judge(notes, [], []) == judge(notes, [], [FIRST]) == ["lost"]
+        notes.stocks.append({"tea": FIRST_STOCK - FIRST.quantity})
+        assert judge(notes, [FIRST], []) == ["lost"]
     assert judge(Notes([attempt(FIRST)], erased=[Period("west", 5, 20), Period("south", 11, 20)]), [], []) == ["lost"]
 
 

@@ -74,6 +74,7 @@ def old_card(firm: Firm, till: str) -> Iterator[None]:
     for host in firm.running(HOSTS):
         firm.machines[host].await_state("ready", path="/health/ready")
         firm.notes.seen |= {sale["receipt"] for sale in firm.machines[host].records("sales")}
+        firm.notes.stocks.append({each["id"]: each["stock"] for each in firm.machines[host].records("products")})
     machine.put_back(image)
     require(filecmp.cmp(image / "todos.db", machine.data / "todos.db", shallow=False), f"{till} lacks the old file")
     taken = {attempt.sale.receipt for attempt in attempts_in(firm, period) if attempt.is_taken}

@@ -27,6 +27,9 @@ class Sale:
     def receipt(self) -> str:
         return f"{self.product}-{self.digit}"
 
+    def count_in(self, stock: dict[str, int]) -> int:
+        return (FIRST_STOCK - stock.get(self.product, FIRST_STOCK)) // self.quantity % BASE
+
 
 @dataclasses.dataclass
 class Period:
@@ -69,6 +72,8 @@ class Notes:
     erased: list[Period] = dataclasses.field(default_factory=list)
     # The receipts that a client has read from a disk that survives.
     seen: set[str] = dataclasses.field(default_factory=set)
+    # Each reading of the stock from such a disk.
+    stocks: list[dict[str, int]] = dataclasses.field(default_factory=list)
 
 
 @dataclasses.dataclass(frozen=True)

@@ -4,7 +4,7 @@ refused none after its first 5 s. Both functions return their complaints.
 
 import collections
 
-from .notes import BASE, FIRST_STOCK, Attempt, Ledger, Notes, Sale
+from .notes import FIRST_STOCK, Attempt, Ledger, Notes, Sale
 
 START_SECONDS = 5
 # A till that keeps its customer waiting for longer has refused the sale.
@@ -31,14 +31,13 @@ def miscounts(notes: Notes, ledger: Ledger) -> list[str]:
     for attempt in notes.attempts:
         attempts[attempt.sale].append(attempt)
     receipts = collections.Counter(ledger.receipts)
-    sold = collections.Counter({product: FIRST_STOCK - stock for product, stock in ledger.stock.items()})
-    unexplained = sold.copy()
+    unexplained = collections.Counter({product: FIRST_STOCK - stock for product, stock in ledger.stock.items()})
     complaints = []
     for sale, own in attempts.items():
         listed = receipts.pop(sale.receipt, 0)
-        counted = sold[sale.product] // sale.quantity % BASE
+        counted = sale.count_in(ledger.stock)
         unexplained[sale.product] -= counted * sale.quantity
-        if listed != counted or listed not in allowed_counts(notes, own):
+        if (listed, counted) not in allowed_counts(notes, own):
             kind = "doubled" if max(listed, counted) > 1 else "lost" if min(listed, counted) == 0 else "invented"
             card = " on the erased card" if own[-1].overlaps(*notes.erased) else ""
             complaints.append(
@@ -49,9 +48,17 @@ def miscounts(notes: Notes, ledger: Ledger) -> list[str]:
     return complaints + [f"invented: {count} sold items of {name}" for name, count in unexplained.items() if count]
 
 
-def allowed_counts(notes: Notes, attempts: list[Attempt]) -> set[int]:
-    """How often the sale of these attempts may count."""
-    if not any(each.is_taken or each.is_in_doubt for each in attempts):
-        return {0}
-    is_on_own_disk = any(each.is_taken and not each.overlaps(*notes.erased) for each in attempts)
-    return {1} if is_on_own_disk or attempts[0].sale.receipt in notes.seen else {0, 1}
+def allowed_counts(notes: Notes, attempts: list[Attempt]) -> set[tuple[int, int]]:
+    """How often the sale of these attempts may count, in the sales and in the stock."""
+    sale = attempts[0].sale
+    stored = [each for each in attempts if each.is_taken or each.is_in_doubt]
+    if not stored:
+        return {(0, 0)}
+    if any(each.is_taken and not each.overlaps(*notes.erased) for each in stored):
+        return {(1, 1)}
+    counts = {(0, 0), (1, 1)}
+    if any(each.overlaps(*notes.erased) for each in stored):
+        # docs/api.md: "peers can keep a part of a batch if the node that took it is lost".
+        counts |= {(0, 1), (1, 0)}
+    was_listed, was_counted = sale.receipt in notes.seen, any(sale.count_in(stock) for stock in notes.stocks)
+    return {(listed, counted) for listed, counted in counts if listed >= was_listed and counted >= was_counted}
