@@ -93,6 +93,22 @@ def test_a_member_starts_without_a_free_byte_and_catches_up(tmp_path: pathlib.Pa
         await_sound(node.database)
 
 
+@pytest.mark.parametrize("starts_full", [False, True])
+def test_the_first_write_after_a_full_disk_is_taken(tmp_path: pathlib.Path, starts_full: bool) -> None:
+    with on_small_disk(tmp_path) as node:
+        if starts_full:
+            node.stop()
+            remove(node, "-ballast")
+        filler = leave_free(node, 0)
+        if starts_full:
+            node.start_ready()
+        client = Client(node)
+        eventually("the node knows of its full disk", lambda: "disk_fault" in node.info())
+        client.expect(507, "PUT /api/notes/new", {})
+        filler.unlink()
+        client.expect(201, "PUT /api/notes/new", {})
+
+
 @pytest.mark.parametrize("end", ["stop", "kill", "none"])
 def test_a_node_without_a_free_byte_drops(tmp_path: pathlib.Path, end: str) -> None:
     with on_small_disk(tmp_path) as node:

@@ -206,6 +206,9 @@ final class WriterConnection {
         return try DiskRoom(capacity: capacity, connection)
     }
 
+    /// Lets the next call of `room` ask the system.
+    func forgetRoom() { gauge = DiskGauge() }
+
     /// Empties a log that takes much of the remaining room. Call this between transactions.
     private func makeRoom(in room: DiskRoom) {
         guard room.isCrowded(byLog: max(vitals.logBytes.value, connection.committedLogBytes)), !seemsLogCut else {
@@ -230,7 +233,7 @@ final class WriterConnection {
 
     /// Call this after the rollback of a transaction that found no room.
     private func noteFullDisk() {
-        gauge = DiskGauge()
+        forgetRoom()
         dropUncommittedLog()
     }
 

@@ -97,6 +97,7 @@ final class WriterCore {
     /// the work is split into several transactions.
     func process(_ work: [WriteQueue.Work]) {
         if case .chore(let chore) = work.first { return chore.run(self) }
+        lookForRoom(for: work)
         do throws(StoreError) {
             try transact { (transaction) throws(StoreError) in for piece in work { try piece.run(&transaction) } }
             if room?.admitsWrites == false { noteFailure(.diskFull(path: path)) } else { noteSuccess() }
@@ -113,6 +114,13 @@ final class WriterCore {
                 fail(work, with: error)
             }
         }
+    }
+
+    /// No write is refused because the disk was full a moment ago.
+    private func lookForRoom(for work: [WriteQueue.Work]) {
+        guard database.files.isFrozen || room?.admitsWrites == false, work.contains(where: \.needsRoom) else { return }
+        database.forgetRoom()
+        if database.files.isFrozen { try? recoverFiles() }
     }
 
     /// On a nearly full disk, deletes get another try without the writes that shared their transaction. If that does not
