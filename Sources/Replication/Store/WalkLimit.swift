@@ -15,7 +15,7 @@ package struct WalkLimit: Hashable, Sendable {
     package var readAheadBytes: Int = 32 * WalkMessage.targetBytes
     /// The memory for the rows of a comparison that an initiator gathers and sorts. A donor takes a quarter of it, since it
     /// cannot keep its peer patient while it stores them.
-    package var sortedBytes: Int = 8 << 20
+    package var sortedBytes: Int = 6 << 20
 
     /// The limits of all walks but those of tests.
     package init() {}

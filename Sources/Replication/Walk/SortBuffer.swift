@@ -11,11 +11,10 @@ struct SortBuffer: Sendable {
         let page: Int32
         let start: Int32
         let keyEnd: Int32
-        let end: Int32
     }
 
-    /// The rows of one merge. Broadcasts are merged between two of them.
-    private static let sliceCount: Int = 2_000
+    /// The limits of one merge. Broadcasts are merged between two of them.
+    private static let slice: (rowCount: Int, bytes: Int) = (2_000, 512 << 10)
 
     private let pageBytes: Int
     private let maxMemoryBytes: Int
@@ -41,9 +40,8 @@ struct SortBuffer: Sendable {
         for row in rows {
             let start = Int32(bytes.count)
             bytes += row.key.text.utf8
-            let keyEnd = Int32(bytes.count)
+            places.append(Place(page: Int32(pages.count), start: start, keyEnd: Int32(bytes.count)))
             bytes += row.bytes
-            places.append(Place(page: Int32(pages.count), start: start, keyEnd: keyEnd, end: Int32(bytes.count)))
             byteCount += row.bytes.count
         }
         pages.append((bytes, places))
@@ -54,8 +52,12 @@ struct SortBuffer: Sendable {
     /// The question that stores the next slice.
     mutating func take(from floor: Floor) -> WalkQuestion {
         if sorted.isEmpty { sorted = sortedPlaces()[...] }
-        let rows: [EncodedRow] = sorted.prefix(Self.sliceCount).map { decodedRow(at: $0) }
-        sorted = sorted.dropFirst(Self.sliceCount)
+        var (rows, bytes): ([EncodedRow], Int) = ([], 0)
+        while rows.count < Self.slice.rowCount, bytes < Self.slice.bytes, let place = sorted.popFirst() {
+            let row: EncodedRow = decodedRow(at: place)
+            rows.append(row)
+            bytes += row.bytes.count
+        }
         if sorted.isEmpty {
             (pages, sorted, byteCount, memoryBytes, takenBytes) = ([], [], 0, 0, takenBytes + byteCount)
         }
@@ -74,7 +76,7 @@ struct SortBuffer: Sendable {
     }
 
     private func decodedRow(at place: Place) -> EncodedRow {
-        var reader = ByteReader(pages[Int(place.page)].bytes[Int(place.keyEnd)..<Int(place.end)])
+        var reader = ByteReader(pages[Int(place.page)].bytes[Int(place.keyEnd)...])
         guard let row = try? RowCodec.decode(from: &reader) else { preconditionFailure("a gathered row is invalid") }
         return row
     }
