@@ -20,6 +20,7 @@ SHOWN_COMPLAINT_COUNT = 20
 
 def audit(firm: Firm) -> list[str]:
     """Judges the books, and then what each node shows to its clients."""
+    booked: dict[str, int] = {}
     for place, source in {"the books": firm.office, **firm.machines}.items():
         records = {name: source.records(name) for name in ["sales", "products"]}
         receipts = [sale["receipt"] for sale in records["sales"]]
@@ -30,6 +31,10 @@ def audit(firm: Firm) -> list[str]:
         ledger = Ledger(receipts, {product["id"]: product["stock"] for product in records["products"]})
         if complaints := miscounts(firm.notes, ledger):
             return [f"{place}: {complaint}" for complaint in complaints]
+        firm.notes.stocks.append(ledger.stock)
+        booked = booked or ledger.stock
+        if ledger.stock != booked:
+            return [f"{place} has another stock than the books"]
         if not firm.office.is_followed(records):
             return [f"{place}: the last prices or fields are missing"]
     return []

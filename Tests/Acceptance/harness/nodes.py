@@ -5,7 +5,7 @@ from typing import Any, Callable, Iterator, TextIO
 from .ports import free_port
 
 ROOT: pathlib.Path = pathlib.Path(__file__).resolve().parents[3]
-# The one deadline for all that a test waits for. A test of promptness has the marker `measured`, and runs alone.
+# The one deadline for all that a test waits for. A test of promptness has the marker `measured`.
 PATIENCE_SECONDS: float = 90
 # A request may have been carried out or not.
 NO_ANSWER: tuple[type[Exception], ...] = (OSError, http.client.HTTPException)
