@@ -146,9 +146,15 @@ def follows_the_cluster(world: World, host: Host, chance: random.Random) -> Iter
 
     The other nodes keep their own declarations, which unequal.py needs.
     """
-    stop(world, host, kills=bool(chance.randrange(2)))
+    kills, member = bool(chance.randrange(2)), other_than(world, host, chance)
     toggle_weight(host)
-    file, member = host.declarations, other_than(world, host, chance)
+    file = host.declarations
+    # The file may undo the node's last reload, whose news is still on its way.
+    eventually(
+        f"{member.name} knows that {host.name} has other declarations",
+        lambda: f"{host.name}: " in member.command("apply", "-", text=file).stdout,
+    )
+    stop(world, host, kills)
     output = operate(world, member, "apply", "-", "--yes", text=file)
     require(f"{host.name}: " in output, f"apply does not name {host.name}: {output}")
     await_equal(world.side(member))
