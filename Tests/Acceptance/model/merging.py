@@ -217,7 +217,7 @@ def elements(life: list[Write], chosen: set[Choice], keeps: bool) -> tuple[list[
     for write in life:
         values, replaced = written(write, chosen)
         is_whole = is_anew(write, chosen) or (write.change.by == "undo" and write.creates)
-        if is_whole and (values["tags"] or not keeps):
+        if is_whole and (write.after["tags"] or not keeps):
             present = {}
         if "tags" in values:
             present |= {tag: tag in values["tags"] for tag in set(values["tags"]) ^ set(replaced["tags"])}
