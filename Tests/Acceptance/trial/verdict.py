@@ -1,5 +1,7 @@
 """Each sale that reached a surviving disk is in the books and in the stock exactly once, and a till with disk space
 refused none after its first 5 s. Both functions return their complaints.
+
+A sale is a batch. If its card is destroyed, the receipt and the increment are judged each by itself.
 """
 
 import collections
