@@ -74,7 +74,7 @@ struct GarbageCollectionTests {
         for index in 0..<3 {
             try await cluster.eventually("the files are small") {
                 let scrape = try await cluster[index].scrape()
-                // An empty database has less than 100 kB. As much again may stay free, and the log may have all these pages.
+                // An empty database has about 135 kB. A few pages may stay free, and the log may have all these pages.
                 return scrape.sum("acs_store_database_bytes") < 200_000 && scrape.sum("acs_store_log_bytes") < 200_000
             }
         }

@@ -94,6 +94,25 @@ struct GarbageCollectionTests {
         await store.close()
     }
 
+    @Test("A file that was written anew with a few tombstones shrinks again after their collection")
+    func shrinkTwice() async throws {
+        let store = try Store.open(.test(path))
+        let other = try OtherProgram(path)
+        try other.run(
+            """
+            WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1000)
+            INSERT INTO todos (extern_id, todo) SELECT printf('key %012d', i), printf('%.2000c', 'x') FROM n
+            """)
+        try await store.repair(after: nil)
+        try other.run("DELETE FROM todos")
+        try await store.repair(after: nil)
+        #expect(try await store.shrink(isRepeated: false) && other.rows("PRAGMA freelist_count") == ["0"])
+        _ = try await store.collectAlone(age: .zero)
+        #expect(try store.gc.tombstoneCount == 0 && other.rows("PRAGMA freelist_count") != ["0"])
+        #expect(try await store.shrink(isRepeated: false) && other.rows("PRAGMA freelist_count") == ["0"])
+        await store.close()
+    }
+
     @Test("The insert of another program is stamped after the floor, whatever its date")
     func foreignInsert() async throws {
         let (store, _) = try await withTombstone()

@@ -14,6 +14,10 @@ final class WriterConnection {
     static let maxUsualRowCount: Int = 8_000
     /// A checkpoint of so many pages of the log takes about one `Pace.slice`.
     private static let earlyCheckpointPages: Int = 256
+    /// About what the tables and indexes take without any row.
+    private static let emptyFileBytes: Int64 = 128 << 10
+    /// Less than this is not worth writing the file anew.
+    private static let minShrinkBytes: Int64 = 48 << 10
 
     let connection: Connection
     let vitals: WriterVitals
@@ -92,15 +96,16 @@ final class WriterConnection {
             path: files.path, reason: "\(logPath) was truncated, and its writes are lost here; restart the node")
     }
 
-    /// Writes the database anew if at least half of it is free. The copy is made in memory while writes
-    /// wait. So a file with more than 32 MiB in use keeps its free pages for later writes.
+    /// Writes the database anew if at least half of the pages for its rows are free. The copy is made in memory while
+    /// writes wait. So a file with more than 32 MiB in use keeps its free pages for later writes.
     ///
     /// Returns `false` if a reader has kept the files from shrinking. Call it again later then, with `isRepeated`.
     func shrink(isRepeated: Bool) throws(StoreError) -> Bool {
         let pageBytes = try connection.integer("PRAGMA page_size")
         let free = try connection.integer("PRAGMA freelist_count") * pageBytes
         let used = try connection.integer("PRAGMA page_count") * pageBytes - free
-        let isDue = (free >= used || connection.hasLostPages) && used <= 32 << 20
+        let isHalfEmpty: Bool = free >= max(used - Self.emptyFileBytes, Self.minShrinkBytes)
+        let isDue = (isHalfEmpty || connection.hasLostPages) && used <= 32 << 20
         guard isDue || isRepeated, !isLogCut, !files.isFrozen else { return true }
         do throws(StoreError) {
             if isDue { try connection.execute("VACUUM; DROP TABLE IF EXISTS acs_lost_pages") }
