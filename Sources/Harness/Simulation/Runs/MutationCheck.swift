@@ -78,8 +78,12 @@ package struct MutationCheck: Sendable {
         Scene(.arrivalStamps, "hangs", .udp, nodes: 3),
         Scene(.diskWatch, "hangs", .udp, nodes: 3, seconds: 90, writes: 5),
         Scene(.clockHold, "clocks", .udp, seconds: 120),
-        Scene(.expiryShift, "tills", .udp, seconds: 90),
-        Scene(.handOver, "farewells", .udp, nodes: 3, seconds: 60, writes: 300),
+        // A session must begin on a slow time, and last until that time is corrected.
+        Scene(
+            .expiryShift, "tills", .udp, nodes: 2, seconds: 180, writes: 2,
+            rates: ["sessions": 1_200, "any-clock": 0, "quick-collection": 0, "leaves": 0, "crashes": 0]),
+        // The last writes of a node that leaves must be lost on their way to both others.
+        Scene(.handOver, "farewells", .udp, nodes: 3, seconds: 180, writes: 100, rates: ["bursts": 8]),
         Scene(.refutation, "pauses", .udp, seconds: 90),
         Scene(.suspicion, "pauses", .udp, seconds: 60),
         Scene(.pauseClock, "distant", .udp, seconds: 90),
