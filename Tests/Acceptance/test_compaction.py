@@ -85,5 +85,6 @@ def test_twenty_thousand_elements_pass_through_a_set() -> None:
         edit(nodes[0], "$add", ["ann"])
         await_settled(nodes)
         list(pool.map(lambda node: pass_through(node, 10_000, 500, node.name), nodes))
+        await_equal(nodes)
         eventually("the sweep compacts the rest", lambda: all(stored_bytes(node) < 50_000 for node in nodes))
         assert [node.ask("GET", SHOP)["guests"] for node in nodes] == [["ann"], ["ann"]]
