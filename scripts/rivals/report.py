@@ -43,16 +43,9 @@ def blocks(results: Results, plot: Path) -> list[str]:
     ]
 
 
-def ratio_blocks(results: Results) -> list[str]:
-    """Only our figures and the ratios, as Markdown, for a page that has the rivals' figures already."""
-    tables = [_markdown(table, "---:") for table in _tables(results, shows_rivals=False)]
-    versions = ", ".join(f"{one.name} {one.version}" for one in results.systems)
-    return [*tables, *_notes(results), f"Versions: {versions}."]
-
-
-def split_page(page: Path, transport: str) -> tuple[str, str]:
-    """The page up to the end of the transport's first mark, and from the beginning of its second one."""
-    start_mark, end_mark = f"<!-- rivals-{transport} -->", f"<!-- /rivals-{transport} -->"
+def split_page(page: Path) -> tuple[str, str]:
+    """The page up to the end of the first mark, and from the beginning of the second one."""
+    start_mark, end_mark = "<!-- rivals -->", "<!-- /rivals -->"
     before, start, rest = page.read_text(encoding="utf-8").partition(start_mark)
     _, end, after = rest.partition(end_mark)
     if not start or not end:
@@ -60,18 +53,18 @@ def split_page(page: Path, transport: str) -> tuple[str, str]:
     return before + start, end + after
 
 
-def fill_page(page: Path, transport: str, content: list[str]) -> None:
-    before, after = split_page(page, transport)
+def fill_page(page: Path, content: list[str]) -> None:
+    before, after = split_page(page)
     page.write_text("\n\n".join([before, *content, after]), encoding="utf-8")
 
 
-def _tables(results: Results, shows_rivals: bool = True) -> list[list[list[str]]]:
+def _tables(results: Results) -> list[list[list[str]]]:
     """The cells of each table. A table has no columns for a rival that is in none of its rows."""
     tables: list[list[list[str]]] = []
     for heading in dict.fromkeys(row.table for row in results.rows):
         rows = [row for row in results.rows if row.table == heading]
         rivals = [rival for rival in results.rivals if any(rival in row.samples for row in rows)]
-        names = [results.systems[0].name, *(rivals if shows_rivals else [])]
+        names = [results.systems[0].name, *rivals]
         cells = [
             [f"{row.name} ({row.unit})", *(number(row.median(name)) for name in names),
              *(number(row.ratio(rival)) for rival in rivals)]
