@@ -14,7 +14,7 @@ final class WriterConnection {
     static let maxUsualRowCount: Int = 8_000
     /// A checkpoint of so many pages of the log takes about one `Pace.slice`.
     private static let earlyCheckpointPages: Int = 256
-    /// About what the tables and indexes take without any row.
+    /// About what the built-in tables and indexes take without any row.
     private static let emptyFileBytes: Int64 = 128 << 10
     /// Less than this is not worth writing the file anew.
     private static let minShrinkBytes: Int64 = 48 << 10
