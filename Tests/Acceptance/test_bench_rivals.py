@@ -40,7 +40,10 @@ def test_a_returning_node_fetches_compressed_rows(tmp_path: pathlib.Path, transp
     assert found["return divided by first sync, CPU time"] > 0
 
 
-@pytest.mark.parametrize("arguments", ["--window 15", "--window 0", "--warm-up -10", "--write-docs --rows link"])
+@pytest.mark.parametrize(
+    "arguments",
+    ["--window 15", "--window 0", "--warm-up -10", "--write-docs --rows link", "--write-docs --transport zmq"],
+)
 def test_bad_options_are_refused(arguments: str) -> None:
     result = subprocess.run([SCRIPT, *arguments.split()], capture_output=True, text=True, timeout=60)
     assert result.returncode == 2 and f"error: {arguments.split()[0]}" in result.stderr
