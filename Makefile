@@ -57,7 +57,7 @@ docs: build-tests
 	AUTO_CLUSTER_SYNC_WRITE_DOCS=1 scripts/run-tests swift --width 1 --only 'AppTests.*(Document|ShippedConfiguration)'
 
 build: install
-	@test -x .build/release/auto-cluster-sync || echo "The first build is slow, since it compiles all dependencies."
+	@test -x .build/release/auto-cluster-sync || echo "The first build takes 10 to 30 minutes on two cores."
 	scripts/swift-build --product auto-cluster-sync
 
 build-tests: install-for-tests
