@@ -266,7 +266,8 @@ def test_a_history_that_an_older_release_has_trimmed_ends_the_cursor():
 
 @pytest.mark.isolated
 def test_a_full_disk_ends_the_cursors_whose_changes_it_gives_up(tmp_path):
-    with on_disks(tmp_path, [4], history="7d") as [node]:
+    # On a smaller disk a delete may get the ballast, and then the whole history can fit.
+    with on_disks(tmp_path, [8], history="7d") as [node]:
         client, prompt, late = Client(node), Job(node, "notes"), Job(node, "notes")
         late.run()
         ids = fill(client, {"text": "x" * 100}, at_once=50)
