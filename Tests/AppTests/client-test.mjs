@@ -9,7 +9,7 @@ import { test } from "node:test";
 
 // Node.js takes a file in `.js` for a module only beside a package.json.
 const source = readFileSync(new URL("../../Sources/Web/client/client.js", import.meta.url));
-const { Client, newRecordID } = await import(`data:text/javascript;base64,${source.toString("base64")}`);
+const { Client, newIdempotencyKey, newRecordID } = await import(`data:text/javascript;base64,${source.toString("base64")}`);
 
 const json = (status, value, headers = {}) => (response) => {
     response.writeHead(status, { "Content-Type": "application/json", ...headers }).end(JSON.stringify(value));
@@ -28,24 +28,36 @@ const declarations = json(200, [
     { name: "notes", owner: "by", access: { read: ["owner"] } }, { name: "cards", team: {}, access: { read: ["team"] } },
     { name: "posts", owner: "by", access: { read: ["public"] } },
 ]);
+const emptyBatch = json(200, { responses: [] }, { "Sync-Token": "of-a-probe" });
 
-/** A node that passes every probe, and has the `declarations`. It gives the `answers` in turn, and repeats the last. */
+/**
+ * A node of 0.7.0 that passes every probe, and has the `declarations`. It gives the `answers` in turn, and repeats the
+ * last. `takesKeys` and `answerProbe` change its ways.
+ */
 async function node(context, ...answers) {
-    const requests = [];
+    const one = { requests: [], probeCount: 0, takesKeys: () => false, answerProbe: emptyBatch };
     const server = createServer((request, response) => {
         if (request.url === "/health/ready") return ok(response);
         if (request.url === "/api") return declarations(response);
-        request.resume().on("end", () => {
-            requests.push({ line: `${request.method} ${request.url}`, ...request.headers, response });
-            answers[Math.min(requests.length, answers.length) - 1](response);
+        let body = "";
+        request.on("data", (piece) => (body += piece)).on("end", () => {
+            const key = request.headers["idempotency-key"];
+            if (key && one.takesKeys()) response.setHeader("Idempotency-Key", key);
+            if (body === '{"requests":[]}') {
+                one.probeCount++;
+                return one.answerProbe(response);
+            }
+            one.requests.push({ line: `${request.method} ${request.url}`, ...request.headers, response });
+            answers[Math.min(one.requests.length, answers.length) - 1](response);
         });
     });
     await once(server.listen(0, "127.0.0.1"), "listening");
     const kill = () => server.close().closeAllConnections();
     context.after(kill);
-    return { url: `http://127.0.0.1:${server.address().port}`, requests, kill };
+    return Object.assign(one, { url: `http://127.0.0.1:${server.address().port}`, kill });
 }
 
+const keyedNode = async (context, ...answers) => Object.assign(await node(context, ...answers), { takesKeys: () => true });
 const stream = (text) => (response) => response.writeHead(200, { "Content-Type": "text/event-stream" }).write(text);
 const clientOf = (nodes, options) => new Client(nodes.map(({ url }) => url), options);
 const sent = ({ requests }, header) => requests.map((request) => request[header]);
@@ -91,7 +103,7 @@ test("a refusal is final, and names its fault", async (context) => {
     assert.equal(nodes[1].requests.length, 0);
 });
 
-test("a write that may have arrived is repeated only if that changes nothing", async (context) => {
+test("without keys, a write that may have arrived is repeated only if that changes nothing", async (context) => {
     const writes = [
         [1, (client) => client.collection("c").put("a", { stock: 1 })],
         [1, (client) => client.collection("c").patch("a", { name: '"$add":' })],
@@ -102,7 +114,7 @@ test("a write that may have arrived is repeated only if that changes nothing", a
         [0, (client) => client.collection("c").create({ id: "a" })],
         [0, (client) => client.collection("c").create({})],
         [0, (client) => client.collection("likes").create({ article: "a", votes: { $add: 1 } })],
-        [0, (client) => client.batch([])],
+        [0, (client) => client.batch([{ method: "DELETE", url: "/api/c/a" }])],
     ];
     for (const failure of [broken, badGateway, json(503, { detail: "the node cannot read or write its disk" })]) {
         for (const [repeats, write] of writes) {
@@ -363,7 +375,7 @@ test("a failed login does not hide that a write may have arrived", async (contex
         { isUnconfirmed: true });
 });
 
-test("a create with a key is repeated, and takes a 409 as its own only for the same values", async (context) => {
+test("a create with a unique key is repeated, and takes a 409 as its own only for the same values", async (context) => {
     const like = { article: "a", stars: 5 };
     const record = { id: "k", ...like };
     const create = async (...answers) => clientOf([await node(context, ...answers)]).collection("likes").create(like);
@@ -387,4 +399,161 @@ test("a new id names its owner and its team", () => {
     assert.match(newRecordID({ team: "t" }), /^t:[0-9a-f]{32}$/);
     assert.notEqual(newRecordID(), newRecordID());
     for (const name of ["", "a:b"]) assert.throws(() => newRecordID({ name }), TypeError);
+});
+
+const sell = (client, options) => client.collection("c").patch("a", { stock: { $add: -1 } }, options);
+const keysOf = (one) => sent(one, "idempotency-key");
+const counts = (nodes) => nodes.map(({ requests }) => requests.length);
+
+test("new keys are UUIDs of version 7 that ascend, also while the clock stands still or goes back", (context) => {
+    const start = Date.now();
+    const keys = [newIdempotencyKey()];
+    const time = parseInt(keys[0].replace("-", "").slice(0, 12), 16);
+    assert.ok(start <= time && time <= Date.now());
+    context.mock.method(Date, "now", () => start - 1000);
+    keys.push(...Array.from({ length: 5000 }, newIdempotencyKey));
+    for (const key of keys) assert.match(key, /^[\da-f]{8}-[\da-f]{4}-7[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/);
+    const beginnings = keys.map((key) => key.slice(0, 18));
+    assert.deepEqual([...new Set(beginnings)].sort(), beginnings);
+    assert.equal(new Set(keys.map((key) => key.slice(18))).size, keys.length);
+});
+
+test("a write that is unsafe to repeat fails over with one key", async (context) => {
+    const writes = [
+        sell, (client) => client.collection("c").create({}), (client) => client.collection("c").create({ id: "a" }),
+        (client) => client.collection("c").delete("a"), (client) => client.batch([{ method: "DELETE", url: "/api/c/a" }]),
+        (client) => client.collection("c").put("a", {}, { headers: { "If-Match": '"1"' } }),
+        (client) => client.request("POST", "/api/c/a/undo", { body: { version: "1" } }),
+    ];
+    const keys = new Set();
+    for (const write of writes) {
+        const nodes = await Promise.all([broken, badGateway, ok].map((answer) => keyedNode(context, answer)));
+        await write(clientOf(nodes));
+        const [key] = keysOf(nodes[0]);
+        assert.deepEqual(nodes.map(keysOf), [[key], [key], [key]], String(write));
+        keys.add(key);
+    }
+    assert.deepEqual([keys.size, keys.has(undefined)], [writes.length, false]);
+});
+
+test("other requests get no key and no probe", async (context) => {
+    const one = await keyedNode(context, ok, ok, ok, broken);
+    const client = clientOf([one]);
+    await client.collection("c").get("a");
+    await client.collection("c").put("a", {});
+    await client.collection("c").patch("a", { price: 1 });
+    for (const path of ["/todos", "/api/_conflicts/dismiss"]) {
+        await assert.rejects(client.request("POST", path), { isUnconfirmed: true, idempotencyKey: undefined });
+        await assert.rejects(client.request("POST", path, { idempotencyKey: "k" }), TypeError);
+    }
+    assert.deepEqual([keysOf(one), one.probeCount], [Array(5).fill(undefined), 0]);
+});
+
+test("a write is repeated neither after a node that ignores keys, nor onto one", async (context) => {
+    const after = [await node(context, broken), await keyedNode(context, ok)];
+    await assert.rejects(sell(clientOf(after)), { isUnconfirmed: true, idempotencyKey: undefined });
+    assert.deepEqual(counts(after), [1, 0]);
+    const onto = [await keyedNode(context, broken), await node(context, ok), await keyedNode(context, ok)];
+    await sell(clientOf(onto));
+    assert.deepEqual(counts(onto), [1, 0, 1]);
+});
+
+test("a node that has gone back to an old release is noticed before the next write", async (context) => {
+    const nodes = [await keyedNode(context, ok, broken), await keyedNode(context, ok)];
+    const client = clientOf(nodes);
+    await sell(client);
+    nodes[0].takesKeys = () => false;
+    const later = performance.now() + 2000;
+    context.mock.method(performance, "now", () => later);
+    await assert.rejects(sell(client), { isUnconfirmed: true, idempotencyKey: undefined });
+    assert.deepEqual(counts(nodes), [2, 0]);
+});
+
+test("one URL gets three attempts, and the error tells the key for more", async (context) => {
+    const one = await keyedNode(context, broken, badGateway, broken, ok);
+    const client = clientOf([one]);
+    const { isUnconfirmed, idempotencyKey } = await sell(client).catch((error) => error);
+    assert.deepEqual([isUnconfirmed, counts([one])], [true, [3]]);
+    await sell(clientOf([one]), { idempotencyKey });
+    assert.deepEqual(keysOf(one), Array(4).fill(idempotencyKey));
+});
+
+test("a balancer with a node that ignores keys gets no repeat", async (context) => {
+    for (const nodeCount of [2, 3]) {
+        for (let old = 0; old < nodeCount; old++) {
+            let turn = 0;
+            const balancer = Object.assign(await node(context, broken, ok), { takesKeys: () => turn++ % nodeCount !== old });
+            await assert.rejects(sell(clientOf([balancer])), { isUnconfirmed: true, idempotencyKey: undefined });
+            assert.deepEqual(counts([balancer]), [1]);
+        }
+    }
+});
+
+test("a key of the caller goes only to nodes that take keys, unless it is a plain header", async (context) => {
+    const nodes = [await node(context, ok), await keyedNode(context, ok)];
+    await clientOf(nodes).collection("c").put("a", {}, { idempotencyKey: "own" });
+    await assert.rejects(sell(clientOf([nodes[0]]), { idempotencyKey: "own" }),
+        { message: /not known to take idempotency keys/, isUnconfirmed: false });
+    await sell(clientOf(nodes), { headers: { "idempotency-key": "header" } });
+    for (const idempotencyKey of ["", " ", "日", "x".repeat(256), 7, null]) {
+        await assert.rejects(sell(clientOf(nodes), { idempotencyKey }), TypeError);
+    }
+    assert.deepEqual(nodes.map(keysOf), [["header"], ["own"]]);
+});
+
+test("a refusal of a repeat does not hide the first attempt", async (context) => {
+    for (const status of [404, 422, 429]) {
+        const refusal = json(status, { detail: "too many requests with an Idempotency-Key" });
+        const nodes = [await keyedNode(context, broken), await keyedNode(context, refusal, ok)];
+        const error = await sell(clientOf(nodes)).catch((error) => error);
+        assert.deepEqual([error.status, error.isUnconfirmed, error.idempotencyKey, counts(nodes)],
+            [status, true, keysOf(nodes[0])[0], [1, 1]]);
+    }
+});
+
+test("a write goes without the client's key if the caller has too many, and is then not repeated", async (context) => {
+    const tooMany = json(429, { detail: "too many requests with an Idempotency-Key" });
+    const one = await keyedNode(context, tooMany, ok, tooMany, broken, tooMany, json(429, {}));
+    const client = clientOf([one]);
+    await sell(client);
+    await assert.rejects(sell(client), { isUnconfirmed: true, idempotencyKey: undefined });
+    await assert.rejects(sell(client, { idempotencyKey: "own" }), { status: 429 });
+    await assert.rejects(sell(client), { status: 429 });
+    assert.deepEqual(keysOf(one).map(Boolean), [true, false, true, false, true, true]);
+});
+
+test("writes share a probe, which leaves the sync token alone", async (context) => {
+    const one = await keyedNode(context, ok);
+    const client = Object.assign(clientOf([one]), { syncToken: "t" });
+    await Promise.all([sell(client), sell(client)]);
+    await sell(client);
+    assert.deepEqual([one.probeCount, sent(one, "sync-token")], [1, ["t", "t", "t"]]);
+});
+
+test("a write that no probe has let through is not unconfirmed", async (context) => {
+    const one = Object.assign(await keyedNode(context, ok), { answerProbe: badGateway });
+    await assert.rejects(sell(clientOf([one])), { status: 502, isUnconfirmed: false, idempotencyKey: undefined });
+    assert.deepEqual(counts([one]), [0]);
+});
+
+test("a write goes once if its probe is refused, or if it has to outlive its page", async (context) => {
+    const guarded = Object.assign(await keyedNode(context, broken, ok), { answerProbe: json(403, {}) });
+    await assert.rejects(sell(clientOf([guarded])), { isUnconfirmed: true, idempotencyKey: undefined });
+    const one = await keyedNode(context, ok);
+    await sell(clientOf([one]), { keepalive: true });
+    assert.deepEqual([counts([guarded, one]), one.probeCount], [[1, 1], 0]);
+});
+
+test("a read of the latest data names the missing replicas, and never settles for less", async (context) => {
+    const garbled = json(422, { errors: [{ location: "header.Sync-Token" }] });
+    const [old, one] = [await node(context, garbled),
+        await node(context, json(200, [], { "Sync-Missing": "north, s%C3%BCd%2C 2" }), json(200, { changes: [] }))];
+    const client = Object.assign(clientOf([old, one]), { syncToken: "t" });
+    assert.deepEqual((await client.collection("c").page({}, { latest: true })).missing, ["north", "süd, 2"]);
+    assert.deepEqual(await client.collection("c").changes({}, { latest: true }), { changes: [], missing: [] });
+    const alone = Object.assign(clientOf([old]), { syncToken: "t" });
+    await assert.rejects(alone.collection("c").get("a", { latest: true }), { status: 422 });
+    await assert.rejects(sell(client, { latest: true }), TypeError);
+    assert.deepEqual([old, one].map((each) => sent(each, "sync-token")), Array(2).fill(["latest", "latest"]));
+    assert.deepEqual([client.syncToken, alone.syncToken], ["t", "t"]);
 });

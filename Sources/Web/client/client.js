@@ -27,11 +27,14 @@
  * @property {AbortSignal} [signal]
  * @property {RequestCache} [cache] As in `fetch`. `no-store` keeps the answer out of the browser's cache.
  * @property {boolean} [keepalive] Lets the request outlive its page.
+ * @property {string} [idempotencyKey] Writes with the same key count once. They go only to nodes that take keys.
+ * @property {boolean} [latest] Lets the node fetch what the other replicas have, before it answers a read.
  */
 
 /**
+ * With `latest`, `missing` names the replicas that the node could not ask.
  * @template [T=any]
- * @typedef {{ value: T, status: number, headers: Headers }} Answer
+ * @typedef {{ value: T, status: number, headers: Headers, missing?: string[] }} Answer
  */
 
 /** The node sends a comment after 10 s of silence. A stream without two such comments is dead. */
@@ -39,6 +42,10 @@ const streamSilenceMilliseconds = 25_000;
 const reconnectMilliseconds = { first: 200, longest: 5000, longestAsked: 60_000 };
 /** A node that has answered within this time gets an unrepeatable write without a probe. */
 const trustMilliseconds = 1000;
+/** A write with a key goes around the URLs until it has had so many attempts, since one URL may be a balancer. */
+const keyedAttempts = 3;
+/** A balancer may lead each request to another node, so a single probe proves little. */
+const thoroughProbeCount = 3;
 /** This module's own option for a stream that gives its connection to any other. */
 const spareStream = Symbol("spareStream");
 
@@ -47,6 +54,11 @@ export class ClientError extends Error {
     name = "ClientError";
     /** The request was a write, and may have taken place. */
     isUnconfirmed = false;
+    /**
+     * The key with which an unconfirmed write is safe to repeat; `undefined` if a node may have taken it without a key.
+     * @type {string | undefined}
+     */
+    idempotencyKey;
     /**
      * The seconds that the node asks to wait, as after a 429.
      * @type {number | undefined}
@@ -89,6 +101,8 @@ export class Client {
     #acceptToken;
     /** @type {Set<Connection>} */
     #streams = new Set();
+    /** @type {Record<string, KeySupport>} */
+    #keySupport;
 
     /**
      * @param {string | string[]} urls The nodes of one cluster, in the order in which they are tried.
@@ -99,6 +113,7 @@ export class Client {
         this.#urls = [urls].flat().map((url) => url.replace(/\/+$/, ""));
         if (this.#urls.length === 0) throw new TypeError("a client needs the URL of a node");
         this.#url = this.#urls[0];
+        this.#keySupport = Object.fromEntries(this.#urls.map((url) => [url, new KeySupport()]));
         this.#timeout = timeout;
         this.#login = async () => (typeof token === "function" ? tokenOfLogin(token) : token);
     }
@@ -138,17 +153,30 @@ export class Client {
         const request = new PreparedRequest(method, path, options);
         // `fetch` does not tell a refused connection from a lost answer. So a read first finds a node that runs.
         const isInDoubt = performance.now() - this.#answeredAt > trustMilliseconds;
-        if (isInDoubt && !request.isRepeatable && this.#urls.length > 1) {
+        const getsKeyProbe = request.key && !options.keepalive && !this.#keySupport[this.#url].isIgnoring;
+        if (isInDoubt && !request.isRepeatable && !getsKeyProbe && this.#urls.length > 1) {
             await this.request("GET", "/health/ready", { signal: options.signal }).catch(() => {});
         }
-        const { status, headers, text } = await this.#send(request, async (connection, response) => {
-            const { status, headers, url } = response;
-            const text = await connection.text();
-            if (request.isRead || !isDiverted(response, text)) return { status, headers, text };
-            throw new ClientError(status, { detail: `expected a node's answer to the write, found that of ${url}` });
-        });
+        const { status, headers, text } = await this.#send(request, (connection, response) =>
+            this.#readAnswer(request, connection, response));
         const parse = options.parse ?? (headers.get("Content-Type")?.includes("json") ? JSON.parse : String);
-        return { value: text ? parse(text) : undefined, status, headers };
+        const missing = request.isLatest && missingReplicas(headers);
+        return { value: text ? parse(text) : undefined, status, headers, ...(missing && { missing }) };
+    }
+
+    /**
+     * @param {PreparedRequest} request
+     * @param {Connection} connection
+     * @param {Response} response
+     */
+    async #readAnswer(request, connection, response) {
+        const { status, headers, url } = response;
+        const text = await connection.text();
+        if (!request.isRead && isDiverted(response, text)) {
+            throw new ClientError(status, { detail: `expected a node's answer to the write, found that of ${url}` });
+        }
+        if (request.sendsKey) this.#keySupport[connection.url].note(headers.has("Idempotency-Key"));
+        return { status, headers, text };
     }
 
     /**
@@ -214,56 +242,141 @@ export class Client {
     }
 
     /**
-     * Tries each node once. If none has the writes of the sync token, it tries each again without that token.
+     * Tries each node once. If none has the writes of the sync token, it tries each again without that token. A write
+     * with a key gets further rounds if there are few URLs.
      * @template R
      * @param {PreparedRequest} request
      * @param {(connection: Connection, response: Response) => Promise<R>} read
      * @returns {Promise<R>}
      */
     async #send(request, read) {
+        const { signal } = request.options;
         const first = this.#urls.indexOf(this.#url);
         const urls = [...this.#urls.slice(first), ...this.#urls.slice(0, first)];
-        for (let syncToken = this.syncToken; ; syncToken = undefined) {
+        for (let syncToken = request.isLatest ? undefined : this.syncToken, round = 1; ;) {
             const errors = [];
             for (const url of urls) {
-                try {
-                    const result = await this.#ask(url, request, syncToken, read);
-                    this.#stayAt(url);
-                    return result;
-                } catch (error) {
-                    if (!(error instanceof ClientError)) {
-                        if (!request.isUnconfirmed || request.options.signal?.aborted) throw error;
-                        // A failed login must not hide that an earlier attempt may have written.
-                        throw Object.assign(new ClientError(undefined, undefined, error), { isUnconfirmed: true });
-                    }
-                    errors.push(error);
-                    // A browser does not tell a page whether the node is down or has refused the page's origin.
-                    if (!this.#hasHadAnswer && error.cause instanceof TypeError && isCrossOrigin(url)) {
-                        error.message += `; if one runs, check that node.http.cors.origins has ${location.origin}`;
-                    }
-                    // A query that is too slow would hold up the lists of each node in turn.
-                    const isRefusal = error.status !== undefined && error.status < 500
-                        || /^the query took too long/.test(error.problem?.detail ?? "");
-                    if (!isRefusal && !isAboutSyncToken(error)) request.isUnconfirmed = !request.isRead;
-                    error.isUnconfirmed = request.isUnconfirmed;
-                    if (isAboutSyncToken(error)) continue;
-                    if (isRefusal) {
-                        this.#stayAt(url);
-                        throw error;
-                    }
-                    this.#answeredAt = -Infinity;
-                    if (request.isRepeatable) continue;
-                    // A node with a full disk would pass the probe of the next write.
-                    if (error.status) this.#moveTo(urls[(urls.indexOf(url) + 1) % urls.length]);
-                    throw error;
-                }
+                const outcome = await this.#attempt(url, request, syncToken, read);
+                if (!(outcome instanceof ClientError)) return outcome;
+                errors.push(outcome);
             }
-            if (!syncToken || !errors.some(isAboutSyncToken)) {
-                const error = errors.find(({ status }) => status) ?? errors[0];
-                throw Object.assign(error, { isUnconfirmed: request.isUnconfirmed });
+            if (syncToken && errors.some(isAboutSyncToken)) {
+                if (this.syncToken === syncToken) this.syncToken = undefined;
+                syncToken = undefined;
+                continue;
             }
-            if (this.syncToken === syncToken) this.syncToken = undefined;
+            const error = errors.find(({ status }) => status) ?? errors[0];
+            const goesOn = request.isCoveredByKey && !isRefusal(error) && round * urls.length < keyedAttempts;
+            if (!goesOn) throw request.failure(error);
+            const askedMilliseconds = Math.min(1000 * (error.retryAfter ?? 0), this.#timeout);
+            await delayUnlessAborted(Math.max(askedMilliseconds, round++ * reconnectMilliseconds.first), signal);
         }
+    }
+
+    /**
+     * Returns the result, or an error after which the request may go to the next node. Throws any other error.
+     * @template R
+     * @param {string} url
+     * @param {PreparedRequest} request
+     * @param {string | undefined} syncToken
+     * @param {(connection: Connection, response: Response) => Promise<R>} read
+     * @returns {Promise<R | ClientError>}
+     */
+    async #attempt(url, request, syncToken, read) {
+        let [isSent, takesKey] = [false, false];
+        try {
+            if (request.key) {
+                const doubt = await this.#doubtAboutKeys(url, request);
+                if (doubt && request.needsKey) return doubt;
+                takesKey = !doubt;
+                // The preflight of 0.7.0 refuses the header. A probe with any status has passed a preflight.
+                request.sendsKey = takesKey || !isCrossOrigin(url) || doubt?.status !== undefined;
+            }
+            isSent = true;
+            const result = await this.#ask(url, request, syncToken, read);
+            this.#stayAt(url);
+            return result;
+        } catch (error) {
+            if (!(error instanceof ClientError)) {
+                if (!request.isUnconfirmed || request.options.signal?.aborted) throw error;
+                // A failed login must not hide that an earlier attempt may have written.
+                throw request.failure(new ClientError(undefined, undefined, error));
+            }
+            // A browser does not tell a page whether the node is down or has refused the page's origin.
+            if (!this.#hasHadAnswer && mayBeRefusedByCORS(url, error)) {
+                error.message += `; if one runs, check that node.http.cors.origins has ${location.origin}`;
+            }
+            if (isAboutSyncToken(error)) return error;
+            // A key that the caller has not asked for must not cost it the write.
+            if (isAboutKeyLimit(error) && request.isKeyAdded && request.sendsKey && !request.isUnconfirmed) {
+                [request.key, request.sendsKey] = [undefined, false];
+                return this.#attempt(url, request, syncToken, read);
+            }
+            if (isRefusal(error)) {
+                this.#stayAt(url);
+                throw request.failure(error);
+            }
+            this.#answeredAt = -Infinity;
+            this.#keySupport[url].forgetEcho();
+            if (isSent) request.noteUnconfirmed(takesKey ? this.#keySupport[url] : undefined);
+            if (!isSent || request.isRepeatable) return error;
+            // A node with a full disk would pass the probe of the next write.
+            if (error.status) this.#moveTo(this.#urls[(this.#urls.indexOf(url) + 1) % this.#urls.length]);
+            if (request.isCoveredByKey) return error;
+            throw request.failure(error);
+        }
+    }
+
+    /**
+     * The reason why a key may not protect a write to this URL, if there is one. Throws if no node answers there.
+     * The client has to know before the write, since a node that dies with the write cannot be asked.
+     * @param {string} url
+     * @param {PreparedRequest} request
+     * @returns {Promise<ClientError | undefined>}
+     */
+    async #doubtAboutKeys(url, request) {
+        const support = this.#keySupport[url];
+        if (support.isIgnoring) return keysIgnored(url);
+        // With one URL, the probes before a repeat reach the node of the first attempt, or its successor.
+        const trust = this.#urls.length > 1 ? trustMilliseconds : KeySupport.memoryMilliseconds;
+        if (!request.isUnconfirmed && support.hasEchoedWithin(trust)) return undefined;
+        // The page may be gone before a probe has its answer.
+        if (request.options.keepalive && !request.needsKey) return keysIgnored(url);
+        const probing = request.isUnconfirmed ? this.#probe(url, request, thoroughProbeCount)
+            : support.probing ??= this.#probe(url, request, 1).finally(() => (support.probing = undefined));
+        // Each write that shares a probe gets an error of its own.
+        const copy = (/** @type {any} */ error) => (error instanceof ClientError
+            ? Object.assign(new ClientError(error.status, error.problem, error.cause), error) : error);
+        const refusal = await unlessAborted(probing, request.options.signal).catch((error) => Promise.reject(copy(error)));
+        return support.isIgnoring ? keysIgnored(url) : copy(refusal);
+    }
+
+    /**
+     * Sends empty batches with a key, whose answers `KeySupport` notes. If none succeeds, it returns a refusal, or throws.
+     * @param {string} url
+     * @param {PreparedRequest} request
+     * @param {number} count
+     */
+    async #probe(url, request, count) {
+        /** @type {(method: "GET" | "POST", sendsKey: boolean, count: number) => Promise<any[]>} */
+        const errorsOf = (method, sendsKey, count) => Promise.all(Array.from({ length: count }, () => {
+            const probe = request.probe(method, sendsKey);
+            /** @type {(connection: Connection, response: Response) => Promise<unknown>} */
+            const read = (connection, response) =>
+                (probe.isRead ? connection.text() : this.#readAnswer(probe, connection, response));
+            return this.#ask(url, probe, undefined, read).then(() => undefined, (error) => error);
+        }));
+        const errors = await errorsOf("POST", true, count);
+        if (errors.includes(undefined)) return undefined;
+        const [error] = errors;
+        if (error instanceof ClientError && isRefusal(error)) return error;
+        if (!mayBeRefusedByCORS(url, error)) throw error;
+        // A refused header looks like a lost answer. So reads at one time must all fail with it, and none without.
+        const [keyed, plain] = await Promise.all([true, false].map((sendsKey) =>
+            errorsOf("GET", sendsKey, thoroughProbeCount)));
+        if (!keyed.every((one) => mayBeRefusedByCORS(url, one)) || plain.some((one) => one && !one.status)) throw error;
+        this.#keySupport[url].note(false);
+        return undefined;
     }
 
     /**
@@ -281,7 +394,8 @@ export class Client {
             const login = this.#currentToken();
             const connection = new Connection(url, await unlessAborted(login, signal), signal, this.#timeout);
             const response = await connection.open(request, syncToken);
-            this.syncToken = response.headers.get("Sync-Token") ?? this.syncToken;
+            // The sync token of a probe would not cover the earlier writes.
+            if (!request.isProbe) this.syncToken = response.headers.get("Sync-Token") ?? this.syncToken;
             this.#hasHadAnswer = true;
             // An earlier attempt may have deleted the todo. For a record, a 404 may be a refusal.
             const isDeleted = response.status === 404 && request.method === "DELETE" && request.isUnconfirmed
@@ -368,13 +482,13 @@ export class Collection {
      * `next` is the `cursor` for the next page. `total` needs `count: true`.
      * @param {Query | null} [query]
      * @param {RequestOptions} [options]
-     * @returns {Promise<{ records: Stored<T>[], next?: string, total?: number }>}
+     * @returns {Promise<{ records: Stored<T>[], next?: string, total?: number, missing?: string[] }>}
      */
     async page(query, options) {
         if (options?.query) throw new TypeError("the query of a list is its first argument");
-        const { value, headers } = await this.#client.request("GET", `/api/${this.#name}`, { ...options, query });
-        const total = headers.get("X-Total-Count");
-        return { records: value, next: nextCursor(headers) ?? undefined, total: total ? Number(total) : undefined };
+        const { value, headers, missing } = await this.#client.request("GET", `/api/${this.#name}`, { ...options, query });
+        const [next, total] = [nextCursor(headers) ?? undefined, headers.get("X-Total-Count")];
+        return { records: value, next, total: total ? Number(total) : undefined, ...(missing && { missing }) };
     }
 
     /**
@@ -382,13 +496,15 @@ export class Collection {
      * one node, so give the client one URL. After an error with the status 410, forget your copy and begin anew.
      * @param {{ after?: string | null, limit?: number } | null} [query]
      * @param {RequestOptions} [options]
-     * @returns {Promise<{ changes: { id: string, record: Stored<T> | null }[], cursor: string, more: boolean }>}
+     * @returns {Promise<{ changes: { id: string, record: Stored<T> | null }[], cursor: string, more: boolean,
+     *     missing?: string[] }>}
      */
     async changes(query, options) {
         if (options?.query) throw new TypeError("the query of the changes is their first argument");
         const given = QueryText.entries(query).filter(([, value]) => value !== undefined && value !== null);
         const all = { ...Object.fromEntries(given), collection: decodeURIComponent(this.#name) };
-        return (await this.#client.request("GET", "/api/_changes", { ...options, query: all })).value;
+        const { value, missing } = await this.#client.request("GET", "/api/_changes", { ...options, query: all });
+        return missing ? { ...value, missing } : value;
     }
 
     /**
@@ -400,7 +516,7 @@ export class Collection {
     }
 
     /**
-     * After a lost answer, the create is repeated only if the collection has a `key`, which rules out a second record.
+     * If the collection has a unique `key`, the create is also repeated on a node that ignores idempotency keys.
      * @param {Partial<T> & { id?: string }} body
      * @param {RequestOptions} [options]
      * @returns {Promise<Stored<T>>}
@@ -408,13 +524,19 @@ export class Collection {
     async create(body, options) {
         // A `body` that the caller changes meanwhile may have another key, and is not repeated.
         const text = JSON.stringify(body);
-        const post = async () => (await this.#client.request("POST", `/api/${this.#name}`, { ...options, body })).value;
+        /** @type {string | undefined} */
+        let idempotencyKey;
+        const post = async () => {
+            const headers = { ...options?.headers, ...(idempotencyKey && { "Idempotency-Key": idempotencyKey }) };
+            return (await this.#client.request("POST", `/api/${this.#name}`, { ...options, headers, body })).value;
+        };
         try {
             return await post();
         } catch (error) {
             const mayRepeat = error instanceof ClientError && error.isUnconfirmed && !text?.includes('"$add":')
                 && (await this.#declaration(options))?.key?.length && JSON.stringify(body) === text;
             if (!mayRepeat) throw error;
+            idempotencyKey = error.idempotencyKey;
         }
         try {
             return await post();
@@ -426,7 +548,7 @@ export class Collection {
             const isStored = record && Object.entries(JSON.parse(text))
                 .every(([name, value]) => JSON.stringify(record[name]) === JSON.stringify(value));
             if (isStored) return record;
-            throw Object.assign(error, { isUnconfirmed: true });
+            throw Object.assign(error, { isUnconfirmed: true, idempotencyKey });
         }
     }
 
@@ -847,12 +969,42 @@ export function nextCursor(headers) {
  */
 export function newRecordID(parts = {}) {
     const { owner, team } = parts;
-    // `crypto.randomUUID` needs TLS, and Node.js 18 has no global `crypto`.
-    const bytes = new Uint8Array(16);
-    const name = parts.name ?? Array.from(globalThis.crypto?.getRandomValues(bytes) ?? bytes.map(() => Math.random() * 256),
-        (byte) => byte.toString(16).padStart(2, "0")).join("");
+    const name = parts.name ?? randomDigits(16);
     if (!/^[^:]+$/.test(name)) throw new TypeError(`expected a name without a colon, found "${name}"`);
     return [owner, team?.replace(/[%:]/g, encodeURIComponent), name].filter((part) => part !== undefined).join(":");
+}
+
+/** The milliseconds and the counter of 12 bits in the last idempotency key. */
+let lastKeyTick = 0n;
+
+/**
+ * A UUID of version 7 (RFC 9562) that sorts after the earlier ones. A node makes the ids of new records from the key, so
+ * they ascend too.
+ */
+export function newIdempotencyKey() {
+    const now = BigInt(Date.now()) << 12n;
+    lastKeyTick = now > lastKeyTick ? now : lastKeyTick + 1n;
+    const [tick, random] = [lastKeyTick.toString(16).padStart(15, "0"), randomDigits(8)];
+    const variant = "89ab"[parseInt(random[0], 16) % 4];
+    return `${tick.slice(0, 8)}-${tick.slice(8, 12)}-7${tick.slice(12)}-${variant}${random.slice(1, 4)}-${random.slice(4)}`;
+}
+
+/**
+ * Hexadecimal. `crypto.randomUUID` needs TLS, and Node.js 18 has no global `crypto`.
+ * @param {number} byteCount
+ */
+function randomDigits(byteCount) {
+    const bytes = new Uint8Array(byteCount);
+    return Array.from(globalThis.crypto?.getRandomValues(bytes) ?? bytes.map(() => Math.random() * 256),
+        (byte) => byte.toString(16).padStart(2, "0")).join("");
+}
+
+/**
+ * @param {Headers} headers
+ * @returns {string[]}
+ */
+function missingReplicas(headers) {
+    return (headers.get("Sync-Missing") ?? "").split(/, */).filter(Boolean).map(decodeURIComponent);
 }
 
 /** Writes a query for a URL. Each condition reaches the node with its meaning, or throws a `TypeError`. */
@@ -1052,10 +1204,60 @@ class StreamSeats {
 
 const streamSeats = new StreamSeats();
 
+/**
+ * Whether the nodes at one URL take idempotency keys. Such a node echoes the key in each success, and 0.7.0 does not.
+ * A balancer may have both kinds behind it, so one answer without the echo outweighs all others for a while.
+ */
+class KeySupport {
+    static memoryMilliseconds = 60_000;
+    /**
+     * The probes that are under way. Concurrent writes share them.
+     * @type {Promise<ClientError | undefined> | undefined}
+     */
+    probing;
+    #echoedAt = -Infinity;
+    #ignoredAt = -Infinity;
+
+    get isIgnoring() {
+        return performance.now() - this.#ignoredAt < KeySupport.memoryMilliseconds;
+    }
+
+    /** @param {number} milliseconds */
+    hasEchoedWithin(milliseconds) {
+        return performance.now() - this.#echoedAt < milliseconds;
+    }
+
+    /** @param {boolean} hasEcho */
+    note(hasEcho) {
+        if (hasEcho) this.#echoedAt = performance.now();
+        else this.#ignoredAt = performance.now();
+    }
+
+    /** A node that has failed may come back as another release. */
+    forgetEcho() {
+        this.#echoedAt = -Infinity;
+    }
+}
+
+/** @param {string} url */
+function keysIgnored(url) {
+    return Object.assign(new ClientError(), { message: `${url} is not known to take idempotency keys` });
+}
+
 /** What all attempts of a request share. */
 class PreparedRequest {
+    /** Records, batches and undos. */
+    static #pathsWithKeys = /^\/api\/([a-z]|_batch\/?(\?|$))/;
     /** An attempt of this write may have taken place. */
     isUnconfirmed = false;
+    /** The present attempt has the header with the `key`. */
+    sendsKey = false;
+    isProbe = false;
+    /**
+     * For each attempt that may have taken place: its URL's `KeySupport`, if that has vouched for the key.
+     * @type {(KeySupport | undefined)[]}
+     */
+    #unconfirmedAt = [];
     /**
      * The last event of a stream, and the token that it was read with.
      * @type {{ id: string, token?: string } | undefined}
@@ -1078,6 +1280,64 @@ class PreparedRequest {
         // A second attempt would count an increment again, and would fail a condition that the first has met.
         this.isRepeatable = this.isRead || (["PUT", "PATCH", "DELETE"].includes(this.method)
             && !this.body?.includes('"$add":') && !this.headers.has("If-Match") && !this.headers.has("If-None-Match"));
+        if (options.latest && !this.isRead) throw new TypeError("latest: only a read takes this option");
+        if (options.latest) this.headers.set("Sync-Token", "latest");
+        this.isLatest = this.isRead && this.headers.get("Sync-Token") === "latest";
+
+        const takesKey = !this.isRead && PreparedRequest.#pathsWithKeys.test(path);
+        if (options.idempotencyKey !== undefined) {
+            if (!takesKey) throw new TypeError("idempotencyKey: only a write of records takes a key");
+            if (typeof options.idempotencyKey !== "string" || !/^[!-~]{1,255}$/.test(options.idempotencyKey)) {
+                throw new TypeError("idempotencyKey: expected 1 to 255 characters of ASCII, without spaces");
+            }
+        }
+        const givenKey = takesKey ? options.idempotencyKey ?? this.headers.get("Idempotency-Key") : null;
+        if (takesKey) this.headers.delete("Idempotency-Key");
+        // A browser may send a delete twice by itself, and would report the 404 of the second.
+        this.isKeyAdded = takesKey && !givenKey && (!this.isRepeatable || this.method === "DELETE");
+        this.key = this.isKeyAdded ? newIdempotencyKey() : givenKey ?? undefined;
+    }
+
+    /**
+     * A request with this one's headers for logins and proxies, which writes nothing.
+     * @param {"GET" | "POST"} method A POST is an empty batch.
+     * @param {boolean} sendsKey
+     */
+    probe(method, sendsKey) {
+        /** @type {Record<string, string>} */
+        const headers = {};
+        this.headers.forEach((value, name) => {
+            if (!/^(if|content|sync)-/.test(name)) headers[name] = value;
+        });
+        const probe = method === "GET" ? new PreparedRequest(method, "/health/ready", { headers })
+            : new PreparedRequest(method, "/api/_batch", { headers, body: { requests: [] } });
+        return Object.assign(probe, { key: newIdempotencyKey(), sendsKey, isProbe: true });
+    }
+
+    /** The next attempt may be a repeat that only the key makes safe. So is each write with a key of the caller. */
+    get needsKey() {
+        return this.options.idempotencyKey !== undefined || (this.isUnconfirmed && !this.isRepeatable);
+    }
+
+    /** No attempt may have written without the key. */
+    get isCoveredByKey() {
+        return Boolean(this.key) && this.#unconfirmedAt.every((support) => support && !support.isIgnoring);
+    }
+
+    /** @param {KeySupport | undefined} support */
+    noteUnconfirmed(support) {
+        this.isUnconfirmed = !this.isRead;
+        if (this.key) this.#unconfirmedAt.push(support);
+    }
+
+    /**
+     * Adds to an error what the attempts may have done.
+     * @param {ClientError} error
+     */
+    failure(error) {
+        error.isUnconfirmed = this.isUnconfirmed;
+        error.idempotencyKey = this.isUnconfirmed && this.isCoveredByKey ? this.key : undefined;
+        return error;
     }
 }
 
@@ -1113,8 +1373,9 @@ class Connection {
      * @param {PreparedRequest} request
      * @param {string | undefined} syncToken
      */
-    async open({ method, target, body, options, resumption, headers: own }, syncToken) {
+    async open({ method, target, body, options, resumption, key, sendsKey, headers: own }, syncToken) {
         const headers = new Headers(own);
+        if (key && sendsKey) headers.set("Idempotency-Key", key);
         if (this.token && !headers.has("Authorization")) headers.set("Authorization", `Bearer ${this.token}`);
         if (syncToken) headers.set("Sync-Token", syncToken);
         // Another token may open other records, so its stream begins anew.
@@ -1191,6 +1452,14 @@ function isCrossOrigin(url) {
 }
 
 /**
+ * @param {string} url
+ * @param {unknown} error
+ */
+function mayBeRefusedByCORS(url, error) {
+    return error instanceof ClientError && error.cause instanceof TypeError && isCrossOrigin(url);
+}
+
+/**
  * Whether a write's success is the page of a proxy or a login, or a list: a 301 or a 302 turns a POST into a GET.
  * @param {Response} response
  * @param {string} text
@@ -1255,6 +1524,22 @@ function problemOf(text) {
     } catch {
         return undefined;
     }
+}
+
+/**
+ * The caller has used up its keys for the day on this node.
+ * @param {ClientError} error
+ */
+function isAboutKeyLimit({ status, problem }) {
+    return status === 429 && /\bIdempotency-Key\b/i.test(problem?.detail ?? "");
+}
+
+/**
+ * Another node would say the same. A query that is too slow would hold up the lists of each node in turn.
+ * @param {ClientError} error
+ */
+function isRefusal({ status, problem }) {
+    return (status !== undefined && status < 500) || /^the query took too long/.test(problem?.detail ?? "");
 }
 
 /**
