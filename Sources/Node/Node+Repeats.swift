@@ -1,4 +1,5 @@
 package import ACSReplication
+internal import ACSAPIValues
 internal import ACSStore
 
 /// Writes that change nothing, such as a repeated create or delete. See DESIGN.md, "Repeated writes".
@@ -15,5 +16,40 @@ extension Node {
         if case .exists(let row)? = outcomes.last { return await cover(writes.map(\.key) + [row.key]) }
         guard outcomes.last?.isFailure != true else { return await cover(writes.map(\.key)) }
         await cover(outcomes.compactMap { if case .unchanged(let row) = $0 { row.key } else { nil } })
+    }
+
+    /// The same for a request that an earlier execution has carried out.
+    package func cover(_ replays: [Replay], of key: IdempotencyKey) async {
+        await cover(replays.map(\.key) + [key.receipt])
+    }
+
+    /// The outcomes of a request if this node has all of an earlier execution. It writes nothing, so it needs no room.
+    package func replay(of key: IdempotencyKey) async throws(NodeError) -> [RecordOutcome] {
+        let store: Store = try servingStore
+        let result: Result<[RecordOutcome], StoreError> = await withUnsafeContinuation { task in
+            store.submit([], mode: .dryRun, key: key, for: nil) { task.resume(returning: $0) }
+        }
+        return try result.mapError { NodeError($0) }.get()
+    }
+}
+
+extension NodeError {
+    static let keyLocation: String = "header.Idempotency-Key"
+
+    static let reusedKey = NodeError(faults: [
+        RequestFault(message: "expected a new key, since another request has used this one", location: keyLocation)
+    ])
+
+    static let incompleteRepeat = NodeError(
+        .unavailable, "the first request with this key has succeeded, and only a part of it has reached this node")
+
+    /// `nil` unless the key itself is the cause of a failure.
+    package init?(ofKeyIn outcomes: [RecordOutcome]) {
+        guard case .rejected(let rejection)? = outcomes.last else { return nil }
+        switch rejection.cause {
+        case .reusedKey: self = .reusedKey
+        case .incompleteRepeat: self = .incompleteRepeat
+        default: return nil
+        }
     }
 }

@@ -22,6 +22,7 @@ final class Consistency: Sendable {
 
     /// Takes its turn after the wait for a token, and before the wait for replicas.
     let throttle: UserThrottle = .init()
+    let keyedWrites: KeyedWrites
     private let parts: NodeParts
     private let seats: SharedRoom
     private let logger: Logger
@@ -30,6 +31,7 @@ final class Consistency: Sendable {
 
     init(parts: NodeParts, seats: SharedRoom, logger: Logger) {
         self.seats = seats
+        keyedWrites = KeyedWrites(parts.node)
         (self.parts, self.logger) = (parts, logger)
         isBalancerKnown.set(parts.isBalanced)
     }
@@ -57,29 +59,47 @@ final class Consistency: Sendable {
     }
 
     /// An endpoint that writes records. Its concerns travel with the writes, so its task suspends once.
-    func endpoint(_ operation: Operation, isBrief: Bool, plan: @escaping @Sendable (Arguments) throws -> Transaction)
-        -> Endpoint
-    {
-        Endpoint(operation.withTokens, isBrief: isBrief) { [self, node = parts.node] arguments in
+    ///
+    /// - Parameter repeated: makes the answer to a request that an earlier one with its key has carried out.
+    func endpoint(
+        _ operation: Operation, isBrief: Bool, plan: @escaping @Sendable (Arguments) throws -> Transaction,
+        repeated: @escaping @Sendable ([Replay], Caller) throws -> Response
+    ) -> Endpoint {
+        Endpoint(operation.withIdempotencyKey.withTokens, isBrief: isBrief) { [self, node = parts.node] arguments in
             let token: SyncToken =
                 if let text = tokenText(in: arguments) { try await node.awaited(text) } else { SyncToken() }
             var concerns: [WriteConcern] = arguments.concerns ?? []
             let answer: Result<Response, any Error>
             // The writes and their records are freed before a separate wait.
             do {
-                let work: Transaction =
-                    if let user = throttle.user(of: arguments) {
-                        try await throttle.run(for: user, arguments) { try plan(arguments) }
-                    } else { try plan(arguments) }
-                if concerns.isEmpty { concerns = work.concerns }
-                let (outcomes, confirmation) = try await node.write(
-                    work.writes, work.mode, confirming: concerns, for: arguments.caller.user)
-                if let confirmation { return try confirmed(work.answer(outcomes), token, confirmation) }
-                await node.cover(work.writes, outcomes)
-                answer = .success(try work.answer(outcomes))
+                let done: (response: Response, confirmation: Confirmation?)
+                if let request = KeyedRequest(arguments, of: operation) {
+                    done = try await keyedWrites.answer(request, arguments, concerns: &concerns) {
+                        try await throttled(plan, arguments)
+                    } repeated: {
+                        try repeated($0, arguments.caller)
+                    }
+                } else {
+                    let work: Transaction = try await throttled(plan, arguments)
+                    if concerns.isEmpty { concerns = work.concerns }
+                    let (outcomes, confirmation) = try await node.write(
+                        work.writes, work.mode, confirming: concerns, for: arguments.caller.user)
+                    if confirmation == nil { await node.cover(work.writes, outcomes) }
+                    done = (try work.answer(outcomes), confirmation)
+                }
+                if let confirmation = done.confirmation { return try confirmed(done.response, token, confirmation) }
+                answer = .success(done.response)
             } catch { answer = .failure(error) }
             return try await confirm(answer, token, concerns)
         }
+    }
+
+    @inline(__always)
+    private func throttled(_ plan: (Arguments) throws -> Transaction, _ arguments: Arguments) async throws
+        -> Transaction
+    {
+        guard let user = throttle.user(of: arguments) else { return try plan(arguments) }
+        return try await throttle.run(for: user, arguments) { try plan(arguments) }
     }
 
     private func tokenText(in arguments: Arguments) -> String? {
@@ -160,9 +180,10 @@ extension Operation {
 }
 
 extension ACSOperations.Operation.Parameter {
-    fileprivate static let syncToken: ACSOperations.Operation.Parameter = .init(
+    static let syncToken: ACSOperations.Operation.Parameter = .init(
         "Sync-Token", in: .header, .string(),
-        "From the answer to a write. The request waits up to 2 s until this node has that write, and the client's earlier ones."
+        "From the answer to a write. The request waits up to 2 s until this node has that write, and the client's earlier ones. "
+            + "With `latest`, the node first fetches what the replicas in reach have stored, for up to 5 s."
     )
 
     fileprivate static let writeConcern: ACSOperations.Operation.Parameter = .init(
@@ -184,7 +205,7 @@ extension HTTPField.Name {
     fileprivate static let forwarded: Self = named("Forwarded")
     fileprivate static let forwardedFor: Self = named("X-Forwarded-For")
 
-    private static func named(_ text: String) -> Self {
+    static func named(_ text: String) -> Self {
         guard let name = Self(text) else { preconditionFailure("\(text) is no name of a header") }
         return name
     }

@@ -110,10 +110,10 @@ package final class SteppedStore {
 
     /// The same for records. Each transaction has an attempt for each write.
     package func write(
-        _ writes: [RecordWrite], arrival: Int64? = nil,
+        _ writes: [RecordWrite], key: IdempotencyKey? = nil, arrival: Int64? = nil,
         then reply: @escaping (Result<[RecordOutcome], StoreError>, [Attempt]) -> Void
     ) {
-        submit(writes.map(\.key), arrival, reply) { .records(writes, mode: .atomic) }
+        submit(writes.map(\.key), arrival, reply) { .records(writes, mode: .atomic, key: key) }
     }
 
     /// See `Store.merge`.

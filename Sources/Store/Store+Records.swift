@@ -9,8 +9,10 @@ extension Store {
     /// The greatest `wireVersion` of a record that the file has ever held; 0: none. Read from memory.
     package var recordVersion: UInt8 { rows.shared.recordVersion }
 
-    /// Number of records in all collections, declared or not, without tombstones. Read from memory.
-    package var recordCount: Int { rows.shared.read { index, _ in index.recordCount } }
+    /// Number of records in all collections, declared or not, without tombstones and receipts. Read from memory.
+    package var recordCount: Int {
+        max(0, rows.shared.read { index, _ in index.recordCount } - rows.shared.receiptCount.value)
+    }
 
     /// For each declared collection, the values that have another type than their field. Read from memory.
     package var mistypedCounts: [String: Int] { rows.shared.mistypedCounts }
@@ -86,13 +88,13 @@ extension Store {
     /// The same without a task. `reply` runs once, mostly on the writer's thread, and must return at once. It gets
     /// `overloaded` if `user` has too many writes waiting.
     package func submit(
-        _ writes: [RecordWrite], mode: RecordWrite.Mode, for user: UserID?,
+        _ writes: [RecordWrite], mode: RecordWrite.Mode, key: IdempotencyKey? = nil, for user: UserID?,
         reply: @escaping @Sendable (Result<[RecordOutcome], StoreError>) -> Void
     ) {
         if let user, !waitingWrites.update({ $0.take(writes.count, for: user, limit: Self.maxWaitingWritesOfUser) }) {
             return reply(.failure(.overloaded))
         }
-        let request: WriteRequest<[RecordOutcome]> = .records(writes, mode: mode)
+        let request: WriteRequest<[RecordOutcome]> = .records(writes, mode: mode, key: key)
         let first: FirstAnswer<[RecordOutcome]> = .init { [waitingWrites, count = writes.count] in
             if let user { waitingWrites.update { $0[user] -= count } }
             reply($0)

@@ -10,7 +10,7 @@ struct RecordTextTests {
     func ids() {
         var generator: RecordIDGenerator = .init()
         let ids: [String] = (0..<100).map { (step: Int64) in
-            RecordIDGenerator.text(of: generator.next(atMilliseconds: 0x0123_4567_89ab - step))
+            generator.next(atMilliseconds: 0x0123_4567_89ab - step).uuidText
         }
         #expect(ids == ids.sorted())
         #expect(Set(ids.map { $0.suffix(12) }).count == 100)

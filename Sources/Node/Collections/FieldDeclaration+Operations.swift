@@ -52,6 +52,8 @@ extension RecordRules {
         case .recordTooLarge(let most): NodeError(.tooLarge, "the record would exceed its record_size of \(most) bytes")
         case .overQuota(let most):
             NodeError(.full, "the limit for the records of one user is \(most); delete some first")
+        case .reusedKey: .reusedKey
+        case .incompleteRepeat: .incompleteRepeat
         case .tooLarge: NodeError(.full, "the set \(name) is full: it may have \(FieldValue.maxBytes) bytes as JSON")
         case .awaitsReplicas(let names):
             NodeError(

@@ -15,7 +15,8 @@ extension Node {
     /// Repeats the writes that have found their records full before a sweep could compact them. It fetches the writes of all
     /// replicas first, and so lets the writes compact.
     func retryCompacting(
-        _ asked: [RecordWrite], _ mode: RecordWrite.Mode, _ outcomes: inout [RecordOutcome], for user: UserID?
+        _ asked: [RecordWrite], _ mode: RecordWrite.Mode, _ requestKey: IdempotencyKey?,
+        _ outcomes: inout [RecordOutcome], for user: UserID?
     )
         async throws(NodeError)
     {
@@ -45,7 +46,7 @@ extension Node {
             let again: [RecordWrite] = mode == .separate ? full.map { writes[$0] } : writes
             let store: Store = try servingStore
             let result: Result<[RecordOutcome], StoreError> = await withUnsafeContinuation { task in
-                store.submit(again, mode: mode, for: user) { task.resume(returning: $0) }
+                store.submit(again, mode: mode, key: requestKey, for: user) { task.resume(returning: $0) }
             }
             let new: [RecordOutcome] = try result.mapError { NodeError(ofWrite: $0) }.get()
             if mode == .separate {

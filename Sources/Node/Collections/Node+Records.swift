@@ -85,26 +85,28 @@ extension Node {
     /// The same. If each write has changed its record, and these are small, this also waits for the replicas of the
     /// concerns. The task suspends only once for both. Without a confirmation, call `cover` and `confirmWrites`.
     ///
-    /// - Parameter user: one who has only a share of the writer's queue.
+    /// - Parameters:
+    ///   - key: for atomic writes that the client may repeat.
+    ///   - user: one who has only a share of the writer's queue.
     package func write(
-        _ writes: [RecordWrite], _ mode: RecordWrite.Mode, confirming concerns: [ACSReplication.WriteConcern]?,
-        for user: UserID? = nil
+        _ writes: [RecordWrite], _ mode: RecordWrite.Mode, key: IdempotencyKey? = nil,
+        confirming concerns: [ACSReplication.WriteConcern]?, for user: UserID? = nil
     ) async throws(NodeError) -> (outcomes: [RecordOutcome], confirmation: Confirmation?) {
         guard !writes.isEmpty else { return ([], nil) }
         let store: Store = try servingStore
         let (result, confirmation): (Result<[RecordOutcome], StoreError>, Confirmation?) = await withUnsafeContinuation
         { task in
-            store.submit(writes, mode: mode, for: user) { [self] result in
+            store.submit(writes, mode: mode, key: key, for: user) { [self] result in
                 guard let concerns, mode != .dryRun, case .success(let outcomes) = result,
                     outcomes.allSatisfy({ $0.isChange }),
-                    outcomes.reduce(0, { $0 + $1.byteCount }) <= Self.maxWaitingBytes
+                    outcomes.reduce(0, { $0 + ($1.row?.bytes.count ?? 0) }) <= Self.maxWaitingBytes
                 else { return task.resume(returning: (result, nil)) }
                 confirmWrites(in: store, concerns) { task.resume(returning: (result, $0)) }
             }
         }
         var outcomes: [RecordOutcome] = try result.mapError { NodeError(ofWrite: $0) }.get()
         if outcomes.contains(where: { $0.compactable != nil }) {
-            do throws(NodeError) { try await retryCompacting(writes, mode, &outcomes, for: user) } catch {
+            do throws(NodeError) { try await retryCompacting(writes, mode, key, &outcomes, for: user) } catch {
                 // The caller has to learn which of its separate writes are stored.
                 guard mode == .separate else { throw error }
             }
@@ -128,12 +130,10 @@ extension Node {
 }
 
 extension RecordOutcome {
-    fileprivate var isChange: Bool { if case .unchanged = self { false } else { !isFailure } }
-
-    fileprivate var byteCount: Int {
+    fileprivate var isChange: Bool {
         switch self {
-        case .created(let row), .updated(let row), .unchanged(let row), .exists(let row): row.bytes.count
-        case .deleted, .missing, .refused, .rejected: 0
+        case .created, .updated, .deleted: true
+        case .unchanged, .replayed, .exists, .missing, .refused, .rejected: false
         }
     }
 }

@@ -139,6 +139,7 @@ package final class RecordRules: Sendable {
             case .delete, .restore, .compact: RecordWrite(action, key)
             }
         (write.changes.sets, write.defaults) = (sets, defaults(besides: body))
+        write.hasGeneratedID = id == nil && given == nil && derived == nil
         write.createdAtMilliseconds = Self.createdAt(in: body)
         write.timeToLive = timeToLive ?? declaration.timeToLive
         write.pinsExpiry = timeToLive != nil && hasUsers
@@ -303,7 +304,7 @@ package final class RecordRules: Sendable {
     /// A UUID of version 7. The ids of one process ascend, unless the time goes far back.
     package static func newID(by clock: HeldClock) -> String {
         let now: Int64 = clock.milliseconds
-        return RecordIDGenerator.text(of: ids.update { $0.next(atMilliseconds: now) })
+        return ids.update { $0.next(atMilliseconds: now) }.uuidText
     }
 }
 

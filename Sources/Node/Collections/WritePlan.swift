@@ -39,6 +39,8 @@ package struct WritePlan: WriteResolver {
     var keepsKey: Bool = false
     /// The id is not that of the key, so the write may only update.
     var hasForeignID: Bool = false
+    /// For a write of the library.
+    var call: CallDescription?
 
     /// What the store takes.
     package var write: RecordWrite {

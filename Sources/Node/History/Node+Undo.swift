@@ -13,6 +13,13 @@ extension Node {
     package enum UndoTarget: Sendable {
         case time(Int64)
         case version(String)
+
+        var text: String {
+            switch self {
+            case .time(let milliseconds): "\(milliseconds)ms"
+            case .version(let name): name
+            }
+        }
     }
 
     /// The record at the target and now, and the write that takes it back; `nil`: it is gone, and stays so. Throws
@@ -98,6 +105,14 @@ extension NodeError {
 }
 
 extension RecordRules {
+    /// For an undo with a key that finds nothing to do. It only leaves a receipt, so that a repeat does nothing either.
+    package func idleUndo(of key: RowKey) -> WritePlan {
+        var plan = WritePlan(rules: self, draft: RecordWrite(.delete, key))
+        plan.draft.acceptsMissing = true
+        plan.precondition = { if $0 != nil { throw NodeError.undoOvertaken } }
+        return plan
+    }
+
     /// A counter without a value shows 0, and such a set is empty.
     fileprivate func showsSame(_ left: UserRecord, _ right: UserRecord) -> Bool {
         func values(_ record: UserRecord) -> [RecordWrite.Value] {

@@ -70,6 +70,8 @@ final class CollectionShape: Sendable {
         guard faults.list.isEmpty || broken != nil else { throw NodeError(faults: faults.list) }
         var plan: WritePlan = try rules.plan(action, id: id, body, timeToLive: expires?.timeToLive)
         plan.broken = broken
+        plan.call = CallDescription(
+            name: action.callName, collection: name, id: id, body: body, expires: expires, version: version)
         if expires == .unchanged { plan.keepExpiry() }
         switch plan.update {
         case .merge:

@@ -9,9 +9,14 @@ extension Node {
     public struct Batch: Sendable {
         fileprivate var writes: [WritePlan] = []
         fileprivate var concerns: Set<ACSReplication.WriteConcern> = []
+        fileprivate var idempotencyKey: String?
 
         /// A batch without writes.
         public init() {}
+
+        /// A batch that counts once however often you write it, on whichever node. A batch with the same key and the same
+        /// calls is a repeat too, and its new records have the same ids. See ``RecordCollection/withIdempotencyKey(_:)``.
+        public init(idempotencyKey: String) { self.idempotencyKey = idempotencyKey }
 
         /// Adds a create, and returns the id that the record will have.
         @discardableResult
@@ -19,7 +24,8 @@ extension Node {
             _ record: Record, in collection: RecordCollection<Record>, expires: Expiry? = nil
         ) throws(NodeError) -> String {
             let shape: CollectionShape = collection.shape
-            let planned: WritePlan = try collection.plan(.create, record, expires: expires, ifVersion: nil)
+            let planned: WritePlan = try collection.plan(
+                .create, record, expires: expires, ifVersion: nil, keyedAt: idempotencyKey.map { ($0, writes.count) })
             try add(planned, shape)
             return planned.draft.key.id
         }
@@ -65,6 +71,7 @@ extension Node {
                 throw NodeError(.tooLarge, "a batch has at most \(RecordRules.maximumBatchCount) writes")
             }
             writes.append(write)
+            writes[writes.count - 1].draft.isInBatch = true
             if let concern = shape.rules.declaration.writeConcern { concerns.insert(concern) }
         }
     }
@@ -74,20 +81,25 @@ extension Node {
     /// If a write fails, nothing is written, and ``NodeError/batchIndex`` names it.
     public func write(_ batch: Batch, concern: WriteConcern? = nil) async throws(NodeError) {
         guard !batch.writes.isEmpty else { return }
-        _ = try await commit(batch.writes, concern.map { [$0.rule] } ?? Array(batch.concerns), isBatch: true)
+        _ = try await commit(
+            batch.writes, concern.map { [$0.rule] } ?? Array(batch.concerns), key: batch.idempotencyKey, isBatch: true)
     }
 
     /// Waits for the replicas of the concerns, and then throws the first failure.
     ///
     /// - Parameter isRetried: the caller tries again after a `versionMismatch`, so that one needs no replicas.
     func commit(
-        _ planned: [WritePlan], _ concerns: [ACSReplication.WriteConcern], isBatch: Bool, isRetried: Bool = false
+        _ planned: [WritePlan], _ concerns: [ACSReplication.WriteConcern], key text: String?, isBatch: Bool,
+        isRetried: Bool = false
     )
         async throws(NodeError) -> [RecordOutcome]
     {
         let writes: [RecordWrite] = planned.map(\.write)
+        let key: IdempotencyKey? =
+            if let text { try CallDescription.key(text, for: planned.compactMap(\.call)) } else { nil }
         let (outcomes, confirmation): ([RecordOutcome], Confirmation?) = try await write(
-            writes, .atomic, confirming: concerns.isEmpty ? nil : concerns)
+            writes, orReplay: key, confirming: concerns.isEmpty ? nil : concerns)
+        if let error = NodeError(ofKeyIn: outcomes) { throw error }
         // Only a final mismatch of versions may be the echo of an earlier write, whose replicas are then awaited.
         if case .refused(let refusal)? = outcomes.last, let error = refusal.error as? NodeError,
             isRetried || error.code != .versionMismatch
@@ -99,6 +111,7 @@ extension Node {
             throw isBatch ? error.inBatch(at: outcomes.count - 1) : error
         }
         await cover(writes, outcomes)
+        if let key, !outcomes.replays.isEmpty { await cover(outcomes.replays, of: key) }
         var end: Wait.End = confirmation?.end ?? Wait.End(.met)
         if !concerns.isEmpty, confirmation == nil {
             // The write is done also if the node stops meanwhile.
@@ -107,7 +120,7 @@ extension Node {
         for (index, outcome) in outcomes.enumerated() {
             let failure: NodeError? =
                 switch outcome {
-                case .created, .updated, .unchanged, .deleted, .rejected: nil
+                case .created, .updated, .unchanged, .deleted, .rejected, .replayed: nil
                 case .exists(let row) where row.key != writes[index].key:
                     NodeError(.alreadyExists, "a record with this unique key already exists")
                 case .exists: NodeError(.alreadyExists, "a record with this id already exists")
@@ -120,5 +133,16 @@ extension Node {
         }
         guard end.cause == .met else { throw .tooFewReplicas(end.replicaCount) }
         return outcomes
+    }
+
+    /// A full disk refuses no repeat.
+    private func write(
+        _ writes: [RecordWrite], orReplay key: IdempotencyKey?, confirming concerns: [ACSReplication.WriteConcern]?
+    ) async throws(NodeError) -> ([RecordOutcome], Confirmation?) {
+        do { return try await write(writes, .atomic, key: key, confirming: concerns) } catch {
+            guard let key, case .diskFull? = error.storeError, let known = try? await replay(of: key), !known.isEmpty
+            else { throw error }
+            return (known, nil)
+        }
     }
 }

@@ -85,13 +85,17 @@ extension RecordCollection {
         -> Record?
     {
         _ = try await node.catchUp(on: shape.rules.declaration.name)
-        guard let undo = try await node.planUndo(of: shape.rules.key(id), to: target, by: shape.rules).plan else {
-            return nil
-        }
+        let key: RowKey = try shape.rules.key(id)
+        guard
+            var undo = try await node.planUndo(of: key, to: target, by: shape.rules).plan
+                ?? idempotencyKey.map({ _ in shape.rules.idleUndo(of: key) })
+        else { return nil }
+        undo.call = CallDescription(name: "undo", collection: shape.name, id: id, version: target.text)
         do throws(NodeError) {
-            guard undo.draft.action == .delete else { return try await write(undo, concern) }
-            _ = try await node.commit([undo], concerns(concern), isBatch: false)
-            return nil
+            let outcomes: [RecordOutcome] = try await node.commit(
+                [undo], concerns(concern), key: idempotencyKey, isBatch: false)
+            guard let record = outcomes.first?.row?.record else { return nil }
+            return try decode(record)
         } catch {
             if error.code == .notFound, error.tooFewReplicaCount == nil { return nil }
             throw error

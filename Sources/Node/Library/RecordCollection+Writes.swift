@@ -13,7 +13,8 @@ extension RecordCollection {
     public func create(_ record: Record, expires: Node.Expiry? = nil, concern: Node.WriteConcern? = nil)
         async throws(NodeError) -> Record
     {
-        try await write(plan(.create, record, expires: expires, ifVersion: nil), concern)
+        let place: (key: String, index: Int)? = idempotencyKey.map { ($0, 0) }
+        return try await write(plan(.create, record, expires: expires, ifVersion: nil, keyedAt: place), concern)
     }
 
     /// Creates the record, or replaces all its declared fields. A field that the type lacks gets its default, or `nil`.
@@ -101,10 +102,11 @@ extension RecordCollection {
                         return (name, ["$add": .integer(amount)])
                     })
             do throws(NodeError) {
-                let written: Record = try await write(
-                    shape.write(.patch, id: id, changed, expires: expires, ifVersion: entry.version), concern,
-                    isRetried: true)
-                return .success(written)
+                var plan: WritePlan = try shape.write(
+                    .patch, id: id, changed, expires: expires, ifVersion: entry.version)
+                // A repeat reads another version, and may compute other values.
+                plan.call = CallDescription(name: "modify", collection: shape.name, id: id, expires: expires)
+                return .success(try await write(plan, concern, isRetried: true))
             } catch {
                 guard error.code == .versionMismatch else { throw error }
             }
@@ -121,7 +123,7 @@ extension RecordCollection {
         guard RowKey(collection: shape.name, id: id) != nil else { return false }
         let write: WritePlan = try shape.write(.delete, id: id, JSONObject(), expires: nil, ifVersion: version)
         do throws(NodeError) {
-            _ = try await node.commit([write], concerns(concern), isBatch: false)
+            _ = try await node.commit([write], concerns(concern), key: idempotencyKey, isBatch: false)
             return true
         } catch {
             guard error.code == .notFound else { throw error }
@@ -134,11 +136,19 @@ extension RecordCollection {
     }
 
     /// The write of a whole record. Throws `invalid` also if the type could not read the record back.
-    func plan(_ action: RecordWrite.Action, _ record: Record, expires: Node.Expiry?, ifVersion version: String?)
-        throws(NodeError) -> WritePlan
-    {
+    ///
+    /// - Parameter place: the key of the transaction, and the write's index in it. A new id follows from them at once,
+    ///   since a batch tells it before it is complete.
+    func plan(
+        _ action: RecordWrite.Action, _ record: Record, expires: Node.Expiry?, ifVersion version: String?,
+        keyedAt place: (key: String, index: Int)? = nil
+    ) throws(NodeError) -> WritePlan {
         let body: JSONObject = try shape.body(of: record)
-        let planned: WritePlan = try shape.write(action, id: nil, body, expires: expires, ifVersion: version)
+        var planned: WritePlan = try shape.write(action, id: nil, body, expires: expires, ifVersion: version)
+        if let place, let call = planned.call, planned.draft.hasGeneratedID {
+            let id: String = try CallDescription.key(place.key, for: [call]).recordID(at: place.index)
+            planned = try shape.write(action, id: id, body, expires: expires, ifVersion: version)
+        }
         do throws(NodeError) {
             _ = try decode(shape.preview(of: body, id: planned.draft.key.id))
             return planned
@@ -159,11 +169,11 @@ extension RecordCollection {
     func write(_ write: WritePlan, _ concern: Node.WriteConcern?, isRetried: Bool = false)
         async throws(NodeError) -> Record
     {
-        switch try await node.commit([write], concerns(concern), isBatch: false, isRetried: isRetried).first {
-        case .created(let row)?, .updated(let row)?, .unchanged(let row)?:
-            guard let record = row.record else { throw .noSuchRecord }
-            return try decode(record)
-        default: throw .noSuchRecord
+        let outcomes: [RecordOutcome] = try await node.commit(
+            [write], concerns(concern), key: idempotencyKey, isBatch: false, isRetried: isRetried)
+        guard let record = outcomes.first?.row?.record else {
+            throw NodeError(.notFound, "an earlier call with this key has made the write, and the record is gone")
         }
+        return try decode(record)
     }
 }

@@ -54,6 +54,8 @@ public struct RecordCollection<Record: Codable & Sendable>: Sendable {
 
     let node: Node
     let shape: CollectionShape
+    /// See ``withIdempotencyKey(_:)``.
+    var idempotencyKey: String?
 
     /// `nil`: there is no such record, or it has expired.
     public func get(_ id: String) async throws(NodeError) -> Record? {

@@ -65,6 +65,13 @@ package struct Caller: Sendable {
         }
     }
 
+    /// Who the caller is, whichever of its tokens it has sent to whichever server: its subject, or else its roles.
+    package var identity: String {
+        if let subject { return "sub:" + subject }
+        if isJudgedAsAdmin { return "admin" }
+        return roles.isEmpty ? (passesServer ? "server" : "public") : "roles:" + roles.sorted().joined(separator: ",")
+    }
+
     /// Whether a token admits the caller, by another role than the excluded ones.
     package func hasRole(in access: Access, besides isExcluded: (String) -> Bool = { _ in false }) -> Bool {
         if isJudgedAsAdmin { return fault == nil }

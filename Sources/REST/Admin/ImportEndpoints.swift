@@ -159,7 +159,7 @@ final class ImportEndpoints: Sendable {
             case .created: counts.created += 1
             case .updated: counts.updated += 1
             case .deleted: counts.deleted += 1
-            case .unchanged, .exists, .missing, .refused, .rejected: counts.skipped += 1
+            case .unchanged, .exists, .missing, .refused, .rejected, .replayed: counts.skipped += 1
             }
         }
         return counts

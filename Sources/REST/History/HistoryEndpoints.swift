@@ -33,7 +33,10 @@ struct HistoryEndpoints: Sendable {
                 let concerns: [WriteConcern] = resource.declaration.writeConcern.map { [$0] } ?? []
                 return [
                     consistency.around(Endpoint(operations.list) { try await versions(resource, $0) }),
-                    consistency.around(Endpoint(operations.undo) { try await undo(resource, $0) }, concerns: concerns),
+                    consistency.around(
+                        Endpoint(operations.undo.withIdempotencyKey) {
+                            try await undo(resource, $0, KeyedRequest($0, of: operations.undo), consistency.keyedWrites)
+                        }, concerns: concerns),
                 ]
             }
     }
@@ -116,7 +119,30 @@ struct HistoryEndpoints: Sendable {
         return Response(status: .ok, headers: headers, body: guarded(body, of: [resource], for: arguments.caller))
     }
 
-    private func undo(_ resource: RecordResource, _ arguments: Arguments) async throws -> Response {
+    private func undo(
+        _ resource: RecordResource, _ arguments: Arguments, _ request: KeyedRequest?, _ keyedWrites: KeyedWrites
+    ) async throws -> Response {
+        guard let request else {
+            let work: Consistency.Transaction = try await planUndo(resource, arguments, isKeyed: false)
+            let outcomes: [RecordOutcome] = try await node.write(work.writes, .atomic)
+            await node.cover(work.writes, outcomes)
+            return try work.answer(outcomes)
+        }
+        // `Consistency.around` waits for the real ones.
+        var concerns: [WriteConcern] = []
+        return try await keyedWrites.answer(request, arguments, concerns: &concerns) {
+            try await planUndo(resource, arguments, isKeyed: true)
+        } repeated: { replays in
+            guard let replay = replays.first, let rights = resource.presentRights(of: arguments.caller, on: node) else {
+                throw Problem.noSuchCollection
+            }
+            return .json(.ok, resource.body(of: resource.answer(to: replay, rights)))
+        }.response
+    }
+
+    private func planUndo(_ resource: RecordResource, _ arguments: Arguments, isKeyed: Bool) async throws
+        -> Consistency.Transaction
+    {
         let key: RowKey = try resource.rules.key(arguments.text("id") ?? "")
         let asked: Rights = .init(arguments.caller, resource.declaration)
         guard asked.hasHistory else { throw arguments.caller.refusal }
@@ -133,14 +159,19 @@ struct HistoryEndpoints: Sendable {
         if rights.hides(past.then) { throw Problem.otherOwner }
         guard let undo else {
             await node.cover([key])
-            return .json(.ok, JSONValue.null)
+            return Consistency.Transaction(
+                writes: isKeyed ? [resource.rules.idleUndo(of: key).write] : [], concerns: []
+            ) { outcomes in
+                if case .refused? = outcomes.first { throw NodeError.undoOvertaken }
+                return .json(.ok, JSONValue.null)
+            }
         }
         let plan: RecordResource.Plan = resource.plan(undo, to: past, for: arguments.caller, rights)
         try resource.checkRightsHold(rights, of: arguments.caller, on: node)
-        let outcomes: [RecordOutcome] = try await node.write([plan.write], .atomic)
-        await node.cover([plan.write], outcomes)
-        guard let outcome = outcomes.first, outcome != .missing else { return .json(.ok, JSONValue.null) }
-        return .json(.ok, try resource.answer(to: outcome, of: plan).row.map(resource.json) ?? .null)
+        return Consistency.Transaction(writes: [plan.write], concerns: []) { outcomes in
+            guard let outcome = outcomes.first, outcome != .missing else { return .json(.ok, JSONValue.null) }
+            return .json(.ok, try resource.answer(to: outcome, of: plan).row.map(resource.json) ?? .null)
+        }
     }
 
     private func conflicts(_ arguments: Arguments, among kept: [RecordResource]) async throws -> Response {

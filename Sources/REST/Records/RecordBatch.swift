@@ -31,7 +31,13 @@ struct RecordBatch {
         ])
 
     /// The writes up to the first request with a fault.
-    var writes: [RecordWrite] { plans.map(\.write) }
+    var writes: [RecordWrite] {
+        plans.map { (plan: RecordResource.Plan) -> RecordWrite in
+            var write: RecordWrite = plan.write
+            write.isInBatch = true
+            return write
+        }
+    }
     private var resources: [RecordResource] = []
     private var preconditions: [Preconditions] = []
     private var plans: [RecordResource.Plan] = []
@@ -136,10 +142,26 @@ struct RecordBatch {
             }
         }
         if let problem { throw problem }
+        return Self.text(of: Array(zip(resources, answers)))
+    }
+
+    /// The answer to a batch that an earlier execution has carried out.
+    static func answer(to replays: [Replay], _ all: [String: RecordResource], caller: Caller) throws(Problem)
+        -> ByteBuffer
+    {
+        var batch = RecordBatch(JSONObject(), all, basePath: "", caller: caller)
+        return text(
+            of: try replays.map { (replay) throws(Problem) in
+                guard let resource = all[replay.key.collection] else { throw .noSuchCollection }
+                return (resource, resource.answer(to: replay, batch.rights(to: resource)))
+            })
+    }
+
+    private static func text(of answers: [(RecordResource, RecordResource.Answer)]) -> ByteBuffer {
         var text: ByteBuffer = .init(staticString: #"{"responses":["#)
-        for (index, answer) in answers.enumerated() {
+        for (index, (resource, answer)) in answers.enumerated() {
             text.writeString(#"\#(index == 0 ? "" : ","){"status":\#(answer.status.code),"body":"#)
-            text.writeImmutableBuffer(resources[index].body(of: answer))
+            text.writeImmutableBuffer(resource.body(of: answer))
             text.writeStaticString("}")
         }
         text.writeStaticString("]}")

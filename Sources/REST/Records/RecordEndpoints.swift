@@ -39,7 +39,11 @@ struct RecordEndpoints: Sendable {
         let common = [
             consistency.around(
                 Endpoint(.listCollections.open(to: anyone([.read]))) { try await listCollections($0) }),
-            consistency.endpoint(batchOperation, isBrief: false) { try batch(of: byName, $0) },
+            consistency.endpoint(batchOperation, isBrief: false) {
+                try batch(of: byName, $0)
+            } repeated: {
+                .json(.ok, try RecordBatch.answer(to: $0, byName, caller: $1))
+            },
             imports.ofRecords(byName.filter { $0.value.declaration.layout.view == nil }),
         ]
         let ofViews: [Endpoint] = views.flatMap { view in
@@ -62,6 +66,11 @@ struct RecordEndpoints: Sendable {
                         consistency.endpoint(operation, isBrief: true) {
                             [action = RecordWrite.Action(operation.method)] in
                             try write(action, resource, concerns, $0)
+                        } repeated: { replays, caller in
+                            guard let replay = replays.first else { throw Problem.unexpected }
+                            let rights: Rights? = resource.presentRights(of: caller, on: node)
+                            guard let rights else { throw Problem.noSuchCollection }
+                            return Self.response(resource.answer(to: replay, rights), resource)
                         }
                     }
             }
@@ -125,9 +134,7 @@ struct RecordEndpoints: Sendable {
         try resource.admit(plan, arguments, on: node)
         return Consistency.Transaction(writes: [plan.write], concerns: concerns) { outcomes in
             guard let outcome = outcomes.first else { throw Problem.unexpected }
-            let answer: RecordResource.Answer = try resource.answer(to: outcome, of: plan)
-            guard !answer.isHidden else { return .json(answer.status, resource.body(of: answer)) }
-            return answer.row.map { Self.response(answer.status, $0, resource) } ?? Response(status: answer.status)
+            return Self.response(try resource.answer(to: outcome, of: plan), resource)
         }
     }
 
@@ -148,11 +155,15 @@ struct RecordEndpoints: Sendable {
         }
     }
 
-    private static func response(_ status: HTTPResponse.Status, _ row: EncodedRow, _ resource: RecordResource)
-        -> Response
-    {
-        var headers = HTTPFields.json(resource.tag(of: row))
-        if status == .created { headers.append(HTTPField(name: .location, value: resource.location(of: row.key))) }
-        return .json(status, resource.text(row), headers)
+    private static func response(_ answer: RecordResource.Answer, _ resource: RecordResource) -> Response {
+        guard let row = answer.row else { return Response(status: answer.status) }
+        var response: Response =
+            answer.isHidden
+            ? .json(answer.status, resource.body(of: answer))
+            : .json(answer.status, resource.text(row), .json(resource.tag(of: row)))
+        if answer.status == .created {
+            response.headers.append(HTTPField(name: .location, value: resource.location(of: row.key)))
+        }
+        return response
     }
 }

@@ -162,7 +162,8 @@ extension RecordResource {
         patch.parameters.append(.init("create", in: .query, .boolean, "Create the record if there is none."))
         patch.otherAnswers = [created]
         if declaration.fields.contains(where: { $0.column.kind != .plain }) {
-            patch.note = "A counter takes `$add`, and a set `$add` and `$remove`. A repeated request counts again."
+            patch.note =
+                "A counter takes `$add`, and a set `$add` and `$remove`. Without an `Idempotency-Key`, a repeat counts again."
             patch.errors.append(Problem(status: .conflict, detail: "a set or a counter of the record is full"))
         }
         let writes = [

@@ -60,6 +60,7 @@ final class RecordResource: Sendable {
         case .created(let row): return Answer(status: .created, row: row)
         case .updated(let row), .unchanged(let row): return Answer(status: .ok, row: row, isHidden: isHidden(row))
         case .deleted: return Answer(status: .noContent)
+        case .replayed(let replay): return answer(to: replay, plan.rights)
         case .missing: throw .noSuchRecord
         case .refused(let refusal):
             throw refusal.error as? Problem ?? (refusal.error as? NodeError).map { Problem($0) } ?? .unexpected

@@ -135,7 +135,8 @@ extension UserRecord {
                 let stamp: Stamp = field.stamp
                 guard !winner.marks.contains(where: { $0.origin == stamp.origin && $0 >= stamp }),
                     all.shown(field.name).map({ $0.stamp.origin != stamp.origin || $0.stamp < stamp }) ?? true,
-                    field.name != Self.expiryName, field.entryKind != .offset, !field.isNote, !dropped.contains(field),
+                    field.name != Self.expiryName, field.entryKind != .offset, !field.isNote, !field.isCorrection,
+                    !dropped.contains(field),
                     field.entryKind != .element || all.shown(field.name)?.value != field.value
                 else { continue }
                 // The marks of a collected tombstone are gone, and every replica had seen this write before.

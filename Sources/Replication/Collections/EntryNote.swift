@@ -102,5 +102,5 @@ extension UserRecord.Field {
         return ElementID(time: stamp.time, nameHash: UInt64(truncatingIfNeeded: hash))
     }
 
-    fileprivate var writer: UInt64 { suffix.reduce(0) { $0 << 8 | UInt64($1) } }
+    var writer: UInt64 { suffix.reduce(0) { $0 << 8 | UInt64($1) } }
 }

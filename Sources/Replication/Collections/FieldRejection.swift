@@ -20,6 +20,10 @@ package struct FieldRejection: Error, Hashable, Sendable {
         case recordTooLarge(Int)
         /// The owner has so many records already.
         case overQuota(Int)
+        /// Another request has used the `IdempotencyKey`.
+        case reusedKey
+        /// The node has a part of the request's first execution, and cannot carry out the rest.
+        case incompleteRepeat
     }
 
     /// The stored name of the field; empty if the cause is the whole record.

@@ -6,7 +6,7 @@ extension RecordOutcome {
         case .updated(let row): .updated(row.packed)
         case .unchanged(let row): .unchanged(row.packed)
         case .exists(let row): .exists(row.packed)
-        case .deleted, .missing, .refused, .rejected: self
+        case .deleted, .missing, .refused, .rejected, .replayed: self
         }
     }
 }

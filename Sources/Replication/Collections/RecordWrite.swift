@@ -19,6 +19,9 @@ package struct RecordWrite: Sendable {
         /// Begins a new life with the values that the record shows, and so without entries.
         case compact
         case delete
+
+        /// Whether the write makes a record if it finds none.
+        var mayCreate: Bool { self != .patch && self != .delete && self != .compact }
     }
 
     /// How the writes of one transaction depend on each other.
@@ -48,6 +51,12 @@ package struct RecordWrite: Sendable {
 
     /// The record.
     package var key: RowKey
+    /// The client has named no id. With an `IdempotencyKey`, the record gets the id that follows from that.
+    package var hasGeneratedID: Bool = false
+    /// The client has sent it in a batch, which stores nothing if it fails.
+    package var isInBatch: Bool = false
+    /// A delete succeeds also if there is no record.
+    package var acceptsMissing: Bool = false
     /// What the write does.
     package var action: Action
     /// What the write names.
@@ -118,6 +127,17 @@ package enum RecordOutcome: Hashable, Sendable {
     case refused(WriteRefusal)
     /// The record cannot take the write.
     case rejected(FieldRejection)
+    /// An earlier request with the same `IdempotencyKey` has made the write.
+    indirect case replayed(Replay)
+
+    /// The record that the write has left, or has met.
+    package var row: EncodedRow? {
+        switch self {
+        case .created(let row), .updated(let row), .unchanged(let row), .exists(let row): row
+        case .replayed(let replay): replay.row
+        case .deleted, .missing, .refused, .rejected: nil
+        }
+    }
 
     /// See `FieldRejection.compactable`.
     package var compactable: RowKey? { if case .rejected(let rejection) = self { rejection.compactable } else { nil } }
@@ -125,7 +145,7 @@ package enum RecordOutcome: Hashable, Sendable {
     /// Whether the write was not carried out.
     package var isFailure: Bool {
         switch self {
-        case .created, .updated, .unchanged, .deleted: false
+        case .created, .updated, .unchanged, .deleted, .replayed: false
         case .exists, .missing, .refused, .rejected: true
         }
     }

@@ -24,11 +24,11 @@ package protocol RecordWriter {
 /// What a client's writes do.
 package struct RecordPlan<Stored> {
     /// In the order of the writes. See `RecordWrite.Mode` for when they end early.
-    package fileprivate(set) var outcomes: [RecordOutcome] = []
+    package internal(set) var outcomes: [RecordOutcome] = []
     /// The rows to store, one for each record.
-    package fileprivate(set) var rows: [(old: Stored?, new: EncodedRow)] = []
+    package internal(set) var rows: [(old: Stored?, new: EncodedRow)] = []
     /// See `RecordWrite.maxTouchedBytes`.
-    package fileprivate(set) var touchedBytes: Int = 0
+    package internal(set) var touchedBytes: Int = 0
 }
 
 /// Each intent that a client is told of gets a stamp, even if it changes nothing on this node. Another node may have a
@@ -58,8 +58,9 @@ extension RecordWriter {
             result.touchedBytes += max(old?.bytes.count ?? 0, new?.bytes.count ?? 0)
             result.outcomes.append(place == nil ? outcome : outcome.packed)
             if mode != .separate, outcome.isFailure {
-                // The delete of a hidden record counts although it fails.
-                result.rows = mode == .atomic && place == nil ? new.map { [(found?.stored, $0)] } ?? [] : []
+                // The delete of a hidden record counts although it fails, unless other writes belong with it.
+                let standsAlone: Bool = mode == .atomic && writes.count == 1 && !write.isInBatch
+                result.rows = standsAlone ? new.map { [(found?.stored, $0)] } ?? [] : []
                 return result
             }
             guard let new else { continue }
@@ -70,9 +71,20 @@ extension RecordWriter {
                 result.rows.append((found?.stored, new))
             }
         }
-        if mode == .atomic, result.rows.count > 1 { result.stampAsOne { places[$0]?.before } }
+        if mode == .atomic, writes.count > 1 {
+            result.stampAsOne(at: try commonStamp(of: result)) { places[$0]?.before }
+        }
         if mode == .dryRun { result.rows = [] }
         return result
+    }
+
+    /// The greatest stamp that the node's clock has given to these rows. A row with a stamp from the future gets a later one
+    /// than the clock has, and must not pass that on: the other rows would beat all concurrent writes until then.
+    private func commonStamp(of plan: RecordPlan<Stored>) throws(Failure) -> Stamp {
+        let stamps: [Stamp] = plan.rows.map(\.new.header.latestStamp)
+        guard let last = stamps.max(), wallReading.isAhead(last.time) else { return stamps.max() ?? .least }
+        let now: Stamp = try stamp(after: .zero)
+        return stamps.filter { $0 < now }.max() ?? .least
     }
 
     /// The living record that has the write's unique key. `planned` gives the row of an earlier write of the same plan.
@@ -91,9 +103,8 @@ extension RecordWriter {
     /// The outcome of a write, and the row that it makes.
     package func plan(_ write: RecordWrite, over old: EncodedRow?) throws(Failure) -> (RecordOutcome, EncodedRow?) {
         // A create ends the old life, so an unconfirmed time must not make room for it.
-        let mayCreate: Bool = write.action != .patch && write.action != .delete && write.action != .compact
         let isAlive: Bool? = old?.record?.isAlive(
-            at: mayCreate ? wallReading.confirmedMilliseconds : wallReading.milliseconds)
+            at: write.action.mayCreate ? wallReading.confirmedMilliseconds : wallReading.milliseconds)
         let living: EncodedRow? = isAlive == true ? old : nil
         let resolved: RecordWrite
         do { resolved = try write.resolved(over: living) } catch {
@@ -170,6 +181,7 @@ extension RecordWriter {
     {
         guard write.action != .patch, write.action != .compact else { return (.missing, nil) }
         guard write.action != .delete else {
+            guard !write.acceptsMissing else { return (.deleted, nil) }
             // A renewal may be on its way, and would bring the record back.
             guard let hidden, !hidden.isDeleted else { return (.missing, nil) }
             return (.missing, try tombstone(of: hidden))
@@ -250,10 +262,11 @@ extension RecordWrite {
 }
 
 extension RecordPlan {
-    /// Moves all new stamps to the greatest of them. Of two batches, one then wins in each field that both have written.
-    fileprivate mutating func stampAsOne(before: (RowKey) -> EncodedRow?) {
-        let last: Stamp = rows.reduce(.least) { max($0, $1.new.header.latestStamp) }
+    /// Moves all new stamps to `common`. Of two batches, one then wins in each field that both have written. A row with a
+    /// later stamp takes that one.
+    fileprivate mutating func stampAsOne(at common: Stamp, before: (RowKey) -> EncodedRow?) {
         func moved(_ row: EncodedRow) -> EncodedRow {
+            let last: Stamp = max(common, row.header.latestStamp)
             let earlier: Stamp = before(row.key)?.header.latestStamp ?? .least
             // A new record also has a `since` and marks, which are no writes of the batch.
             func isNew(_ stamp: Stamp) -> Bool { stamp > earlier && stamp.origin == last.origin && stamp.time > .zero }
@@ -274,7 +287,7 @@ extension RecordPlan {
             case .created(let row): .created(shown(row))
             case .updated(let row): .updated(shown(row))
             case .unchanged(let row): .unchanged(shown(row))
-            case .deleted, .exists, .missing, .refused, .rejected: outcome
+            case .deleted, .exists, .missing, .refused, .rejected, .replayed: outcome
             }
         }
     }

@@ -8,6 +8,9 @@ extension UserRecord {
     /// Whether `since` may end a life that was neither deleted nor has expired.
     package var isEndPresumed: Bool { since.origin == Self.presumedEnd }
 
+    /// Whether `since` is that of a delete, which no create has followed.
+    var endsByDelete: Bool { since < presence.stamp && since.origin < Self.presumedEnd }
+
     /// The `since` of a create with this stamp.
     static func end(of old: UserRecord?, collectedUpTo: HybridTime, before stamp: Stamp) -> Stamp {
         let seen: Stamp = Stamp(time: old?.life.time ?? .zero, origin: seenEnd)
@@ -30,7 +33,7 @@ extension UserRecord {
     /// agree, so that one wrong clock ends nothing.
     package func succeeds(_ old: UserRecord, at milliseconds: Int64) -> Bool {
         guard presence.stamp > old.presence.stamp, !isDeleted, let expiry = old.expiresAtMilliseconds,
-            since <= old.life, !Conflict.isKey(key)
+            since <= old.life, !key.isBookkeeping
         else { return false }
         let first: Stamp = (fields + entries).reduce(presence.stamp) { min($0, $1.life) }
         return first.time > old.life.time && expiry <= min(first.time.milliseconds, milliseconds)
@@ -46,7 +49,7 @@ extension UserRecord {
 
     /// Whether a presumed end in `merged` drops values of this record, which has not expired.
     func isCutShort(in merged: UserRecord, at wall: WallReading) -> Bool {
-        guard merged.isEndPresumed, since < merged.since, !Conflict.isKey(key) else { return false }
+        guard merged.isEndPresumed, since < merged.since, !key.isBookkeeping else { return false }
         let time: Int64 = min(
             wall.confirmedMilliseconds, wall.isAgreed ? .max : merged.presence.stamp.time.milliseconds)
         // The registers of a damaged record have the least life.
@@ -55,13 +58,14 @@ extension UserRecord {
 }
 
 extension EncodedRow {
-    /// The row that a store merges in place of this one, so that a create after an expiry begins anew. If it `isWritten`
-    /// here, the store broadcasts the result.
+    /// The row that a store merges in place of this one, so that a create after an expiry begins anew, and a repeated create
+    /// beats no edit. If it `isWritten` here, the store broadcasts the result.
     ///
     /// Only the holder of the expired version ends it. An arriving one is left out, since its renewal may come next.
     package func meeting(_ stored: EncodedRow?, at wall: WallReading) -> (row: EncodedRow, isWritten: Bool) {
         guard let stored, let ours = stored.record, let theirs = record else { return (self, false) }
         if theirs.succeeds(ours, at: wall.confirmedMilliseconds) { return (EncodedRow(theirs.ending(ours)), true) }
-        return (ours.succeeds(theirs, at: wall.confirmedMilliseconds) ? stored : self, false)
+        if ours.succeeds(theirs, at: wall.confirmedMilliseconds) { return (stored, false) }
+        return theirs.keepingEdits(beside: ours).map { (EncodedRow($0), true) } ?? (self, false)
     }
 }

@@ -19,6 +19,10 @@ extension UserRecord {
             name += suffix
             return name[...]
         }
+
+        func name(_ field: ArraySlice<UInt8>, _ writer: UInt64) -> ArraySlice<UInt8> {
+            name(field, withUnsafeBytes(of: writer.bigEndian, ArraySlice.init))
+        }
     }
 
     /// What a share adds to the base. Totals wrap around, so only this difference has to fit into 64 bits.
@@ -32,7 +36,9 @@ extension UserRecord {
 
     /// The stamp of the last increment of each share.
     package var shareStamps: [Stamp] {
-        entryFieldNames.flatMap { name in entries[entries.range(of: .share, name)].map { $0.stamp } }
+        entryFieldNames.flatMap { name in
+            entries[entries.range(of: .share, name)].filter { !$0.isCorrection }.map { $0.stamp }
+        }
     }
 
     /// The fields that have entries, in ascending order.

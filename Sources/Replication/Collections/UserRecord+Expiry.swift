@@ -38,9 +38,10 @@ extension UserRecord {
         !isDeleted && expiresAtMilliseconds.map { $0 > milliseconds() } != false
     }
 
-    /// Whether the last copy of this record is worth keeping. One wrong clock must not end it.
+    /// Whether the last copy of this record is worth keeping. One wrong clock must not end it. Nobody can restore
+    /// a receipt.
     package func mayBeAlive(at wall: WallReading) -> Bool {
-        isAlive(at: wall.isAgreed ? wall.confirmedMilliseconds : .min)
+        !Receipt.isKey(key) && isAlive(at: wall.isAgreed ? wall.confirmedMilliseconds : .min)
     }
 
     /// The tombstone of an expired record. It has the least stamp that ends the record, so it ends no later create.

@@ -40,6 +40,8 @@ package struct FieldChanges: Sendable {
     package var operations: [(name: ArraySlice<UInt8>, operation: Operation)] = []
     /// The fields that are sets. A value for one of them writes its difference from what the record shows.
     package var sets: [ArraySlice<UInt8>] = []
+    /// Whether the request has an `IdempotencyKey`.
+    var isKeyed: Bool = false
 
     /// Plain values.
     package init(_ values: [RecordWrite.Value] = []) { self.values = values }
@@ -102,11 +104,13 @@ extension UserRecord {
                 new.append(Field(name: offset, value: share.value, stamp: stamp, life: share.life))
             }
             if hasNotes { new += offsetsOfSums(of: name, at: stamp) }
+            if !entries.isEmpty { new += shareTimes(of: name, assignedAt: stamp) }
         }
         for (name, operation) in changes.operations {
             switch operation {
             case .add(let amount, let range):
                 new.append(try share(of: name, adding: amount, within: range, stamp, life, terms.writer))
+                if changes.isKeyed { new += firstShareTime(of: name, at: stamp, life: life) }
             case .edit(let adding, let removing): try edit(name, adding.elements, removing.elements)
             }
         }
@@ -137,7 +141,7 @@ extension UserRecord {
         of name: ArraySlice<UInt8>, adding amount: Int64, within range: ClosedRange<Int64>, _ stamp: Stamp,
         _ life: Stamp, _ writer: UInt64
     ) throws(FieldRejection) -> Field {
-        let own: ArraySlice<UInt8> = EntryKind.share.name(name, withUnsafeBytes(of: writer.bigEndian, ArraySlice.init))
+        let own: ArraySlice<UInt8> = EntryKind.share.name(name, writer)
         let old: Field? = entries.shown(own)
         let result: Int128 = Int128(self[name].count) + Int128(amount)
         if amount < 0, result < range.lowerBound { throw FieldRejection(name, .below(range.lowerBound)) }

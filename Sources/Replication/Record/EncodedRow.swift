@@ -57,6 +57,9 @@ package struct EncodedRow: Hashable, Sendable {
         }
     }
 
+    /// A row that has nothing but the key of a record.
+    package init(naming key: RowKey) { self.init(UserRecord(key: key, presence: Register(.deleted, .least))) }
+
     /// A row has one encoding, so the bytes decide.
     package static func == (left: Self, right: Self) -> Bool { left.bytes == right.bytes }
 

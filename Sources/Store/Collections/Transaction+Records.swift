@@ -6,8 +6,8 @@ extension Transaction: RecordWriter {
     /// The records that the writes of one transaction touch. Beyond that it fails, and its requests are tried apart.
     private static let maxTransactionBytes = 128 << 20
 
-    /// Carries out the writes in order. See `RecordWrite.maxTouchedBytes`.
-    mutating func write(_ asked: [RecordWrite], mode: RecordWrite.Mode) throws(StoreError)
+    /// Carries out the writes in order. See `RecordWrite.maxTouchedBytes`. Separate writes take no `key`.
+    mutating func write(_ asked: [RecordWrite], mode: RecordWrite.Mode, key: IdempotencyKey? = nil) throws(StoreError)
         -> [RecordOutcome]
     {
         // A dry run must not use the last room.
@@ -16,7 +16,7 @@ extension Transaction: RecordWriter {
         }
         let writes: [RecordWrite] = try addingKeyCandidates(to: asked, mode: mode)
         guard mode == .separate else {
-            let plan: RecordPlan<StoredRow> = try plan(writes, mode: mode)
+            let plan: RecordPlan<StoredRow> = try plan(writes, mode: mode, key: key)
             if let refused = try outcomesOverQuota(writes, plan) { return refused }
             return try store(plan)
         }

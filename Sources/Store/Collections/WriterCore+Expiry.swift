@@ -19,7 +19,7 @@ extension WriterCore {
         let time: Int64 = max(min(now, end), last.milliseconds)
         let found = try database.rows.records.expiring(after: last, upTo: time)
         context.reportedExpiry = found.last?.place ?? ExpiryPlace(milliseconds: time)
-        for (_, row) in found { changes.note(from: row?.item, to: nil) }
+        for case (_, let row?) in found where !Receipt.isKey(row.encoded.key) { changes.note(from: row.item, to: nil) }
         return !found.isEmpty
     }
 }

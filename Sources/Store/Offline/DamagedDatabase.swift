@@ -85,7 +85,7 @@ package struct DamagedDatabase {
         func flush() throws(StoreError) {
             guard !batch.isEmpty else { return }
             let outcome: MergeOutcome = try store.commit { store.merge(batch, then: $0) }
-            count += zip(batch, outcome.isNews).count { $1 && !Conflict.isKey($0.key) }
+            count += zip(batch, outcome.isNews).count { $1 && !$0.key.isBookkeeping }
             if outcome.passedOverCount > 0 { salvage.lacksRows = true }
             batch = []
             bytes = 0

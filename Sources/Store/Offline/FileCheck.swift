@@ -199,6 +199,7 @@ extension FileCheck.Rows {
                 }
             }
         }
+        recordCount = max(0, recordCount - connection.receiptCount())
         foreignCount += Int(try connection.integer("SELECT count(*) FROM (\(RowTables.removalTimes))"))
         if hasher != nil { fingerprint = tree.summary.fingerprint }
     }

@@ -80,6 +80,8 @@ struct OpenedStore {
             opening.loaded, cluster: opening.cluster, fence: state.fence,
             rescuedCount: try connection.rescuedCount())
         shared.noteRecords(of: state.recordVersion)
+        state.receiptCount = connection.receiptCount()
+        shared.receiptCount.value = state.receiptCount
         shared.asideTables = try AsideTables.names(connection)
         // A damaged index is no reason to refuse the file. Its repair reads the names again.
         shared.undeclared.value = (try? connection.undeclaredCollections(besides: state.tables.declared)) ?? []

@@ -33,6 +33,8 @@ final class SharedIndex: @unchecked Sendable {
     let conflicts: AtomicCount = AtomicCount()
     /// See `Store.undeclaredCollections`.
     let undeclared: LockedBox<[String]> = LockedBox([])
+    /// The receipts among the records.
+    let receiptCount = LockedBox<Int>(0)
     /// As of the last commit.
     let tableWork: LockedBox<TableWork> = LockedBox(TableWork())
     /// The wall time until which an undo may need the history.

@@ -209,6 +209,11 @@ extension Transaction {
     /// The same for a change that readers may see. These know a record until its expiry was reported.
     private mutating func noteChange(from old: StoredRow?, to new: StoredRow?, origin: NodeID?) {
         noteStored(new, over: old)
+        guard !noteForRepeats(from: old?.encoded, to: new?.encoded, isMerged: origin != nil) else {
+            // No reader sees a receipt.
+            changes.hasExpiryChanged = true
+            return
+        }
         if let record = new?.encoded.record {
             if old == nil, !record.isDeleted, Conflict.isKey(record.key) { changes.conflictCount += 1 }
             if record.isDeleted { changes.drops.note(record) }

@@ -37,6 +37,7 @@ struct Transaction {
     var room: DiskRoom?
     var state: WriterState
     var changes = Changes()
+    var repeats = RepeatNews()
     /// The wall time at which the running request arrived: see `WallReading.forWrite`.
     var arrival: Int64?
 
@@ -64,6 +65,7 @@ struct Transaction {
 
     /// Brings histories and derived data into line with the rows that the body has written.
     mutating func finishDerivedData(_ shared: SharedIndex) throws(StoreError) {
+        try correctRepeats()
         try finishDrops()
         try makeRoomForDeletes()
         try state.search.flush(database.connection)
@@ -91,6 +93,7 @@ struct Transaction {
         database.clockBound.durable = bound
         database.dataVersion.known = start.dataVersion
         context.compactions.note(changes.compactions)
+        if state.receiptCount != committed.receiptCount { shared.receiptCount.value = state.receiptCount }
         news.nextCompaction = context.compactions.earliest
         news.duration = .now - start.time
         return news
@@ -99,6 +102,7 @@ struct Transaction {
     /// Reads the figures that may have changed.
     private mutating func news(_ shared: SharedIndex) throws(StoreError) -> CommitNews.Item {
         let isReloaded: Bool = changes.reloaded != nil
+        if isReloaded { state.receiptCount = database.connection.receiptCount() }
         var mistypedCounts: [String: Int]?
         if exchange(&state.tables.haveFiguresChanged, with: false) {
             mistypedCounts = try database.connection.mistypedCounts()

@@ -32,12 +32,13 @@ struct WriteRequest<Value: Sendable>: Sendable {
         }
     }
 
-    static func records(_ writes: [RecordWrite], mode: RecordWrite.Mode) -> Self where Value == [RecordOutcome] {
+    static func records(_ writes: [RecordWrite], mode: RecordWrite.Mode, key: IdempotencyKey? = nil) -> Self
+    where Value == [RecordOutcome] {
         let needsRoom: Bool = mode != .dryRun && writes.contains { $0.action != .delete }
         return Self(bytes: writes.reduce(0) { $0 + $1.bytes }, needsRoom: needsRoom) {
             (transaction) throws(StoreError) in
             try transaction.database.expect(rowCount: mode == .separate ? writes.count : 0)
-            let outcomes: [RecordOutcome] = try transaction.write(writes, mode: mode)
+            let outcomes: [RecordOutcome] = try transaction.write(writes, mode: mode, key: key)
             return transaction.changes.packsRows ? outcomes.map { $0.packed } : outcomes
         }
     }

@@ -15,6 +15,9 @@ struct WriterState {
     var search = SearchIndexes()
     var history = HistoryTables()
     var tableWork = TableWork()
+    var receiptCount: Int = 0
+    /// `false` once the table `acs_repeats` is known to be empty. Merges then cost nothing more.
+    var mayHaveRepeats: Bool = true
 
     var hasManyColumns: Bool { tables.declared.reduce(0) { $0 + $1.fields.count + 2 } > Self.manyColumns }
 

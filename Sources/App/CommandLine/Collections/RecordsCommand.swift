@@ -4,9 +4,11 @@ internal import ACSImport
 internal import ACSNodeConfiguration
 internal import ACSOperations
 internal import ACSREST
+internal import ACSReplication
 internal import ACSRuntime
 internal import ArgumentParser
 internal import AutoClusterSyncNode
+internal import struct Foundation.UUID
 internal import HTTPTypes
 internal import NIOCore
 
@@ -100,6 +102,7 @@ struct RecordsCommand: ParsableCommand {
         @Argument(help: "The id of the record.") var id: String
         @Argument(help: "The fields, as a JSON object. With -, they come from the standard input.") var fields: String =
             "-"
+        @OptionGroup var repetition: Repetition
 
         func run() async throws {
             let text: String =
@@ -107,7 +110,8 @@ struct RecordsCommand: ParsableCommand {
                 ? try UnusableFile.read("/dev/stdin", key: "the fields", maximumBytes: Operation.maximumRecordBytes)
                     .text : fields
             let record: JSONObject = try await NodeClient.with(target.node) {
-                try await $0.call(target.operation(.put, id: id), text: ByteBuffer(string: text))
+                try await $0.write(
+                    target.operation(.put, id: id), text: ByteBuffer(string: text), key: repetition.key)
             }
             try target.result.show("Wrote \(id)", .object(record))
         }
@@ -125,13 +129,20 @@ struct RecordsCommand: ParsableCommand {
 
         @OptionGroup var target: Target
         @Argument(help: ArgumentHelp("The ids of the records.", valueName: "id")) var ids: [String]
+        @OptionGroup var repetition: Repetition
+
+        func validate() throws {
+            guard repetition.idempotencyKey == nil || ids.count == 1 else {
+                throw ValidationError("--idempotency-key is for one id")
+            }
+        }
 
         func run() async throws {
             var missing: [String] = []
             try await NodeClient.with(target.node) { client in
                 for id in ids {
                     do {
-                        _ = try await client.call(target.operation(.delete, id: id), nil)
+                        _ = try await client.write(target.operation(.delete, id: id), text: nil, key: repetition.key)
                         try target.result.show("Removed \(id)", ["id": .string(id)])
                     } catch let refusal as NodeRefusal where refusal.status == 404 { missing.append(id) }
                 }
@@ -139,6 +150,25 @@ struct RecordsCommand: ParsableCommand {
             guard missing.isEmpty else {
                 throw CommandFailure("no such record in \(target.collection): \(missing.joined(separator: ", "))")
             }
+        }
+    }
+
+    /// The key of a write.
+    struct Repetition: ParsableArguments {
+        @Option(
+            name: CommandLineNames.both("idempotency-key"),
+            help: ArgumentHelp(
+                "With the same key, the command counts once however often you run it within 24 hours.", valueName: "key"
+            ))
+        var idempotencyKey: String?
+
+        /// The given one, or a new one each time.
+        var key: String { idempotencyKey ?? UUID().uuidString }
+
+        func validate() throws {
+            guard let key = idempotencyKey else { return }
+            guard IdempotencyKey.lengths.contains(key.utf8.count), key.utf8.allSatisfy({ (0x21...0x7e).contains($0) })
+            else { throw ValidationError("--idempotency-key takes 1 to 255 characters of ASCII, without blanks") }
         }
     }
 

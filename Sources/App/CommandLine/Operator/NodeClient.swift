@@ -24,6 +24,10 @@ struct NodeClient: ImportDestination {
     private let probeURL: String?
     /// Follows the message for a 401 or a missing answer. Empty, or begins with a line end.
     private let advice: String
+    /// Whether a connection that ends early throws `LostAnswer`.
+    private var reportsLostAnswers: Bool = false
+
+    private struct LostAnswer: Error {}
 
     /// Gives `body` a client.
     @discardableResult
@@ -86,6 +90,16 @@ struct NodeClient: ImportDestination {
         }
     }
 
+    /// Sends a write with this key. If the connection ends without an answer, it sends the write once more.
+    func write(_ operation: Operation, text body: ByteBuffer?, key: String) async throws -> JSONObject {
+        var impatient: Self = self
+        impatient.reportsLostAnswers = true
+        let headers: [(String, String)] = [("Idempotency-Key", key)]
+        do { return try await impatient.call(operation, text: body, headers: headers) } catch is LostAnswer {
+            return try await call(operation, text: body, headers: headers)
+        }
+    }
+
     /// One page of a list, and the query of the next page if there is one.
     func page(_ operation: Operation, query: String) async throws -> (items: [JSONObject], next: String?) {
         var operation = operation
@@ -138,6 +152,9 @@ struct NodeClient: ImportDestination {
                 return try await read(&response)
             }
         } catch let failure as HTTPClient.NoAnswer {
+            let isLost: Bool =
+                failure.cause is IOError || Self.reason(failure.cause) == HTTPClient.Failure.closed.rawValue
+            if reportsLostAnswers, isLost { throw LostAnswer() }
             throw CommandFailure("no answer from \(url): \(Self.reason(failure.cause))\(advice)")
         }
     }

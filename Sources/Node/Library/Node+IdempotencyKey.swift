@@ -1,0 +1,63 @@
+internal import ACSAPIValues
+internal import ACSReplication
+
+extension RecordCollection {
+    /// The same collection, for one write that counts once however often you repeat it, on whichever node.
+    ///
+    /// ```swift
+    /// try await products.withIdempotencyKey(sale.id).update("tea", set: ["stock": Node.FieldOperation.add(-2)])
+    /// ```
+    ///
+    /// For 24 hours, a repeat on a node that has the first write writes nothing, and returns the record as it is now. If
+    /// that is gone, the repeat throws ``NodeError/Code/notFound``. Another write with the same key throws
+    /// ``NodeError/Code/invalid``.
+    ///
+    /// - Parameter key: 1 to 255 characters that you choose anew for each write.
+    public func withIdempotencyKey(_ key: String) -> RecordCollection {
+        var keyed: RecordCollection = self
+        keyed.idempotencyKey = key
+        return keyed
+    }
+}
+
+extension RecordWrite.Action {
+    /// A part of the hash of a key, so it must never change.
+    var callName: String {
+        switch self {
+        case .create: "create"
+        case .put, .sync: "put"
+        case .patch: "update"
+        case .upsert: "upsert"
+        case .restore: "undo"
+        case .compact: "compact"
+        case .delete: "delete"
+        }
+    }
+}
+
+/// What identifies a call of the library, as method, path and body do for a request.
+struct CallDescription: Sendable {
+    /// No caller of the REST API has this name.
+    private static let caller: String = "library"
+
+    var name: String
+    let collection: String
+    var id: String?
+    var body = JSONObject()
+    var expires: Node.Expiry?
+    var version: String?
+
+    private var json: JSONValue {
+        let texts: [String?] = [name, collection, id, expires?.text, version]
+        return .array(texts.map { $0.map(JSONValue.string) ?? .null } + [.object(body)])
+    }
+
+    /// The key for these calls in one transaction.
+    static func key(_ text: String, for calls: [CallDescription]) throws(NodeError) -> IdempotencyKey {
+        guard IdempotencyKey.lengths.contains(text.unicodeScalars.count) else {
+            throw NodeError(faults: [RequestFault(message: IdempotencyKey.expectation, location: NodeError.keyLocation)]
+            )
+        }
+        return IdempotencyKey(text, of: caller, request: .array(calls.map(\.json)))
+    }
+}

@@ -1,0 +1,109 @@
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSReplication
+internal import ACSRuntime
+internal import ACSStore
+internal import AutoClusterSyncNode
+internal import HTTPTypes
+internal import HummingbirdCore
+
+/// Carries out the writes of `KeyedRequest`s, and bounds the receipts that one user can leave.
+final class KeyedWrites: Sendable {
+    /// The receipts of one user in a day. One for a large batch counts as several.
+    static let maximumDailyCount: Int = 100_000
+
+    private let node: Node
+    private let start: ContinuousClock.Instant = .now
+    private let allowance = LockedBox(
+        RateLimiter(maximumDailyCount, per: .milliseconds(IdempotencyKey.lifeMilliseconds)))
+
+    init(_ node: Node) { self.node = node }
+
+    /// Carries out the request, or answers as its first execution did. Without a confirmation, call `confirmWrites`.
+    ///
+    /// - Parameters:
+    ///   - concerns: those of the request. If it has none, they become those of its collections.
+    ///   - plan: returns the writes, or throws their refusal.
+    ///   - repeated: makes the answer of a repeat.
+    func answer(
+        _ request: KeyedRequest, _ arguments: Arguments, concerns: inout [WriteConcern],
+        plan: () async throws -> Consistency.Transaction, repeated: ([Replay]) throws -> Response
+    ) async throws -> (response: Response, confirmation: Confirmation?) {
+        var outcomes: [RecordOutcome]
+        do {
+            let work: Consistency.Transaction = try await plan()
+            if concerns.isEmpty { concerns = work.concerns }
+            let confirmation: Confirmation?
+            (outcomes, confirmation) = try await write(work, with: request.key, arguments, concerns)
+            if outcomes.replays.isEmpty {
+                if let error = NodeError(ofKeyIn: outcomes) { throw error }
+                if confirmation == nil { await node.cover(work.writes, outcomes) }
+                return (request.marking(try work.answer(outcomes), isReplay: false), confirmation)
+            }
+        } catch {
+            // A full disk, a limit or a new declaration may refuse what has succeeded before.
+            guard let problem = error as? Problem ?? Problem(failure: error), problem.status != .serviceUnavailable,
+                let known = try? await node.replay(of: request.key), !known.replays.isEmpty
+            else { throw error }
+            outcomes = known
+        }
+        let replays: [Replay] = outcomes.replays
+        if concerns.isEmpty {
+            let names: Set<String> = Set(replays.map(\.key.collection))
+            concerns = node.declarations.collections.filter { names.contains($0.name) }.compactMap(\.writeConcern)
+        }
+        await node.cover(replays, of: request.key)
+        return (request.marking(try repeated(replays), isReplay: true), nil)
+    }
+
+    private func write(
+        _ work: Consistency.Transaction, with key: IdempotencyKey, _ arguments: Arguments, _ concerns: [WriteConcern]
+    ) async throws -> (outcomes: [RecordOutcome], confirmation: Confirmation?) {
+        var unused: Int = try take(for: work, arguments)
+        defer { try? take(-unused, arguments) }
+        let (outcomes, confirmation): ([RecordOutcome], Confirmation?) = try await node.write(
+            work.writes, work.mode, key: work.mode == .atomic ? key : nil, confirming: concerns,
+            for: arguments.caller.user)
+        if work.mode == .atomic, outcomes.last?.isFailure == false, outcomes.replays.isEmpty { unused = 0 }
+        return (outcomes, confirmation)
+    }
+
+    /// Returns the number of receipts that it has counted.
+    private func take(for work: Consistency.Transaction, _ arguments: Arguments) throws(Problem) -> Int {
+        let names: Set<String> = Set(work.writes.map(\.key.collection))
+        guard
+            node.declarations.collections.contains(where: { names.contains($0.name) && $0.isStranger(arguments.caller) }
+            )
+        else { return 0 }
+        let bytes: Int = work.writes.reduce(0) { (sum: Int, write: RecordWrite) -> Int in
+            write.changes.operations.reduce(sum + write.key.text.utf8.count + 32) { $0 + $1.name.count + 16 }
+        }
+        try take(1 + bytes / 256, arguments)
+        return 1 + bytes / 256
+    }
+
+    /// A negative count gives receipts back.
+    private func take(_ count: Int, _ arguments: Arguments) throws(Problem) {
+        guard count != 0 else { return }
+        let user: UserID = ListCaller(arguments).id
+        guard let wait = allowance.update({ $0.take(count, for: user, at: .now - start) }) else { return }
+        throw .tooManyKeys(retryAfterSeconds: Int((wait / .seconds(1)).rounded(.up)))
+    }
+}
+
+extension CollectionDeclaration {
+    /// Whether the caller writes only by a role that anybody can get, or by none.
+    fileprivate func isStranger(_ caller: Caller) -> Bool {
+        !Verb.writes.contains { caller.hasRole(in: access(to: $0), besides: isRoleOfStrangers) }
+    }
+}
+
+extension Problem {
+    static func tooManyKeys(retryAfterSeconds: Int) -> Problem {
+        Problem(
+            status: .tooManyRequests,
+            detail: "the limit for one user's writes with an Idempotency-Key is \(KeyedWrites.maximumDailyCount) a day",
+            headers: [.retryAfter: String(retryAfterSeconds)])
+    }
+}

@@ -1,0 +1,62 @@
+internal import Transport
+
+/// What identifies a request that may be repeated. It has only hashes of the caller, the key and the request.
+package struct IdempotencyKey: Hashable, Sendable {
+    /// How long a node answers a repeat.
+    package static let lifeMilliseconds: Int64 = 86_400_000
+
+    /// The key of the `Receipt`. It depends on the caller and the client's key.
+    package let receipt: RowKey
+    /// Depends on these, and on the request.
+    package let fingerprint: UInt64
+    /// The milliseconds and the counter of a client's key that is a UUID of version 7.
+    private let tick: UInt64?
+
+    /// - Parameter tick: ids and receipts begin with it, so that those of one client are neighbours in the file.
+    package init(hashOfKey hash: UInt128, fingerprint: UInt64, tick: UInt64? = nil) {
+        let number: UInt128 = tick.map { UInt128($0 >> 12) << 80 | hash >> 48 } ?? hash
+        receipt = RowKey(.record, ByteString(Receipt.prefix + number.uuidText))
+        self.fingerprint = fingerprint
+        self.tick = tick
+    }
+
+    /// The id of a new record, for a write that names none. Each execution of the request gets the same one, so their
+    /// records merge. Stored receipts do not depend on this, but nodes of two releases have to agree.
+    ///
+    /// - Parameters:
+    ///   - index: the place of the write in its batch.
+    ///   - reuse: tells apart the uses of one key on different days.
+    package func recordID(at index: Int, reuse: Int64 = 0) -> String {
+        let seed = SipHash(key0: fingerprint, key1: UInt64(truncatingIfNeeded: reuse) << 32 | UInt64(index))
+        let hash: UInt128 = seed.hash(Array(receipt.text.utf8))
+        let start: UInt64 = tick.map { $0 &+ UInt64(index) } ?? UInt64(truncatingIfNeeded: hash >> 64)
+        let version: UInt64 = tick == nil ? 8 : 7
+        return UInt128(uuidVersion: version, start: start, end: UInt64(truncatingIfNeeded: hash)).uuidText
+    }
+}
+
+extension UInt128 {
+    /// A UUID (RFC 9562) with the lower 60 bits of `start`, and the upper 62 of `end`.
+    package init(uuidVersion version: UInt64, start: UInt64, end: UInt64) {
+        let high: UInt64 = (start >> 12) << 16 | version << 12 | start & 0xfff
+        let variant: UInt64 = 2 << 62
+        self = UInt128(high) << 64 | UInt128(variant | end >> 2)
+    }
+
+    /// The usual form of a UUID, in lower case.
+    package var uuidText: String {
+        let digits: StaticString = "0123456789abcdef"
+        return String(unsafeUninitializedCapacity: 36) { text in
+            var rest: UInt128 = self
+            for place in (0..<36).reversed() {
+                switch place {
+                case 8, 13, 18, 23: text[place] = UInt8(ascii: "-")
+                default:
+                    text[place] = digits.utf8Start[Int(truncatingIfNeeded: rest) & 15]
+                    rest >>= 4
+                }
+            }
+            return 36
+        }
+    }
+}

@@ -1,0 +1,95 @@
+internal import Transport
+
+/// What the executions of the requests with one `IdempotencyKey` have done. See DESIGN.md, "Repeated requests".
+///
+/// A receipt is an ordinary record with a time to live, so nodes of every release replicate it. Each execution writes
+/// registers of its own, and a merge keeps them all. They have ids and amounts, and no other value of a record.
+package struct Receipt {
+    /// What one execution has done to one record.
+    struct Effect {
+        /// Those of the request.
+        let header: Header
+        let key: RowKey
+        /// That of the record's new registers.
+        var stamp: Stamp
+        /// The life that the writes belong to.
+        var life: Stamp
+        /// Whether the execution has begun that life.
+        var isCreate: Bool = false
+        /// The writes to the record, by their places in the request.
+        var steps: [(index: Int, status: Replay.Status)] = []
+        var increments: [Increment] = []
+    }
+
+    /// What the effects of one execution share.
+    struct Header {
+        /// Names the execution. Its stamp cannot, since `clock --restamp` changes that.
+        let execution: UInt64
+        /// See `IdempotencyKey.fingerprint`.
+        let fingerprint: UInt64
+        /// See `WriteTerms.writer`.
+        let writer: UInt64
+        /// The number of writes in the request.
+        let writeCount: Int
+    }
+
+    /// The sum of an execution's increments of one counter.
+    struct Increment {
+        let field: ArraySlice<UInt8>
+        var amount: Int64
+        /// That of the share.
+        var life: Stamp
+    }
+
+    /// The collection of these records. No declaration can have this name.
+    package static let collection: String = "acs_receipts"
+
+    static let prefix: String = collection + "/"
+
+    /// Those of all executions.
+    let effects: [Effect]
+
+    /// Whether this is the key of a receipt.
+    package static func isKey(_ key: RowKey) -> Bool { key.kind == .record && key.text.utf8.starts(with: prefix.utf8) }
+
+    /// Leaves out the registers that are damaged. A tombstone has no effects.
+    init(_ record: UserRecord?) {
+        guard let record, !record.isDeleted else {
+            effects = []
+            return
+        }
+        effects = record.fields.shown.filter { $0.name != UserRecord.expiryName && $0.stamp != .least }
+            .flatMap { (try? Self.effects(in: $0)) ?? [] }
+    }
+
+    /// For each record that one request has reached several times: those effects, the first one first.
+    static func duplicates(in record: UserRecord?) -> [RowKey: [[Effect]]] {
+        // The usual receipt has its expiry and one execution.
+        guard let record, record.fields.count > 2 else { return [:] }
+        return Dictionary(grouping: Receipt(record).effects) { $0.key }.compactMapValues { (all: [Effect]) in
+            let requests: [[Effect]] = Dictionary(grouping: all) { $0.header.fingerprint }.values
+                .filter { $0.count > 1 }
+                .map { $0.sorted { ($0.stamp, $0.header.execution) < ($1.stamp, $1.header.execution) } }
+            return requests.isEmpty ? nil : requests.sorted { $0[0].header.fingerprint < $1[0].header.fingerprint }
+        }
+    }
+}
+
+extension Receipt.Effect {
+    /// Whether a node that stores this version has the effect, or has seen it end. A receipt and its records are separate rows,
+    /// so an interrupted catch-up may bring one without the other.
+    ///
+    /// - Parameter collectedUpTo: see `WriteTerms.collectedUpTo`.
+    func hasArrived(in record: UserRecord?, collectedUpTo: HybridTime) -> Bool {
+        guard let record else { return life.time <= collectedUpTo }
+        guard record.since <= life else { return true }
+        return record.latestStamp.time >= stamp.time
+            && (!isCreate || record.creation(by: header.fingerprint) != nil)
+            && increments.allSatisfy { $0.life < record.since || record.includes($0, of: self) }
+    }
+}
+
+extension RowKey {
+    /// Whether nodes write such records by themselves, for a limited time: conflicts and receipts.
+    package var isBookkeeping: Bool { Conflict.isKey(self) || Receipt.isKey(self) }
+}

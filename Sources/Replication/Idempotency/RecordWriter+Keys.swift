@@ -1,0 +1,203 @@
+internal import Transport
+
+/// The part of a request that this node has already.
+private struct Progress {
+    /// All writes of the request, each with its final key.
+    var writes: [RecordWrite]
+    /// By the place of the write.
+    var replays: [Int: Replay] = [:]
+    var shownBytes: Int = 0
+
+    /// Notes writes that an earlier execution has made to this record. `row` is its stored version.
+    mutating func note(
+        _ steps: [(index: Int, status: Replay.Status)], of key: RowKey, _ row: EncodedRow?, at wall: WallReading
+    ) {
+        let living: EncodedRow? = row?.record?.isAlive(at: wall.milliseconds) == true ? row?.packed : nil
+        for step in steps where replays[step.index] == nil {
+            // The records may have grown since.
+            let isShown: Bool = step.status != .deleted && shownBytes <= RecordWrite.maxTouchedBytes
+            if isShown { shownBytes += living?.bytes.count ?? 0 }
+            replays[step.index] = Replay(status: step.status, key: key, row: isShown ? living : nil)
+        }
+    }
+
+    var outcomes: [RecordOutcome] { replays.sorted { $0.key < $1.key }.map { .replayed($0.value) } }
+}
+
+/// Writes with an `IdempotencyKey`. See DESIGN.md, "Repeated requests".
+extension RecordWriter {
+    /// Plans those writes of an atomic request that no earlier execution has brought to this node, and their receipt.
+    /// Without writes, it only looks for a replay, and has no outcomes if there is none.
+    package func plan(_ writes: [RecordWrite], mode: RecordWrite.Mode, key: IdempotencyKey?) throws(Failure)
+        -> RecordPlan<Stored>
+    {
+        guard let key else { return try plan(writes, mode: mode) }
+        let found: (stored: Stored, row: EncodedRow)? = try record(key.receipt)
+        let isAlive: Bool = found?.row.record?.isAlive(at: wallReading.confirmedMilliseconds) == true
+        let all: [Receipt.Effect] = Receipt(isAlive ? found?.row.record : nil).effects
+        // Two nodes that were apart may have taken different requests with one key. Each of them counts.
+        let earlier: [Receipt.Effect] = all.filter { $0.header.fingerprint == key.fingerprint }
+        guard all.isEmpty || !earlier.isEmpty else { return RecordPlan(rejecting: .reusedKey) }
+
+        var progress = Progress(writes: writes)
+        for effect in earlier { try follow(effect, &progress) }
+        try findCreates(by: key, isExpired: found != nil && !isAlive, &progress)
+        if !progress.replays.isEmpty, progress.replays.count == earlier.first?.header.writeCount ?? writes.count {
+            return RecordPlan(outcomes: progress.outcomes)
+        }
+
+        let open: [Int] = writes.indices.filter { progress.replays[$0] == nil }
+        var result: RecordPlan<Stored> = try plan(open.map { progress.writes[$0].keyed(by: key) }, mode: mode)
+        let isRepeat: Bool = !earlier.isEmpty || !progress.replays.isEmpty
+        guard result.outcomes.last?.isFailure == false, mode == .atomic else {
+            // The client must not take a refusal for the fate of a request that has succeeded elsewhere.
+            return isRepeat && !open.isEmpty ? RecordPlan(rejecting: .incompleteRepeat) : result
+        }
+        let (receipt, effects): (UserRecord, [Receipt.Effect]) = try receipt(
+            for: result, of: open, in: progress.writes, key, over: found?.row.record, isAlive: isAlive)
+        if isRepeat {
+            for effect in effects {
+                let row: EncodedRow? = result.rows.first { $0.new.key == effect.key }?.new
+                progress.note(effect.steps, of: effect.key, row, at: wallReading)
+            }
+            result.outcomes = progress.outcomes
+        }
+        result.rows.append((found?.stored, EncodedRow(receipt)))
+        return result
+    }
+
+    /// Takes the writes of an earlier effect as done if its record has them. Otherwise they go to that record again.
+    private func follow(_ effect: Receipt.Effect, _ progress: inout Progress) throws(Failure) {
+        let row: EncodedRow? = try record(effect.key)?.row
+        if effect.hasArrived(in: row?.record, collectedUpTo: terms(for: effect.key).collectedUpTo) {
+            return progress.note(effect.steps, of: effect.key, row, at: wallReading)
+        }
+        for (index, _) in effect.steps where index < progress.writes.count && progress.writes[index].hasGeneratedID {
+            progress.writes[index].key = effect.key
+            progress.writes[index].hasGeneratedID = false
+        }
+    }
+
+    /// Gives new records their ids, and finds those of an earlier execution that have come before its receipt.
+    private func findCreates(by key: IdempotencyKey, isExpired: Bool, _ progress: inout Progress) throws(Failure) {
+        for index in progress.writes.indices where progress.replays[index] == nil {
+            guard progress.writes[index].action.mayCreate else { continue }
+            let isGenerated: Bool = progress.writes[index].hasGeneratedID
+            func generate(reuse: Int64) {
+                let name: String = progress.writes[index].key.collection
+                progress.writes[index].key = RowKey(
+                    .record, ByteString(name + "/" + key.recordID(at: index, reuse: reuse)))
+            }
+            if isGenerated { generate(reuse: 0) }
+            guard let row = try record(progress.writes[index].key)?.row, let stored = row.record, !stored.isDeleted
+            else { continue }
+            let created: Stamp? = stored.creation(by: key.fingerprint)
+            let age: Int64 = wallReading.confirmedMilliseconds - (created ?? stored.presence.stamp).time.milliseconds
+            if created != nil, age < IdempotencyKey.lifeMilliseconds, !isExpired {
+                let steps: [(index: Int, status: Replay.Status)] = progress.writes.enumerated()
+                    .filter { $0.element.key == row.key }
+                    .map { ($0, $0 == index ? .created : $1.action == .delete ? .deleted : .updated) }
+                progress.note(steps, of: row.key, row, at: wallReading)
+            } else if isGenerated {
+                generate(reuse: max(1, age / IdempotencyKey.lifeMilliseconds))
+            }
+        }
+    }
+
+    /// The receipt after this execution. `open`: the places in `writes` of the plan's outcomes.
+    private func receipt(
+        for plan: RecordPlan<Stored>, of open: [Int], in writes: [RecordWrite], _ key: IdempotencyKey,
+        over old: UserRecord?, isAlive: Bool
+    ) throws(Failure) -> (UserRecord, [Receipt.Effect]) {
+        let terms: WriteTerms = terms(for: key.receipt)
+        let base: UserRecord
+        let stamp: Stamp
+        if let old, isAlive {
+            base = old
+            stamp = try self.stamp(after: old.latestStamp.time)
+        } else {
+            let (shown, created): (Int64, Stamp) = try creation(after: old?.timeBeforeCreate, atMilliseconds: nil)
+            base = UserRecord(creating: key.receipt, atMilliseconds: shown, over: old, at: created, terms)
+            stamp = created
+        }
+        let seed = SipHash(key0: stamp.time.rawValue, key1: stamp.origin.rawValue ^ terms.writer)
+        let header = Receipt.Header(
+            execution: UInt64(truncatingIfNeeded: seed.hash([])), fingerprint: key.fingerprint, writer: terms.writer,
+            writeCount: writes.count)
+        let effects: [Receipt.Effect] = plan.effects(of: open, in: writes, header)
+        // The writes mostly share one stamp. One that is ahead would keep the receipt's tombstone from being collected.
+        let common: Stamp = plan.rows.reduce(stamp) { min($0, $1.new.header.latestStamp) }
+        let expiry: RecordWrite.Value = TimeToLive.milliseconds(IdempotencyKey.lifeMilliseconds).field(at: wallReading)
+        let fields: [UserRecord.Field] =
+            [UserRecord.Field(name: expiry.name, value: expiry.value, stamp: stamp, life: base.life)]
+            + Receipt.registers(of: effects, stamp: common, life: base.life)
+        return (base.writing(fields), effects)
+    }
+}
+
+extension RecordWrite {
+    /// The write with the traces by which merges know a repeat.
+    fileprivate func keyed(by key: IdempotencyKey) -> RecordWrite {
+        var write: RecordWrite = self
+        write.changes.isKeyed = true
+        if action.mayCreate { write.defaults.append((UserRecord.creationName(of: key.fingerprint), .null)) }
+        return write
+    }
+}
+
+extension RecordPlan {
+    fileprivate init(rejecting cause: FieldRejection.Cause) {
+        self.init(outcomes: [.rejected(FieldRejection([], cause))])
+    }
+
+    /// One effect for each record. All outcomes must be successes.
+    fileprivate func effects(of open: [Int], in writes: [RecordWrite], _ header: Receipt.Header) -> [Receipt.Effect] {
+        var effects: [Receipt.Effect] = []
+        var places: [RowKey: Int] = [:]
+        for (index, outcome) in zip(open, outcomes) {
+            let key: RowKey = outcome.row?.key ?? writes[index].key
+            let place: Int = places[key] ?? effects.count
+            if place == effects.count {
+                if open.count > 1 { places[key] = place }
+                effects.append(Receipt.Effect(header: header, key: key, stamp: .least, life: .least))
+            }
+            effects[place].add(writes[index], at: index, outcome)
+        }
+        for (_, row) in rows {
+            if let record = row.record { effects[places[row.key] ?? 0].finish(in: record) }
+        }
+        return effects
+    }
+}
+
+extension Receipt.Effect {
+    fileprivate mutating func add(_ write: RecordWrite, at index: Int, _ outcome: RecordOutcome) {
+        switch outcome {
+        case .deleted:
+            steps.append((index, .deleted))
+            isCreate = false
+            increments = []
+        case .created:
+            steps.append((index, .created))
+            isCreate = true
+        default: steps.append((index, .updated))
+        }
+        for case (let name, .add(let amount, _)) in write.changes.operations {
+            if let place = increments.firstIndex(where: { $0.field == name }) {
+                increments[place].amount &+= amount
+            } else {
+                increments.append(Receipt.Increment(field: name, amount: amount, life: .least))
+            }
+        }
+    }
+
+    /// Takes the stamps from the version that the execution stores. An effect without one has always arrived.
+    fileprivate mutating func finish(in record: UserRecord) {
+        stamp = record.latestStamp
+        life = record.life
+        for index in increments.indices {
+            let share: ArraySlice<UInt8> = UserRecord.EntryKind.share.name(increments[index].field, header.writer)
+            increments[index].life = record.entries.shown(share)?.life ?? life
+        }
+    }
+}
