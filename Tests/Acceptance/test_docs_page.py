@@ -8,7 +8,7 @@ import json, os, subprocess
 import pytest
 from harness.browser import PATIENCE_SECONDS, Tab, element, eventually
 from harness.checks import MARKUP, check, check_looks, check_names, check_quiet
-from harness.walk import new_node
+from harness.walk import declared, new_node
 
 pytestmark = pytest.mark.extended
 
@@ -226,6 +226,18 @@ def reader(stage, pytestconfig):
 def test_the_forms_and_their_curl_commands_work(reader):
     reader.todos()
     reader.quiet()
+
+
+def test_a_write_has_an_idempotency_key_only_if_the_reader_types_one(stage):
+    with declared(stage, {"notes": {"fields": {"text": "string"}}}).running() as node:
+        reader, create = Walk(stage, node.url), "create-notes-record"
+        reader.tab.open(f"{node.url}/docs#{create}")
+        reader.tab.middle(reader.part(create, ".primary"))
+        reader.fill(create, "body", '{"text": "Tea"}')
+        replays = [reader.send(create)[1].get("idempotent-replayed") for _ in range(2)]
+        reader.fill(create, "header-Idempotency-Key", "typed")
+        replays += [reader.send(create)[1].get("idempotent-replayed") for _ in range(2)]
+        assert (replays, len(node.ask("GET", "/api/notes"))) == ([None, None, None, "true"], 3)
 
 
 def test_a_request_that_fails_is_explained(reader):

@@ -68,8 +68,12 @@ def counters_and_sets(page: Any, node: Any) -> None:
     seen = values(node, TEA, "stock", "tags")
     check("two presses save once, and the changes of others stay", seen == [50, [MARKUP, "green", "new"]], seen)
 
-    page.run("""window.realFetch = fetch, window.fetch = (url, options) => realFetch(url, options).then((answer) =>
-        url.endsWith("_batch") ? (window.fetch = realFetch, Promise.reject(new TypeError())) : answer)""")
+    # The answer is lost, and the next node behind this URL ignores keys.
+    page.run("""window.realFetch = fetch, window.fetch = (url, options) => realFetch(url, options).then((answer) => {
+        if (!options.body?.includes("$add")) return answer;
+        window.fetch = (url, options) => (options.headers.delete("Idempotency-Key"), realFetch(url, options));
+        throw new TypeError();
+    })""")
     page.click(IDS)
     page.fill("#page-field-stock", "55")
     page.press("Enter")

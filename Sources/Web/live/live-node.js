@@ -31,12 +31,16 @@ export function parseExactly(text) {
 
 /** A `ClientError` in the page's words. Without a `status` no answer came, and a write may have taken place. */
 class NodeFault extends Error {
-    constructor({ status, problem }) {
+    /** `repeat` sends an unconfirmed write again, and exists only if that write then counts once. */
+    constructor({ status, problem, isUnconfirmed }, repeat) {
         // The reader does not know that the page writes by batches.
         const detail = problem?.detail?.replace(/^request \d+: /, "");
         const reason = problem?.errors?.[0]?.message ?? detail ?? `status ${status}`;
         super(status ? `The node says: ${reason}.` : "The node did not answer.");
         this.status = status;
+        /** Also with a refusal, if that was the answer to a repeat. */
+        this.isUnconfirmed = Boolean(isUnconfirmed);
+        this.repeat = repeat;
         this.errors = problem?.errors;
         this.isDenial = status === 401 || status === 403;
         /** Other denials are about a field, a team or a limit. */
@@ -139,12 +143,19 @@ export class NodeLink extends EventTarget {
     }
 
     /** Returns the `value`, the `status` and the `headers` of the answer. Throws a `NodeFault`. */
-    async request(method, path, body, headers = {}, parse = path.startsWith("/api/") ? parseExactly : JSON.parse) {
+    request(method, path, body, headers = {}, parse = path.startsWith("/api/") ? parseExactly : JSON.parse) {
+        return this.#send(method, path, { body, parse, headers: { ...this.#headers, ...headers } });
+    }
+
+    async #send(method, path, options) {
         try {
-            const options = { body, parse, headers: { ...this.#headers, ...headers } };
             return await this.#client.request(method, path, options);
-        } catch (error) {
-            throw new NodeFault(error instanceof ClientError ? error : {});
+        } catch (thrown) {
+            const error = thrown instanceof ClientError ? thrown : { isUnconfirmed: true };
+            const idempotencyKey = error.idempotencyKey ?? options.idempotencyKey;
+            const mayRepeat = idempotencyKey && !(error.status < 500);
+            error.isUnconfirmed ||= Boolean(options.idempotencyKey);
+            throw new NodeFault(error, mayRepeat && (() => this.#send(method, path, { ...options, idempotencyKey })));
         }
     }
 

@@ -47,7 +47,7 @@ export class FieldInput {
         const isLong = ["json", "set"].includes(rule.type) || text.includes("\n");
         this.element = options ? make("select", attributes, options) : make(isLong ? "textarea" : "input", attributes);
         this.element.value = text;
-        if (rule.isFixed) this.element[options ? "disabled" : "readOnly"] = true;
+        if (rule.isFixed) this.lock(true);
         else if (rule.type === "timestamp") this.element.placeholder = "YYYY-MM-DDThh:mm:ssZ";
         if (rule.suggestions) this.element.setAttribute("list", `page-suggestions-${name}`);
         // A browser changes line ends, which must not count as an edit.
@@ -80,6 +80,11 @@ export class FieldInput {
         const text = this.element.value.trim();
         if (this.rule.type !== "counter" || !this.isStored || !/^-?\d+$/.test(text)) return undefined;
         return BigInt(text) - BigInt(this.#shown);
+    }
+
+    /** A fixed field stays locked. */
+    lock(isLocked) {
+        this.element[this.element.options ? "disabled" : "readOnly"] = isLocked || Boolean(this.rule.isFixed);
     }
 
     revert() {

@@ -58,9 +58,7 @@ async function changeSeen(requests, seen, values) {
     const { fields } = requests.collection;
     const replaced = Object.keys(values).filter((name) => !["counter", "set"].includes(fields[name].type));
     for (let attempt = 0; replaced.length > 0; attempt++) {
-        const { record, tag } = await requests.current(seen.id).catch((fault) => {
-            throw Object.assign(fault, { isUnsent: true });
-        });
+        const { record, tag } = await requests.current(seen.id);
         const text = (value, name) => valueText(value[name], fields[name].type);
         const errors = replaced.filter((name) => ![text(seen, name), text(values, name)].includes(text(record, name)))
             .map((name) => {
@@ -69,12 +67,12 @@ async function changeSeen(requests, seen, values) {
                 const message = `Not saved: someone has ${deed} meanwhile. Save again to replace that.`;
                 return { location: `body.${name}`, message };
             });
-        if (errors.length > 0) throw Object.assign(new Error("Nothing is saved."), { errors, isUnsent: true });
+        if (errors.length > 0) throw Object.assign(new Error("Nothing is saved."), { errors });
         if (attempt === conditionalAttempts) break;
         try {
             return await requests.change(seen.id, values, tag);
         } catch (fault) {
-            if (fault.status !== 412) throw fault;
+            if (fault.status !== 412 || fault.isUnconfirmed) throw fault;
         }
     }
     return requests.change(seen.id, values);
@@ -97,6 +95,8 @@ export class RecordForm {
     #fields = [];
     /** The `#fields` of the request that is under way. A second press must not add to a counter again. */
     #sending;
+    /** The `verb` of a write that got no answer, and its `repeat`. The fields are locked until its outcome is known. */
+    #unconfirmed;
 
     /** `history` is the `RecordHistory`. `onWritten` gets the answer, and the ids after a delete. */
     constructor(history, onWritten) {
@@ -119,6 +119,7 @@ export class RecordForm {
         const { collection } = this.#requests = requests;
         [this.#record, this.url] = [record && { ...record }, location.hash];
         this.#fields = formFields(requests, record, presets);
+        this.#unconfirmed = undefined;
         byID("record-fields").replaceChildren(...this.#fields.map(({ name, kindText, element, nodes }) => make("div",
             {}, make("label", { for: element.id }, name, " ", make("span", { class: "note" }, kindText)), nodes,
             make("p", { id: `page-hint-${name}`, class: "note" }),
@@ -172,13 +173,13 @@ export class RecordForm {
         if (fields !== this.#fields || !byID("record").open) return;
         const faults = changes.filter(({ fault }) => fault)
             .map(({ name, fault }) => ({ location: `body.${name}`, message: fault }));
-        if (faults.length > 0) return this.#showFaults(faults);
+        if (faults.length > 0 && !this.#unconfirmed) return this.#showFaults(faults);
         const values = Object.fromEntries(changes.map(({ name, value }) => [name, value]));
         const counters = this.#fields.filter(({ increment }) => increment);
         const fault = await this.#send(this.#record ? "update" : "create", () =>
             (this.#record ? changeSeen(this.#requests, this.#record, values) : this.#requests.create(values)));
-        if (!fault || fault.isUnsent || fault.status < 500) return;
-        // The increments may have counted, so another press of Save must not send them again.
+        if (!fault?.isUnconfirmed || fault.repeat) return;
+        // The increments may have counted, and no key protects them. So another Save must not send them again.
         for (const counter of counters) {
             counter.revert();
             patch(byID(`hint-${counter.name}`), "Your change is not confirmed, but may have counted. "
@@ -199,11 +200,12 @@ export class RecordForm {
         if (this.#sending === this.#fields) return;
         const fields = this.#sending = this.#fields;
         try {
-            const answer = await request();
+            const answer = await (this.#unconfirmed?.verb === verb ? this.#unconfirmed.repeat() : request());
             if (fields === this.#fields) byID("record").close();
             this.onWritten(answer, deletedIDs);
         } catch (fault) {
             if (fields !== this.#fields) return;
+            if (!this.#unconfirmed || this.#unconfirmed.verb === verb) this.#keepUnconfirmed(verb, fault.repeat);
             this.#showRefusal(verb, fault);
             return fault;
         } finally {
@@ -211,9 +213,18 @@ export class RecordForm {
         }
     }
 
+    /** A key holds for one request, so other values would make a second write. Without `repeat`, it frees the fields. */
+    #keepUnconfirmed(verb, repeat) {
+        this.#unconfirmed = repeat ? { verb, repeat } : undefined;
+        for (const field of this.#fields) field.lock(Boolean(repeat));
+    }
+
     #showRefusal(verb, fault) {
         const { collection } = this.#requests;
-        if (verb === "create" && fault.status === 409) {
+        if (fault.repeat) {
+            const advice = verb === "delete" ? "Delete again." : "Save again: it counts only once.";
+            this.#showFaults([], `${fault.message} ${advice}`);
+        } else if (verb === "create" && fault.status === 409) {
             const key = collection.key && new Intl.ListFormat("en").format(collection.key);
             if (key) this.#showFaults([], `A record with this ${key} already exists.`);
             else this.#showFaults([{ location: "body.id", message: fault.message }]);

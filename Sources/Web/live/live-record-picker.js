@@ -74,6 +74,7 @@ export class RecordPicker {
     }
 
     async #offer(text) {
+        if (this.input.readOnly) return;
         const search = this.#latest = {};
         let [choices, remark] = [[], undefined];
         try {
