@@ -13,13 +13,10 @@ collections:
     fields:
       customer: string
       product:  {type: string, references: products, max_length: 200}
-      ticket:   {type: string, max_length: 40}                # random, from the customer's screen
       to_go:    {type: boolean, default: false}
       total:    {type: integer, minimum: 0, write: [staff]}   # in cents, once the kitchen has accepted the order
       paid:     {type: boolean, default: false, write: [staff]}
     owner: customer
-    # An order that is sent twice is one order, and its product cannot change.
-    key: [customer, product, ticket]
     ttl: 30d
     access: {read: [owner, staff], create: [owner], update: [owner, staff], delete: [staff]}
     limits: {records: 500, record_size: 1KiB, writes: 30/m}
@@ -60,10 +57,8 @@ collections:
   # The contact form needs no login. A visitor cannot read, change or delete a message.
   messages:
     fields:
-      ticket: {type: string, max_length: 40}
       email:  {type: string, required: true, format: email, max_length: 200}
       text:   {type: string, required: true, min_length: 1, max_length: 1000}
-    key: [ticket]
     ttl: 30d
     access: {read: [staff], create: [public], update: [staff], delete: [staff]}
     limits: {record_size: 8KiB, writes: 5/h}

@@ -1,8 +1,9 @@
-// A till or the kitchen display. It talks to its own node only, since only that node is sure to have its receipts.
+// A till or the kitchen display. It talks to its own node only.
 
 import { keepReading, make, money, oldestFirst, row, Screen } from "./screen.js";
+import { newIdempotencyKey } from "./shop.js";
 
-const emptyBasket = () => ({ id: crypto.randomUUID(), items: {} });
+const emptyBasket = () => ({ key: newIdempotencyKey(), items: {} });
 
 export function showStaffScreen(name, client) {
     const screen = new Screen("staff-screen", name);
@@ -13,7 +14,7 @@ export function showStaffScreen(name, client) {
     const products = client.collection("products").live({}, draw);
     const sales = client.collection("sales").live(today, draw);
     const orders = isKitchen && client.collection("orders").live(today, draw);
-    // The basket has its id before the sale, so a second attempt after a lost answer sells nothing twice.
+    // The basket has its key before the sale, so a second attempt after a lost answer sells nothing twice.
     let basket = emptyBasket();
     let conflicts = [];
 
@@ -36,17 +37,17 @@ export function showStaffScreen(name, client) {
         .map(([id, count]) => `${count} ${products.records.get(id)?.name ?? id}`).join(", ");
 
     /** The node takes the sale, lowers the stock and prices a customer's order, or does none of these. */
-    function sell(sale) {
-        const total = totalOf(sale.items);
+    function sell({ key, ...sale }) {
+        const total = sale.total ?? totalOf(sale.items);
         const batch = client.batch([
             { method: "POST", url: "/api/sales", body: { ...sale, till: name, total } },
             ...Object.entries(sale.items).map(([id, count]) => ({
                 method: "PATCH", url: `/api/products/${encodeURIComponent(id)}`, body: { stock: { $add: -count } },
             })),
             ...(sale.customer ? [{ method: "PATCH", url: `/api/orders/${sale.id}`, body: { total } }] : []),
-        ]);
+        ], { idempotencyKey: key });
         return screen.report(batch.catch((error) => {
-            // If the sale exists, an earlier attempt has arrived.
+            // The order has been accepted already.
             if (error.status !== 409 || error.problem.index !== 0) throw error;
         }));
     }
@@ -57,7 +58,7 @@ export function showStaffScreen(name, client) {
     }
 
     function add(id) {
-        setBasket({ ...basket, items: { ...basket.items, [id]: (basket.items[id] ?? 0) + 1 } });
+        setBasket({ key: basket.key, items: { ...basket.items, [id]: (basket.items[id] ?? 0) + 1 } });
     }
 
     function deliver(id) {
@@ -141,7 +142,8 @@ export function showStaffScreen(name, client) {
 
     screen.part(".clear").onclick = () => setBasket(emptyBasket());
     screen.part(".sell").onclick = async () => {
-        const sold = basket;
+        // A second attempt must be the same request, even if a price has changed.
+        const sold = { total: totalOf(basket.items), ...basket };
         setBasket(emptyBasket());
         if (!await sell(sold)) setBasket(sold);
     };

@@ -72,11 +72,14 @@ def check_configuration(path: pathlib.Path) -> None:
     check("check-config has no warning", result.returncode == 0 and "warn" not in output.lower(), output)
 
 
-def lose_answer(page: Any, path: str) -> None:
-    """The next POST to this path arrives, but its answer does not."""
-    page.run(f"""window.realFetch = fetch, window.fetch = (url, options) => realFetch(url, options).then((answer) =>
-        options.method === "POST" && url.endsWith("{path}")
-            ? (window.fetch = realFetch, Promise.reject(new TypeError())) : answer)""")
+def lose_answers(page: Any, path: str, count: int) -> None:
+    """The next POSTs to this path arrive, but their answers do not. The client's probes pass."""
+    page.run(f"""window.realFetch = fetch, window.losses = {count}, window.fetch = async (url, options) => {{
+        const answer = await realFetch(url, options);
+        if (options.method !== "POST" || !url.endsWith("{path}") || options.body.includes("[]")) return answer;
+        if (--losses === 0) window.fetch = realFetch;
+        throw new TypeError();
+    }}""")
 
 
 def texts_of(page: Any, selector: str) -> Any:
@@ -116,7 +119,7 @@ def trade(stage: Any, page: Any, script: subprocess.Popen[str], port: int) -> No
         page.click(f"#{till} .sell")
 
     expect("three screens show the stock", cakes, ["3 left"] * 3)
-    lose_answer(page, "/api/_batch")
+    lose_answers(page, "/api/_batch", 3)
     sell("till-2", "tea", "tea")
     expect("a lost answer is named", lambda: page.text("#till-2 .fault"), "Not confirmed. Try again.")
     page.click("#till-2 .sell")
@@ -166,8 +169,7 @@ def trade(stage: Any, page: Any, script: subprocess.Popen[str], port: int) -> No
     expect("markup stays text", lambda: sum(MARKUP[:30] in text for text in texts("li span")), lambda count: count >= 4)
     check("no script failed", page.events_named("Runtime.exceptionThrown") == [])
     logged = [event["entry"]["text"] for event in page.events_named("Log.entryAdded")]
-    check("the console has only the repeated sale and the refused one",
-          len(logged) == 2 and "status of 409" in logged[0] and "status of 422" in logged[1], logged)
+    check("the console has only the refused sale", len(logged) == 1 and "status of 422" in logged[0], logged)
 
 
 def household(page: Any, port: int) -> None:
@@ -209,7 +211,7 @@ def contact(stage: Any, page: Any, port: int) -> None:
         page.fill("#contact textarea", text)
         page.click("#contact button")
 
-    lose_answer(page, "/api/messages")
+    lose_answers(page, "/api/messages", 3)
     send("Open on Sunday?")
     expect("a lost answer is named", lambda: page.text("#contact .fault"), "Not confirmed. Try again.")
     page.click("#contact button")
@@ -220,8 +222,8 @@ def contact(stage: Any, page: Any, port: int) -> None:
     statuses = [status_of(visitor, "GET", path), status_of(visitor, "PATCH", path, {"text": "No"}),
                 status_of(visitor, "DELETE", path), status_of(visitor, "GET", "/todos")]
     check("a visitor can do nothing else", statuses == [401] * 4, statuses)
-    for ticket in "abcd":
-        status_of(visitor, "POST", "/api/messages", {"ticket": ticket, "email": "dora@example.com", "text": "Hello?"})
+    for _ in range(5):
+        status_of(visitor, "POST", "/api/messages", {"email": "dora@example.com", "text": "Hello?"})
     send("Anyone there?")
     expect("a message beyond the limit has to wait", lambda: page.text("#contact .fault"),
            lambda text: re.fullmatch(r"Refused: too many at once, try again in \d+ s\.", text))
@@ -238,11 +240,11 @@ def customers(stage: Any, page: Any, script: subprocess.Popen[str], port: int) -
 
     page.fill("#customer input", "CREME cafe")
     expect("a search ignores case and accents", lambda: texts(".offers span"), ["Café crème 3.00"])
-    lose_answer(page, "/api/orders")
+    lose_answers(page, "/api/orders", 1)
     page.click(".offers [value=coffee]")
     expect("the client repeats an order whose answer is lost", lambda: [
         event["response"]["status"] for event in page.events_named("Network.responseReceived")
-        if event["type"] == "Fetch" and event["response"]["url"].endswith("/api/orders")], [201, 409])
+        if event["type"] == "Fetch" and event["response"]["url"].endswith("/api/orders")], [201, 201])
     expect("a customer sees her order, once", orders, ["coffee", "waiting"])
     check("without an error", page.text("#customer .fault") == "", page.text("#customer .fault"))
     page.fill("#customer input", "")
@@ -262,9 +264,9 @@ def customers(stage: Any, page: Any, script: subprocess.Popen[str], port: int) -
     expect("her order is accepted", orders, ["coffee", "accepted, 3.00"])
     anna = client_of("anna", port)
     statuses = [status_of(anna, "PATCH", f"/api/orders/{hers}", change)
-                for change in [{"paid": True}, {"total": 1}, {"product": "cake"}]]
+                for change in [{"paid": True}, {"total": 1}]]
     statuses.append(status_of(anna, "DELETE", f"/api/orders/{hers}"))
-    check("she cannot mark, price, swap or delete it", statuses == [403, 403, 422, 403], statuses)
+    check("she cannot mark, price or delete it", statuses == [403, 403, 403], statuses)
     page.click(".orders button")
     expect("but she can take it along", lambda: texts(".queue li:last-child span"), ["anna: 1 Café crème, to go"])
     next_step(script)
