@@ -64,16 +64,18 @@ class Shop:
 
         eventually("the balancer answers", answers)
 
-    def ask(self, method: str, path: str, body: object = None, address: str = "shop:443"):
+    def ask(self, method: str, path: str, body: object = None, address: str = "shop:443", key: str = ""):
         context = ssl.create_default_context(cafile=self.front.disk / "node.pem")
         context.check_hostname = False
         name, port = address.split(":")
         [host] = [each.addresses[0] for each in self.front.site.hosts if each.name == name]
         connection = http.client.HTTPSConnection(host, int(port), timeout=PATIENCE_SECONDS, context=context)
         headers = {"Authorization": f"Bearer {self.token}", "Content-Type": "application/json"}
+        headers |= {"Idempotency-Key": key} if key else {}
         with self.front.inside(), contextlib.closing(connection):
             connection.request(method, path, None if body is None else json.dumps(body), headers)
             answer = connection.getresponse()
+            require(answer.status >= 300 or answer.getheader("Idempotency-Key", "") == key, "the key has no echo")
             return answer.status, answer.read()
 
     def sell(self) -> int:
@@ -103,6 +105,9 @@ def test_clients_meet_neither_a_stopping_node_nor_a_full_one(tmp_path: pathlib.P
         a, b, c = shop.hosts
         long_filter = "/api/products?id:in=" + ",".join(str(uuid.uuid4()) for _ in range(300))
         require(shop.ask("GET", long_filter)[0] == 200, "a long filter is refused")
+        for _ in shop.hosts:
+            require(shop.ask("PATCH", TEA + "?w=all", {"sold": {"$add": 1}}, key="sale")[0] < 300, "a repeat fails")
+        shop.sold += 1
 
         def sells_until_the_end() -> bool:
             require((status := shop.sell()) == 200, f"a sale got {status} while a node stopped")
@@ -124,6 +129,10 @@ def test_clients_meet_neither_a_stopping_node_nor_a_full_one(tmp_path: pathlib.P
 
             eventually("the last node is out", are_all_out, pause=0.5)
             require((shop.ask("GET", TEA)[0], shop.sell()) == (200, 507), "full nodes do not answer")
+            # This is how the JavaScript client deletes.
+            statuses = (shop.ask("POST", "/api/_batch", {"requests": []}, key="probe")[0],
+                        shop.ask("DELETE", TEA, key="delete")[0])
+            require(statuses == (200, 204), f"full nodes answer a probe and a delete with {statuses}")
         # A clean stop would take the time of the drain.
         for host in b, c:
             shop.nodes[host].kill()

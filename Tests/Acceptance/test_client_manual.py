@@ -21,7 +21,7 @@ pytestmark = pytest.mark.extended
 SURROUNDINGS: str = """
 type Records = import("./client.mjs").Collection<Record<string, any>>;
 declare const client: import("./client.mjs").Client, Client: typeof import("./client.mjs").Client;
-declare const products: Records, albums: Records, cards: Records, likes: Records, urls: string[], cart: string[];
+declare const products: Records, albums: Records, cards: Records, urls: string[], cart: string[];
 declare function draw(records: Map<string, object>, isLive: boolean, error?: Error): void;
 """
 TYPED: str = """
