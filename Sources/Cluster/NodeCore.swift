@@ -140,6 +140,9 @@ package struct NodeCore: Sendable {
     /// Tells the size of the largest message that the transport takes.
     package mutating func limitMessages(toBytes count: Int) { replication.limitMessages(toBytes: count) }
 
+    /// See `ReplicationEngine.limitWaits`.
+    package mutating func limitWaits(to deadline: EngineInstant) { replication.limitWaits(to: deadline) }
+
     /// Handles one input and returns the effects for the driver.
     package mutating func handle(_ input: Input, at moment: Moment) -> [Effect] {
         var out: [Effect] = []

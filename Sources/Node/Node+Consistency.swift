@@ -17,15 +17,48 @@ extension Node {
     }
 
     /// Waits until this node has the writes of a ``syncToken(after:)``, for at most 2 s. Later reads show those writes, or
-    /// newer ones. An empty text waits for nothing.
+    /// newer ones. An empty text waits for nothing, and `latest` does what ``catchUp()`` does.
     ///
     /// Throws ``NodeError/Code/behindToken`` when the time is over. After ``NodeError/Code/unusableToken``, go on without
     /// the token.
     public func wait(for token: String) async throws(NodeError) { _ = try await awaited(token) }
 
+    /// Fetches all that the replicas in reach have stored by now, as `Sync-Token: latest` does. Later reads show each batch
+    /// whole that they had acknowledged before this call. Concurrent calls share the work.
+    ///
+    /// Throws ``NodeError/Code/behindToken`` if the fetching takes over 5 s. It goes on, so try again.
+    ///
+    /// - Returns: the sorted names of the replicas that could not be asked. A node that has not met its cluster adds
+    ///   `unknown members`.
+    @discardableResult
+    public func catchUp() async throws(NodeError) -> [String] {
+        let store: Store = try servingStore
+        guard !standsAlone else { return store.holdupsAlone.map(\.replica.name).sorted() }
+        guard let driver else { throw NodeError(notReady: readiness) }
+        let end: Wait.End = await driver.wait(.latest)
+        if end.cause == .met { return end.notAsked }
+        guard !end.notAsked.isEmpty else {
+            throw NodeError(end.cause == .crowded ? StoreError.overloaded : StoreError.closed)
+        }
+        let names: String = end.notAsked.prefix(10).joined(separator: ", ")
+        throw NodeError(.behindToken, "this node is still fetching the writes of \(names)")
+    }
+
+    /// The token that asks for `catchUp()`. No other token has so few characters.
+    package static let latestToken: String = "latest"
+
+    /// Call this when the listener has stopped accepting. Once it has returned, each write of a client that is committed has
+    /// its result, and no further one is committed. That takes 1.5 s, or as long as a commit that has begun by then.
+    package func finishWrites() async {
+        await driver?.limitWaits(to: .seconds(1))
+        guard (try? await Task.sleep(for: .milliseconds(1_500))) != nil else { return }
+        await store?.refuseClients()
+    }
+
     /// The token of this text, once this node has its writes.
     package func awaited(_ text: String) async throws(NodeError) -> SyncToken {
-        guard !text.isEmpty else { return SyncToken() }
+        if text == Self.latestToken { try await catchUp() }
+        guard !text.isEmpty, text != Self.latestToken else { return SyncToken() }
         let store: Store = try servingStore
         let token: SyncToken
         do throws(SyncToken.Failure) {

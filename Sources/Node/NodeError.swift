@@ -40,7 +40,7 @@ public struct NodeError: LocalizedError, Sendable, CustomStringConvertible {
         public static let slowQuery: Code = Code("slowQuery")
         /// The write is done, and goes on spreading. But too few replicas have confirmed it within 5 s.
         public static let tooFewReplicas: Code = Code("tooFewReplicas")
-        /// After 2 s the node still lacks a write of the token.
+        /// After 2 s the node still lacks a write of the token, or after 5 s it is still catching up.
         public static let behindToken: Code = Code("behindToken")
         /// The token is garbled, of another cluster, or of a node that has left.
         public static let unusableToken: Code = Code("unusableToken")

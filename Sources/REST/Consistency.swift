@@ -55,7 +55,7 @@ final class Consistency: Sendable {
             let answer: Result<Response, any Error>
             do { answer = .success(try await run(arguments)) } catch { answer = .failure(error) }
             return try await confirm(answer, token, arguments.concerns ?? concerns)
-        }
+        }.takingLatest(on: parts.node)
     }
 
     /// An endpoint that writes records. Its concerns travel with the writes, so its task suspends once.
@@ -91,7 +91,7 @@ final class Consistency: Sendable {
                 answer = .success(done.response)
             } catch { answer = .failure(error) }
             return try await confirm(answer, token, concerns)
-        }
+        }.takingLatest(on: parts.node)
     }
 
     @inline(__always)
@@ -104,7 +104,7 @@ final class Consistency: Sendable {
 
     private func tokenText(in arguments: Arguments) -> String? {
         if !isBalancerKnown.isSet { lookForBalancer(arguments.headers) }
-        return arguments.text(Operation.Parameter.syncToken.name)
+        return arguments.asksForLatest ? nil : arguments.text(Operation.Parameter.syncToken.name)
     }
 
     /// Waits for the concerns, also after a failure that tells of the stored state.

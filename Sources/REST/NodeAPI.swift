@@ -56,7 +56,10 @@ package struct NodeAPI: Sendable {
         common.endpoints =
             parts.isEmbedded ? health.all : common.endpoints + KeyEndpoints(node: node).all + pages(health)
         let consistency: Consistency = Consistency(parts: parts, seats: feed.seats, logger: logger)
-        common.endpoints = common.endpoints.map { $0.operation.tag == Operation.todosTag ? consistency.around($0) : $0 }
+        common.endpoints = common.endpoints.map {
+            let isExport: Bool = [Operation.exportTodos.id, Operation.exportRecords().id].contains($0.operation.id)
+            return isExport || $0.operation.tag == Operation.todosTag ? consistency.around($0) : $0
+        }
         (common.adminTokens, common.identify) = (tokens.admin, tokens.identify)
         common.now = { [clock = node.clock] in clock.milliseconds }
         let figures: NodeFigures = NodeFigures(

@@ -46,7 +46,7 @@ struct CommitWaitsTests {
         add(2, [.all])
         waits.end()
         add(3, [])
-        #expect(answers.value.map { $0?.head } == [7, nil, nil])
-        #expect(answers.value.map { $0?.end?.cause } == [.timedOut, nil, nil])
+        #expect(answers.value.map { $0?.head } == [7, 8, 8])
+        #expect(answers.value.map { $0?.end?.cause } == [.timedOut, .timedOut, nil])
     }
 }

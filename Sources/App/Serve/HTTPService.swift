@@ -8,8 +8,10 @@ struct HTTPService: Service {
     let server: HTTPServer
     /// See `Listener.host`.
     let findHost: @Sendable () async throws -> String?
-    /// How long the last requests may take after the node was told to stop.
-    var limit: Duration = .seconds(2)
+    /// Runs when the node was told to stop. See `Node.finishWrites`.
+    var finishWrites: @Sendable () async -> Void = {}
+    /// How long the last requests may take after that.
+    let limit: Duration
 
     func run() async throws {
         guard let host = try await findHost() else { return }
@@ -17,6 +19,7 @@ struct HTTPService: Service {
             group.addTask { try await server.run(host: host) }
             group.addTask {
                 guard (try? await gracefulShutdown()) != nil else { return }
+                await finishWrites()
                 try? await Task.sleep(for: limit)
             }
             defer { group.cancelAll() }

@@ -131,7 +131,9 @@ private func run(
     services += [
         .init(service: node, successTerminationBehavior: .gracefullyShutdownGroup, serviceName: "node"),
         .init(
-            service: HTTPService(server: http, findHost: listener.host),
+            service: HTTPService(
+                server: http, findHost: listener.host, finishWrites: { await parts.node.finishWrites() },
+                limit: .milliseconds(500)),
             failureTerminationBehavior: .gracefullyShutdownGroup,
             serviceName: "http"),
     ]

@@ -12,7 +12,7 @@ package struct Confirmation: Sendable {
 
 /// The writes that are on this node's disk, and wait for the driver. Those that it finds together share one wait of the core.
 final class CommitWaits: Sendable {
-    /// Gets `nil` if the driver has ended. It runs on any thread, and must return at once.
+    /// Gets `nil` only from a member without a driver. It runs on any thread, and must return at once.
     typealias Reply = @Sendable (Confirmation?) -> Void
 
     /// The writes of one commit that have the same concerns.
@@ -36,19 +36,21 @@ final class CommitWaits: Sendable {
     /// Replies once so many rows have their numbers, and the wait for the concerns has ended.
     func add(rowCount: Int, _ concerns: [WriteConcern], reply: @escaping Reply) {
         var isLate: Bool = false
-        let answer: Confirmation?? = state.update { state in
+        let answer: Confirmation? = state.update { state in
             let isNumbered: Bool = state.numbered.rowCount >= rowCount
-            if isNumbered, concerns.isEmpty || state.hasEnded {
-                return Confirmation(head: state.numbered.head, end: concerns.isEmpty ? nil : Wait.End(.timedOut))
+            if (isNumbered && concerns.isEmpty) || state.hasEnded {
+                // No message gets the number after the last, so a peer holds it only when it has met the next start.
+                let head: UInt64 = state.numbered.head + (isNumbered ? 0 : 1)
+                let isMet: Bool = concerns.allSatisfy { $0.isMet(by: 1, of: nil) }
+                return Confirmation(head: head, end: concerns.isEmpty ? nil : Wait.End(isMet ? .met : .timedOut))
             }
-            if state.hasEnded { return .some(nil) }
             if let same = state.groups.lastIndex(where: { $0.rowCount == rowCount && $0.concerns == concerns }) {
                 state.groups[same].replies.append(reply)
             } else {
                 state.groups.append(Group(rowCount: rowCount, concerns: concerns, replies: [reply]))
                 isLate = isNumbered
             }
-            return .none
+            return nil
         }
         if let answer { reply(answer) }
         if isLate { lateGroups.append(CollectionOfOne(())) }

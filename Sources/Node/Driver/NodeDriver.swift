@@ -123,6 +123,9 @@ package actor NodeDriver {
         _ = take(.wait(wait, id: waitCount))
     }
 
+    /// See `ReplicationEngine.limitWaits`.
+    func limitWaits(to patience: Duration) { core.limitWaits(to: clock.now + patience) }
+
     /// Gives a number of the stream to no message. A peer holds it only after a comparison, so with all that is stored here.
     func skipNumber() {
         hasSkippedNumber = true
@@ -253,7 +256,11 @@ package actor NodeDriver {
 
     private func announceCommits() async {
         var (takenCount, droppedCount) = (0, 0)
-        while let rows = await store.committed.next(limit: 4_096) {
+        while var rows = await store.committed.next(limit: 4_096) {
+            // A commit enters the queue at once, so the rest of a batch is there.
+            while rows.last?.isJoinedToNext == true, let next = store.committed.takeNow(limit: 1).first {
+                rows.append(next)
+            }
             // The queue drops its oldest rows, so taken and dropped rows together are the first ones.
             let dropped = store.committed.droppedCount
             if dropped > droppedCount { await feed(.commitsDropped) }

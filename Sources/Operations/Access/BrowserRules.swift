@@ -105,7 +105,7 @@ package struct BrowserRules: Sendable {
             headers: [
                 .accessControlAllowMethods: "GET, HEAD, POST, PUT, PATCH, DELETE",
                 .accessControlAllowHeaders:
-                    "Authorization, Content-Type, If-Match, If-None-Match, Last-Event-ID, Sync-Token, traceparent, tracestate",
+                    "Authorization, Content-Type, Idempotency-Key, If-Match, If-None-Match, Last-Event-ID, Sync-Token, traceparent, tracestate",
                 .accessControlMaxAge: "600",
             ])
     }
@@ -120,7 +120,7 @@ package struct BrowserRules: Sendable {
         }
         headers[.accessControlAllowOrigin] = origin
         headers[.accessControlExposeHeaders] =
-            "ETag, Link, Location, Retry-After, Sync-Replicas, Sync-Token, WWW-Authenticate, X-Total-Count"
+            "ETag, Idempotency-Key, Idempotent-Replayed, Link, Location, Retry-After, Sync-Missing, Sync-Replicas, Sync-Token, WWW-Authenticate, X-Total-Count"
     }
 
     /// The host name without the port.

@@ -11,21 +11,31 @@ extension ReplicationEngine {
     package var ownHead: ReplicationMessage.StreamHead { .init(stream: own.id, head: own.head) }
 
     /// Whether `advanceWaits` has anything to look at.
-    package var hasWaits: Bool { !waits.entries.isEmpty || !waits.debts.isEmpty }
+    package var hasWaits: Bool { !waits.entries.isEmpty || !waits.debts.isEmpty || waits.latest.count > 0 }
 
     /// Begins a wait, which ends with `.waitEnded`.
     package mutating func begin(_ wait: Wait, id: UInt64, at now: EngineInstant) -> [Effect] {
+        if case .latest = wait {
+            guard waits.latest.count < Wait.maxLatestCount else { return [.waitEnded(id, Wait.End(.crowded))] }
+            waits.latest.add(id, interval: configuration.latestInterval, at: now)
+            return []
+        }
         guard waits.entries.count < Wait.maxCount else { return [.waitEnded(id, Wait.End(.crowded))] }
         waits.entries.append(Waits.Entry(id: id, wait: wait, began: now))
         if wait == .caughtUp { edits.want(at: now) }
         return []
     }
 
+    /// All waits time out by then, also later ones, since a stopping node has to answer its requests.
+    package mutating func limitWaits(to deadline: EngineInstant) { waits.deadline = deadline }
+
     /// Ends the waits that are over, and sends questions and confirmations. Call this after each input.
     package mutating func advanceWaits(at now: EngineInstant) -> [Effect] {
         let holding = Holding(unmerged: merges.firstUnmerged, now: now)
         var effects: [Effect] = waits.debts.isEmpty ? [] : payDebts(holding)
+        if waits.latest.count > 0 { effects += advanceLatest(at: now) }
         guard !waits.entries.isEmpty else { return effects }
+        let areCutShort: Bool = waits.areCutShort(at: now)
         let replicas: [NodeID] = ledger.replicaIDs
         let replicaCount: Int? = knowsCluster ? replicas.count + 1 : nil
         waits.listConfirmedHeads(of: replicas)
@@ -39,7 +49,7 @@ extension ReplicationEngine {
         for index in waits.entries.indices {
             let entry: Waits.Entry = waits.entries[index]
             let isOverdue = now - entry.began >= entry.wait.timeout
-            let end: Wait.End?
+            var end: Wait.End?
             switch entry.wait {
             case .token(let token):
                 let missing = token.heads.filter { held($0.stream, holding) < $0.head && uses(.tokenWait) }
@@ -57,7 +67,7 @@ extension ReplicationEngine {
                     uses(.confirmations) ? waits.confirmedHeads.count { $0 >= max(head, 1) } : replicas.count
                 let count = 1 + (entry.isGivenUp ? 0 : confirmed)
                 let isMet = concerns.allSatisfy { $0.isMet(by: count, of: replicaCount) }
-                end = isMet || isOverdue ? .init(isMet ? .met : .timedOut, replicaCount: count) : nil
+                end = isMet || isOverdue || areCutShort ? .init(isMet ? .met : .timedOut, replicaCount: count) : nil
                 if end == nil { unconfirmed = max(unconfirmed, head) }
                 if end == nil, isRepetition {
                     for (node, stored) in zip(replicas, waits.confirmedHeads)
@@ -69,7 +79,9 @@ extension ReplicationEngine {
             case .caughtUp, .caughtUpWithPeers:
                 let hasEdits: Bool = entry.wait == .caughtUpWithPeers || edits.covers(entry.began)
                 end = endOfCatchUp(since: entry.began, hasEdits: hasEdits, isOverdue: isOverdue)
+            case .latest: preconditionFailure("a wait for the latest is in no round")
             }
+            if end == nil, areCutShort { end = Wait.End(.timedOut) }
             if let end {
                 effects.append(.waitEnded(entry.id, end))
             } else {

@@ -23,6 +23,9 @@ package enum Wait: Hashable, Sendable {
     case caughtUp
     /// The same without this node's own edits, for a caller that takes over those of one collection itself.
     case caughtUpWithPeers
+    /// The same for a read of any client. These waits share their walks at a bounded rate, and are met without the replicas
+    /// that do not answer.
+    case latest
 
     /// The result of a wait.
     package struct End: Hashable, Sendable {
@@ -40,6 +43,7 @@ package enum Wait: Hashable, Sendable {
         /// For `replicas`: those that have the write.
         package let replicaCount: Int
         /// For `caughtUp`: the names of the replicas whose data may be missing, sorted, and perhaps `unknownMembers`.
+        /// For `latest`: those that are out of reach, or after a time-out those that are too slow.
         package internal(set) var notAsked: [String] = []
 
         /// Creates a result.
@@ -48,8 +52,10 @@ package enum Wait: Hashable, Sendable {
 
     /// Stands for the replicas of a cluster that the node has not met yet.
     package static let unknownMembers: String = "unknown members"
-    /// Most waits of one node.
+    /// Most waits of one node, besides those for `latest`.
     package static let maxCount: Int = 4_096
+    /// Most waits for `latest`. Each takes eight bytes.
+    package static let maxLatestCount: Int = 65_536
 
     var isCatchUp: Bool { self == .caughtUp || self == .caughtUpWithPeers }
 

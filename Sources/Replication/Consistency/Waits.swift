@@ -23,6 +23,9 @@ struct Waits: Sendable {
     static let lookahead: UInt64 = 64
 
     var entries: [Entry] = []
+    var latest: LatestWaits = LatestWaits()
+    /// See `ReplicationEngine.limitWaits`.
+    var deadline: EngineInstant?
     /// How far each peer has stored this node's stream.
     var confirmed: [NodeID: UInt64] = [:]
     /// The same for replicas that are no peers. Their failure would go unnoticed, so this lapses when nothing waits.
@@ -36,6 +39,11 @@ struct Waits: Sendable {
     var nextAsk: EngineInstant?
     /// When the store last passed a row over. The streams have counted it, so they prove nothing until a later comparison.
     var passedOverAt: EngineInstant?
+
+    /// Whether a walk that begins now has to count as a comparison.
+    var needComparisons: Bool { !latest.rounds.isEmpty || entries.contains { $0.wait.isCatchUp } }
+
+    func areCutShort(at now: EngineInstant) -> Bool { deadline.map { $0 <= now } ?? false }
 
     /// Looks the replicas up in `confirmed`, once for all waits.
     mutating func listConfirmedHeads(of replicas: [NodeID]) {

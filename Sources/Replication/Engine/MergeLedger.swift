@@ -25,6 +25,8 @@ struct MergeLedger: Sendable {
         ) {
             let range = rows.count..<(rows.count + changes.rows.count)
             if rows.isEmpty { rows = changes.rows } else { rows += changes.rows }
+            // A message does not tell where its batches end.
+            rows.joinRows(from: range.lowerBound)
             messages.append(
                 Message(
                     stream: changes.stream, sequence: changes.sequence, rows: range, relay: relay, isAwaited: isAwaited)

@@ -56,22 +56,19 @@ struct OwnStream: Sendable {
     }
 
     /// Packs the rows into messages with the next numbers, each as full as the transport allows. A larger row gets a
-    /// message of its own. Rows of different `wireVersion` share none.
-    mutating func number(_ rows: [EncodedRow]) -> [ChangesForms] {
+    /// message of its own, and so does a larger batch if that message has at most `maxBatchBytes`.
+    mutating func number(_ rows: [EncodedRow], maxBatchBytes: Int) -> [ChangesForms] {
         var messages: [ChangesForms] = []
-        var rest = rows.parts[...]
-        while let first = rest.first {
+        var parts: [EncodedRow] = rows.parts
+        parts.splitBatches(over: maxBatchBytes - ReplicationMessage.changesHeaderBytes)
+        var rest = parts[...]
+        while !rest.isEmpty {
             head += 1
-            let version: UInt8 = first.wireVersion
-            var message = ReplicationMessage.changesHeader(
-                stream: id, sequence: head, cluster: cluster, version: version, rowBytes: first.bytes.count)
-            var (count, bytes) = (1, message.count + first.bytes.count)
-            for row in rest.dropFirst() {
-                guard bytes + row.bytes.count <= maxMessageBytes, row.wireVersion == version else { break }
-                (count, bytes) = (count + 1, bytes + row.bytes.count)
-            }
+            let (count, bytes, version): (Int, Int, UInt8) = rest.firstBatches(
+                maxBytes: maxMessageBytes - ReplicationMessage.changesHeaderBytes)
             // The message is kept for pulls. An array that grows by itself would take up to twice the room.
-            message.reserveCapacity(bytes)
+            var message = ReplicationMessage.changesHeader(
+                stream: id, sequence: head, cluster: cluster, version: version, rowBytes: bytes)
             for row in rest.prefix(count) { message += row.bytes }
             messages.append(
                 ChangesForms(

@@ -49,6 +49,8 @@ package struct ReplicationConfiguration: Hashable, Sendable {
     /// The same time after walks that found nothing: it doubles with each, up to this. It is also the least time before
     /// a walk for a differing root alone, since roots differ without any loss while nodes write.
     package var maxWalkInterval: Duration = .seconds(5)
+    /// Time between the catch-ups that steady reads of the latest cause. Each costs a walk with every peer.
+    package var latestInterval: Duration = .milliseconds(250)
     /// How long an obstacle may keep away a peer's data before this node says that it is not synced.
     package var obstaclePatience: Duration = .seconds(10)
     /// Walks that this node leads at the same time.
@@ -96,7 +98,7 @@ package struct ReplicationConfiguration: Hashable, Sendable {
 
     /// A rule that the simulator can switch off. Its `Mechanism` of the same name describes it.
     package enum Switch: String, Sendable {
-        case deltas, recentRoots, startLimit, quietReceivers
+        case deltas, recentRoots, startLimit, quietReceivers, wholeBatches
         case floorDoubt, witnesses, copyWatch, toldHeads, firstPeer, emptyStart, bulkLoad, resume, loneLoad
         case tokenWait, tokenWalks, catchUp, confirmations, sweep, sweepProof, clockHold, comparedUntil
         case knownCluster, wholeLoad, earlierStarts, commonVersion, fragments, confirmingWalks, relayedConfirmations
@@ -113,7 +115,7 @@ package struct ReplicationConfiguration: Hashable, Sendable {
         // Membership must fail a crashed peer before its silence becomes an obstacle.
         (silenceFactor, obstaclePatience) = (10, .seconds(100))
         (pullTimeout, donorWait, gcInterval) = (.milliseconds(600), .seconds(1), .seconds(60))
-        (exchangeTimeout, syncTimeout) = (.seconds(100), .seconds(120))
+        (exchangeTimeout, syncTimeout, latestInterval) = (.seconds(100), .seconds(120), .seconds(1))
         // Users are promised 5 s. The rest is for names that do not resolve, and for a busy machine.
         startLimit = .seconds(3)
     }

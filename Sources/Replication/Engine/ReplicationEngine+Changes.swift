@@ -5,7 +5,7 @@ extension ReplicationEngine {
     /// Clients have committed these rows here: sends them to all peers.
     package mutating func committed(_ rows: [EncodedRow], at now: EngineInstant) -> [Effect] {
         guard !rows.isEmpty else { return [] }
-        let effects = own.number(rows).flatMap { send($0, skipping: []) }
+        let effects = own.number(rows, maxBatchBytes: maxBatchBytes).flatMap { send($0, skipping: []) }
         stats.sentRows += rows.count
         unshared.noteCommit(rowCount: rows.count, head: own.head, at: now)
         // A heartbeat tells the head soon, in case the last message of a burst is lost.
@@ -253,12 +253,19 @@ extension ReplicationEngine {
         return [push(message, reachesEveryone: reachesEveryone, to: targets)]
     }
 
-    /// A changes message as messages of the transport; `nil`: it needs an exchange. In a large cluster each fragment
-    /// would go to other peers, and few would get all.
+    /// In a large cluster each fragment would go to other peers, and few would get all.
+    private var sendsFragments: Bool { peers.count <= ClusterSize.maxDirectPeers && uses(.fragments) }
+
+    /// The largest broadcast. An exchange could carry more, but later broadcasts would overtake it, and listeners miss it.
+    private var maxBatchBytes: Int {
+        guard uses(.wholeBatches) else { return 0 }
+        return max(own.maxMessageBytes, sendsFragments ? Fragment.capacity(maxBytes: own.maxMessageBytes) : 0)
+    }
+
+    /// A changes message as messages of the transport; `nil`: it needs an exchange.
     func pieces(of message: [UInt8]) -> [[UInt8]]? {
         if message.count <= own.maxMessageBytes { return [message] }
-        guard peers.count <= ClusterSize.maxDirectPeers, uses(.fragments)
-        else { return nil }
+        guard sendsFragments else { return nil }
         return Fragment.split(message, maxBytes: own.maxMessageBytes)?.map { $0.encoded() }
     }
 

@@ -121,6 +121,7 @@ extension ReplicationEngine {
         with node: NodeID, _ result: Result<WalkOutcome, WalkError>, at now: EngineInstant
     ) -> WalkUnderWay? {
         guard let walk = walks.end(with: node, try? result.get(), at: now) else { return nil }
+        if case .failure(let error) = result, !walk.isAccepted, !error.isOfLoad { walks.noteUnanswered(by: node) }
         guard walk.reason != .copy else {
             // Another node may have the address by now, and may have refused todos.
             gc.admission.walkEnded(with: node)
@@ -161,8 +162,7 @@ extension ReplicationEngine {
         }
         let begun = walks.begin(request, streams, at: now)
         for peer in begun {
-            let isWanted: Bool =
-                walks.wantedComparisons.contains(peer.nodeID) || waits.entries.contains { $0.wait.isCatchUp }
+            let isWanted: Bool = walks.wantedComparisons.contains(peer.nodeID) || waits.needComparisons
             let offered: Int64 = isWanted ? ledger.least(\.wallMilliseconds) { $0 != peer.nodeID } : .min
             walks.update(peer.nodeID) { [edits, head = own.head] in
                 ($0.isComparison, $0.offeredMilliseconds, $0.edits, $0.ownHead) = (isWanted, offered, edits, head)

@@ -112,6 +112,7 @@ package struct ReplicationEngine: Sendable {
             Occupancy("streams that moved", streams.movedCount, limit: configuration.maxStreams),
             Occupancy("tellers of hearsay", toldHeads.count, limit: ToldHeads.maxTellers),
             Occupancy("waiting requests", waits.entries.count, limit: Wait.maxCount),
+            Occupancy("requests for the latest", waits.latest.count, limit: Wait.maxLatestCount),
             Occupancy("held heads", heldHeads.count, limit: HeldHeads.limit),
             Occupancy("incomplete messages", reassembly.count, limit: Reassembly.limit),
             Occupancy("bytes of parked deltas", inbox.parkedBytes, limit: DeltaInbox.maxParkedBytes),
@@ -142,6 +143,7 @@ package struct ReplicationEngine: Sendable {
         if let timer = table.earliestTimer { earliest = min(earliest, timer) }
         if let handOver, handOver.end == nil { earliest = min(earliest, handOver.deadline) }
         if let ask = waits.nextAsk { earliest = min(earliest, ask) }
+        if let look = waits.latest.nextLook { earliest = min(earliest, look) }
         if let wake = walks.wakeTime { earliest = min(earliest, wake) }
         return earliest
     }

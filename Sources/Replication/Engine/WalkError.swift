@@ -11,6 +11,9 @@ package enum WalkError: Error, Hashable, Sendable {
     /// This node's store failed.
     case store
 
+    /// Whether one side cannot work now, which says nothing against the link.
+    var isOfLoad: Bool { self == .store || self == .refused(.busy) || self == .exchange(.busy) }
+
     /// The error for a message that cannot be decoded.
     package init(_ failure: ReplicationMessage.Failure) {
         switch failure {

@@ -126,9 +126,14 @@ extension ReplicationEngine {
     /// Begins the walks that those waits lack. One walk serves all earlier waits. The peer with the oldest walk comes
     /// first, so new waits do not starve an old one.
     mutating func catchUp(at now: EngineInstant) -> [Effect] {
-        guard let last = waits.entries.last(where: { $0.wait.isCatchUp }), uses(.catchUp) else { return [] }
-        let open: [ReplicationPeer] = ledger.lacking(.comparison(since: last.began))
-            .sorted { walks.lastEnd(with: $0) < walks.lastEnd(with: $1) }.compactMap { table[$0] }
+        guard let last = waits.entries.last(where: { $0.wait.isCatchUp }) else { return [] }
+        return catchUp(with: ledger.lacking(.comparison(since: last.began)), at: now)
+    }
+
+    mutating func catchUp(with nodes: [NodeID], at now: EngineInstant) -> [Effect] {
+        guard uses(.catchUp) else { return [] }
+        let open: [ReplicationPeer] =
+            nodes.sorted { walks.lastEnd(with: $0) < walks.lastEnd(with: $1) }.compactMap { table[$0] }
         return begin(request(.catchUp, with: open), at: now).map(Effect.walk)
     }
 }

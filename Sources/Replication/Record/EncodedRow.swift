@@ -24,6 +24,8 @@ package struct EncodedRow: Hashable, Sendable {
     /// The row's encoding: an array of its own, or a slice of the message that brought the row. A slice keeps the whole
     /// message alive. For a row that is kept for long, use `compacted`.
     package let bytes: ArraySlice<UInt8>
+    /// In a list of rows: the next one is of the same batch, so no message and no transaction should end here.
+    package var isJoinedToNext: Bool = false
 
     /// Encodes the todo.
     package init(_ row: consuming Row) {

@@ -10,6 +10,8 @@ struct WalkScheduler: Sendable {
         var endedAt: EngineInstant
         /// For each reason the misses in a row, and the end of the last one.
         var misses: [WalkReason: (count: Int, endedAt: EngineInstant)] = [:]
+        /// The last walk has failed before the node accepted it.
+        var isUnanswered: Bool = false
     }
 
     /// When a request that had to wait may be granted.
@@ -47,6 +49,14 @@ struct WalkScheduler: Sendable {
 
     /// When the last walk with this node ended; zero before the first.
     func lastEnd(with node: NodeID) -> EngineInstant { histories[node]?.endedAt ?? .zero }
+
+    /// The same if that walk has failed unanswered.
+    func unansweredEnd(with node: NodeID) -> EngineInstant? {
+        histories[node].flatMap { $0.isUnanswered ? $0.endedAt : nil }
+    }
+
+    /// Call this after `end`.
+    mutating func noteUnanswered(by node: NodeID) { histories[node]?.isUnanswered = true }
 
     func isQueued(_ reason: WalkReason, with node: NodeID) -> Bool {
         queue.contains { $0.reason == reason && $0.names(node) }

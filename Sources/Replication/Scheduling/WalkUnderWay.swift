@@ -38,6 +38,9 @@ struct WalkUnderWay: Hashable, Sendable {
         lossCount = followed?.window.lossCount ?? 0
     }
 
+    /// A donor accepts a walk with its heads.
+    var isAccepted: Bool { !heads.isEmpty }
+
     /// The time up to which a complete walk has brought the peer's writes, its edits included; `nil`: there is none.
     func reach(of outcome: WalkOutcome) -> EngineInstant? {
         guard isComparison else { return nil }

@@ -25,10 +25,13 @@ package struct Fragment: Hashable, Sendable {
     let index: UInt8
     let bytes: ArraySlice<UInt8>
 
+    /// The largest message that fits into fragments of `maxBytes`.
+    static func capacity(maxBytes: Int) -> Int { min(maxWholeBytes, (maxBytes - headerBytes) * maxCount) }
+
     /// The fragments of a `changes` message, of at most `maxBytes` each; `nil`: it is too large for that.
     static func split(_ message: [UInt8], maxBytes: Int) -> [Fragment]? {
         let room: Int = maxBytes - headerBytes
-        guard message.count <= min(maxWholeBytes, room * maxCount),
+        guard message.count <= capacity(maxBytes: maxBytes),
             let (stream, sequence) = ReplicationMessage.number(of: message[...])
         else { return nil }
         let starts: [Int] = Array(stride(from: 0, to: message.count, by: room))

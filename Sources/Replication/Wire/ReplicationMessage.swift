@@ -132,7 +132,7 @@ package enum ReplicationMessage: Hashable, Sendable {
     /// The size of `changesHeader`.
     static let changesHeaderBytes: Int = 34
 
-    /// The beginning of a changes message. The encoded rows follow it, and all have this `wireVersion`. The array
+    /// The beginning of a changes message. The encoded rows follow it, and none has a later `wireVersion`. The array
     /// has room for `rowBytes` of them.
     package static func changesHeader(
         stream: StreamID, sequence: UInt64, cluster: ClusterMark = ClusterMark(), version: UInt8 = 1, rowBytes: Int = 0

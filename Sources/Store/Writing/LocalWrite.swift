@@ -1,3 +1,5 @@
+internal import ACSReplication
+
 /// Takes the result of a request, on the writer's thread. If the request is given up, another thread calls this too,
 /// before or after the writer.
 typealias Reply<Value> = (Result<Value, StoreError>) -> Void
@@ -44,8 +46,14 @@ final class LocalWrite<Value: Sendable>: LocalRequest {
             outcome = .failure(.diskFull(path: transaction.path))
             return
         }
+        guard arrival == nil || transaction.context.queue.beginClientWrite() else {
+            outcome = .failure(.closed)
+            return
+        }
         transaction.arrival = arrival
+        let start: Int = transaction.changes.local.count
         outcome = .success(try body(&transaction))
+        transaction.changes.local.joinRows(from: start)
     }
 
     func answer() { reply(outcome) }

@@ -82,6 +82,10 @@ final class WriteQueue: @unchecked Sendable {
     /// What the writer has taken and not finished; `nil`: nothing.
     private var taken: [Work]?
     private var stall = StallWatch()
+    /// See `Store.refuseClients`.
+    let refusesClients: AtomicFlag = AtomicFlag()
+    /// Whether the writer has begun a client's write, and has not answered it yet.
+    let owesClients: AtomicFlag = AtomicFlag()
 
     init(maxRequests: Int, maxBytes: Int, vitals: WriterVitals) {
         self.vitals = vitals
@@ -187,8 +191,16 @@ final class WriteQueue: @unchecked Sendable {
         return work
     }
 
+    /// Whether a client's write may run now. For the writer alone, once it has the database's lock.
+    func beginClientWrite() -> Bool {
+        guard !refusesClients.isSet else { return false }
+        owesClients.set()
+        return true
+    }
+
     /// The work that was taken last is finished. For the writer alone.
     func noteFinished() {
+        owesClients.set(false)
         condition.lock()
         let finished = taken
         (taken, stall) = (nil, StallWatch())
@@ -210,7 +222,8 @@ final class WriteQueue: @unchecked Sendable {
         return work
     }
 
-    /// Takes the next rows of the waiting merges. A merge with further rows stays the first in its queue.
+    /// Takes the next rows of the waiting merges. A merge with further rows stays the first in its queue. It is cut between
+    /// two batches, unless one of them exceeds a whole transaction, as on a nearly full disk.
     private func takeMerges(_ work: inout [Work], _ maxMergeRows: Int) {
         var rowCount = 0
         var byteCount = 0
@@ -221,6 +234,7 @@ final class WriteQueue: @unchecked Sendable {
             }
             let start = merge.doneCount
             var end = start
+            let isFirst: Bool = rowCount == 0
             let limit: Int = merge.isBulk ? maxMergeRows * Self.bulkRowsFactor : maxMergeRows
             while end < merge.rows.count, rowCount < limit, byteCount < Self.maxMergeBytes {
                 byteCount += merge.rows[end].bytes.count
@@ -228,6 +242,10 @@ final class WriteQueue: @unchecked Sendable {
                 end += 1
             }
             let isLast = end == merge.rows.count
+            if !isLast {
+                let last: Int? = merge.rows[start..<end].lastIndex { !$0.isJoinedToNext }
+                end = last.map { $0 + 1 } ?? (isFirst ? end : start)
+            }
             if end > start || isLast { work.append(.merge(merge, start..<end)) }
             guard isLast else { return }
             dropFirstMerge()

@@ -112,21 +112,27 @@ final class MemoryDatabase: NodeDatabase {
     }
 
     func commitTransaction(at wall: WallReading) -> [DatabaseResult] {
-        let results = batch.flatMap { work in
+        let requests: [[DatabaseResult]] = batch.map { work in
             (faults.isFull ? [.failed(.diskFull(path: ""))] : applyAll(work, wall)).map {
                 DatabaseResult(work: work, outcome: $0, isLate: stall.isStalled && Self.isGivenUpWhenBegun(work))
             }
         }
+        let results: [DatabaseResult] = requests.flatMap(\.self)
         (batch, stall) = ([], StallWatch())
         if faults.isFull { return results }
         replica.commit()
         if !replica.writtenByMerges.isEmpty { committed.append(replica.writtenByMerges) }
         replica.writtenByMerges = []
-        for result in results {
-            if case .written(let row, _) = result.outcome { committed.append([row]) }
-            if case .swept(let records) = result.outcome {
-                committed.append(records.map { EncodedRow($0.swept(by: nodeID)) })
+        for request in requests {
+            var rows: [EncodedRow] = []
+            for result in request {
+                if case .written(let row, _) = result.outcome { rows.append(row) }
+                if case .swept(let records) = result.outcome {
+                    rows += records.map { EncodedRow($0.swept(by: nodeID)) }
+                }
             }
+            rows.joinRows(from: 0)
+            committed.append(rows)
         }
         return results
     }

@@ -42,6 +42,8 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case eagerBroadcast
     /// A change that exceeds a packet is broadcast in fragments, and needs no exchange.
     case fragments
+    /// The rows of a batch travel in one message.
+    case wholeBatches
     /// A change of a large record travels as its new registers.
     case deltas
     /// A peer that passes through the same root hashes needs no comparison.

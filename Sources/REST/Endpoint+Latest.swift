@@ -1,0 +1,36 @@
+internal import ACSAPIValues
+internal import ACSOperations
+internal import AutoClusterSyncNode
+internal import HTTPTypes
+internal import HummingbirdCore
+
+extension Endpoint {
+    /// The endpoint with `Sync-Token: latest`. A refusal names the missing replicas too: one of them may have the record.
+    func takingLatest(on node: Node) -> Endpoint {
+        var described: Operation = operation
+        let header: Operation.Header = .init(name: MissingReplicas.name, note: MissingReplicas.note)
+        described.answer.headers.append(header)
+        for index in described.otherAnswers.indices { described.otherAnswers[index].headers.append(header) }
+        return wrapped(as: described) { arguments, run in
+            guard arguments.asksForLatest else { return try await run(arguments) }
+            return try await Self.answer(naming: try await node.catchUp()) { try await run(arguments) }
+        }
+    }
+
+    private static func answer(naming missing: [String], _ run: () async throws -> Response) async throws -> Response {
+        guard !missing.isEmpty else { return try await run() }
+        do {
+            var response: Response = try await run()
+            response.headers[MissingReplicas.name] = MissingReplicas.text(of: missing)
+            return response
+        } catch {
+            guard var problem = error as? Problem ?? Problem(failure: error) else { throw error }
+            problem.headers[MissingReplicas.name] = MissingReplicas.text(of: missing)
+            throw problem
+        }
+    }
+}
+
+extension Arguments {
+    var asksForLatest: Bool { text(Operation.Parameter.syncToken.name) == Node.latestToken }
+}
