@@ -12,7 +12,7 @@ from harness import files
 from harness.clients import Client, cluster
 from harness.files import drop, execute, query
 from harness.manual import blocks
-from harness.nodes import PATIENCE_SECONDS, Node, eventually, executable, run
+from harness.nodes import PATIENCE_SECONDS, Node, await_settled, eventually, executable, run
 from test_clocks import NIGHT, library, shop  # noqa: F401 (they are fixtures)
 from test_owners import moment
 from test_reload import reload
@@ -362,6 +362,21 @@ def test_the_nightly_job_of_the_manual(tmp_path):
         drop(node, "products")
         put(node, "last")
         run_job()
+
+
+def test_the_nightly_job_sends_its_token_fetches_first_and_names_an_absent_replica(tmp_path):
+    token = "correct-horse-battery-staple"
+    with serving(3) as [office, north, south]:
+        office.stop()
+        office.token = office.settings["node"]["http"]["token"] = token
+        office.start()
+        await_settled([office, north, south])
+        south.stop()
+        execute(north.database, "INSERT INTO products (id, name) VALUES ('p', 'tea')")
+        code = blocks("history.md", "What is new since the last time")[1].replace("localhost:8080", office.url[7:])
+        output = run("env", "-C", tmp_path, "no_proxy=*", f"API_TOKEN={token}", sys.executable, "-c", code)
+        assert output == f"not in reach: {south.name}\n"
+        assert query(tmp_path / "copy.db", "SELECT id FROM products") == ["p"]
 
 
 @pytest.mark.extended

@@ -15,12 +15,10 @@ from .machine import WORK, Machine
 from .notes import FIRST_STOCK, Notes
 
 DECLARATIONS = WORK / "collections.yaml"
-# Gives the requests of the manual's job their token.
+# Gives the manual's job its token.
 PRELUDE = """
-import sys, urllib.request
-opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-opener.addheaders = [("Authorization", "Bearer " + sys.stdin.read())]
-urllib.request.install_opener(opener)
+import os, sys
+os.environ.update(API_TOKEN=sys.stdin.read(), no_proxy="*")
 """
 
 
