@@ -109,13 +109,16 @@ def test_live_lists_keep_their_references_current(stage: Stage, node: Node, coun
 
 def test_a_refused_delete_fails_after_a_failover(stage: Stage, node: Node) -> None:
     tab = open_as_ann(stage, node)
+    # Each delete loses its first answer.
+    tab.run("""window.realFetch = fetch, window.count = 0, window.fetch = (url, options) => realFetch(url, options)
+        .then((answer) => (options.method === "DELETE" && ++count % 2 ? Promise.reject(new TypeError()) : answer))""")
     for name in ["cards", "notes"]:
         for user, outcome in [("ben", 404), ("ann", "done")]:
             node.ask("PUT", f"/api/{name}/{user}", {"user": user})
             delete = f"newClient().collection('{name}').delete('{user}')"
             assert tab.run(f"{delete}.then(() => 'done', (error) => error.status)") == outcome
         assert [record["id"] for record in node.ask("GET", f"/api/{name}")] == ["ben"]
-    # This is the state after a lost answer.
+    # This is the state on a node that has a delete, but not its key.
     tab.run("newClient().collection('cards').delete('ann')")
 
 
