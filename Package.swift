@@ -225,12 +225,14 @@ let package = Package(
                 "ACSCluster", "ACSMembership", "ACSReplication", "ACSReports", "ACSRuntime", "ACSStore", "ACSZMQWire",
                 "CACSSQLite", "Keys", "Transport", "TransportKit", "TransportUDP", deques, heaps,
             ], settings: fast),
+        module("ACSCommands", in: "Harness/Commands", [argumentParser], settings: unoptimized),
         module(
-            "ACSCommands", in: "Harness/Commands",
-            ["ACSReports", "ACSRuntime", "ACSSimulation", "Transport", argumentParser], settings: unoptimized),
+            "ACSSimulationCommands", in: "Harness/SimulationCommands",
+            ["ACSCommands", "ACSReports", "ACSRuntime", "ACSSimulation", "Transport", argumentParser],
+            settings: unoptimized),
         .executableTarget(
-            name: "ACSSimulator", dependencies: ["ACSCommands", argumentParser], path: "Sources/Harness/Simulator",
-            swiftSettings: strict),
+            name: "ACSSimulator", dependencies: ["ACSCommands", "ACSSimulationCommands", argumentParser],
+            path: "Sources/Harness/Simulator", swiftSettings: strict),
         // The program.
         module(
             "ACSImport", in: "Import",
@@ -243,9 +245,9 @@ let package = Package(
             [
                 "ACSAPIValues", "ACSBenchmarks", "ACSCluster", "ACSCommands", "ACSImport", "ACSMembership",
                 "ACSNodeConfiguration", "ACSOperations", "ACSREST", "ACSReplication", "ACSRuntime", "ACSServer",
-                "ACSStore", "ACSWorkloads", "AutoClusterSyncNode", "CACSPages", "CACSSodium", "Keys", "Transport",
-                "TransportKit", argumentParser, deques, httpTypes, hummingbirdCore, lifecycle, logging, nioCore,
-                nioHTTP1, nioPosix, nioSSL, unixSignals,
+                "ACSSimulationCommands", "ACSStore", "ACSWorkloads", "AutoClusterSyncNode", "CACSPages", "CACSSodium",
+                "Keys", "Transport", "TransportKit", argumentParser, deques, httpTypes, hummingbirdCore, lifecycle,
+                logging, nioCore, nioHTTP1, nioPosix, nioSSL, unixSignals,
             ], exclude: ["Serf/DESIGN.md"], settings: unoptimized),
         .executableTarget(
             name: "ACSExecutable",

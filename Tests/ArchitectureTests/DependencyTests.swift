@@ -71,6 +71,12 @@ struct DependencyTests {
         #expect(needed.intersection(program) == [])
     }
 
+    @Test("Import compiles without waiting for the simulator")
+    func importer() throws {
+        let needed = try Self.closure(of: ["ACSImport"])
+        #expect(needed.contains("ACSCommands") && !needed.contains("ACSSimulation"))
+    }
+
     @Test("The program compiles only the core of Hummingbird")
     func program() throws {
         let needed = try Self.closure(of: ["ACSExecutable"])

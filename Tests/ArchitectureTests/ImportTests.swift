@@ -17,7 +17,7 @@ struct ImportTests {
             "HTTPTypes", "HummingbirdCore", "Import", "Workloads", "Keys", "Logging", "Membership", "NIOCore", "NIOSSL",
             "Operations",
             "CPages", "CSodium", "NIOHTTP1", "NIOPosix",
-            "Replication", "Runtime", "ServiceLifecycle", "Store", "Transport", "TransportKit",
+            "Replication", "Runtime", "ServiceLifecycle", "SimulationCommands", "Store", "Transport", "TransportKit",
             "UnixSignals",
             "APIValues", "NodeConfiguration", "REST", "Server", "Yams",
         ],
@@ -60,8 +60,11 @@ struct ImportTests {
             "NIOSSL", "NIOTLS", "Operations", "Runtime", "ServiceLifecycle", "Synchronization",
         ],
         // The simulator as a program, and the code that all command lines share.
-        "Simulator": ["ArgumentParser", "Commands"],
-        "Commands": ["ArgumentParser", "Foundation", "Glibc", "Reports", "Runtime", "Simulation", "Transport"],
+        "Simulator": ["ArgumentParser", "Commands", "SimulationCommands"],
+        "SimulationCommands": [
+            "ArgumentParser", "Commands", "Foundation", "Glibc", "Reports", "Runtime", "Simulation", "Transport",
+        ],
+        "Commands": ["ArgumentParser", "Foundation", "Glibc"],
         // What a process needs of the system.
         "Runtime": ["CSockets", "Foundation", "Glibc", "Synchronization"],
         // The contract of transports. The C library converts addresses to text and back.

@@ -13,7 +13,9 @@ struct WallClockTests {
     ]
 
     /// These measure or simulate, and are no part of a node.
-    private static let tools: [String] = ["Benchmarks", "Commands", "Reports", "Simulation", "Simulator", "Workloads"]
+    private static let tools: [String] = [
+        "Benchmarks", "Commands", "Reports", "Simulation", "SimulationCommands", "Simulator", "Workloads",
+    ]
 
     private static let readers: [String: String] = [
         "Runtime/WallClock.swift": "It makes the system call.",

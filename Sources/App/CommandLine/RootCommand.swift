@@ -1,6 +1,7 @@
 internal import ACSCommands
 internal import ACSNodeConfiguration
 internal import ACSRuntime
+internal import ACSSimulationCommands
 internal import ArgumentParser
 internal import Glibc
 

@@ -1,4 +1,5 @@
 internal import ACSCommands
+internal import ACSSimulationCommands
 internal import ArgumentParser
 
 /// `simulate` as a program of its own, for scripts and CI: it builds faster, without the web server.

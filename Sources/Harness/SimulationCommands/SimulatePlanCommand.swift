@@ -1,3 +1,4 @@
+internal import ACSCommands
 internal import ACSRuntime
 internal import ACSSimulation
 internal import ArgumentParser

@@ -1,3 +1,4 @@
+internal import ACSCommands
 internal import ACSSimulation
 package import ArgumentParser
 

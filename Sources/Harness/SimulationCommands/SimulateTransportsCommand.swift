@@ -1,3 +1,4 @@
+internal import ACSCommands
 internal import ArgumentParser
 
 /// `simulate transports`: for scripts that run something over each transport.

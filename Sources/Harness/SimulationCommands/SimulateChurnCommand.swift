@@ -1,3 +1,4 @@
+internal import ACSCommands
 internal import ACSReports
 internal import ACSRuntime
 internal import ACSSimulation
