@@ -5,6 +5,7 @@ internal import ACSOperations
 internal import ACSRuntime
 internal import ArgumentParser
 internal import AutoClusterSyncNode
+internal import Glibc
 internal import Logging
 internal import TransportKit
 
@@ -16,6 +17,9 @@ struct CheckConfigCommand: AsyncParsableCommand {
             Also reads the certificates, API tokens and other secrets that the file names. Binds no port and does not open the database, \
             so the node may be running. Flags beat the file, as for a node. The file of the Debian package is checked in \
             the service's directory, and for root as the service's user.
+
+            Also takes a file with only collections and views, as 'apply' and 'init --from' do. It then names the roles \
+            that the nodes need.
 
             Exit status: 0 for a valid configuration; 1 if a named file is unusable; 2 for faults in the configuration, \
             which includes cluster.encrypt_key_file.
@@ -49,7 +53,13 @@ struct CheckConfigCommand: AsyncParsableCommand {
     private func check(_ path: String) async throws {
         let logger = Logger(label: "auto-cluster-sync") { LineLogHandler(label: $0, writer: .standardError) }
         guard Environment["MAINPID"] == nil else { return try await checkReload(path, logger) }
-        let settings = try Settings.resolve(flags.values.merging(["config": path]) { $1 }, transports: .current)
+        let settings: Settings
+        do {
+            settings = try Settings.resolve(flags.values.merging(["config": path]) { $1 }, transports: .current)
+        } catch {
+            guard let declarations = declarations(in: path) else { throw error }
+            return try check(declarations)
+        }
         logger.noteWarnings(of: settings)
         logger.noteMissingDirectory(of: settings)
         try await Blocking.run {
@@ -59,6 +69,33 @@ struct CheckConfigCommand: AsyncParsableCommand {
             try settings.node.checkKeys(logger: logger)
         }
         try showValid(settings)
+    }
+
+    /// `nil` unless the file has only collections and views. Flags, or the package's path, show that a node is meant to
+    /// start with the file. A pipe cannot be read a second time.
+    private func declarations(in path: String) -> CarriedDeclarations? {
+        guard flags.values.isEmpty, path != PackagedService.configuration else { return nil }
+        var status = stat()
+        guard stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG else { return nil }
+        return try? CarriedDeclarations(yamlFile: path)
+    }
+
+    /// Checks as `apply` does: roles and JWTs belong to the configuration of each node.
+    private func check(_ declarations: CarriedDeclarations) throws {
+        let defaults: Settings = try Settings.resolve([:], transports: .current)
+        _ = try defaults.check(shared: declarations.yaml)
+        var lines: [String] = ["\(file) is valid as a file of declarations, but no node starts with it alone."]
+        if !declarations.roles.isEmpty {
+            let roles: String = declarations.roles.joined(separator: ", ")
+            lines.append("The nodes need node.http.roles, or node.http.jwt.roles_claim, for: \(roles)")
+        }
+        if declarations.needsJWT { lines.append("The nodes need node.http.jwt.") }
+        try result.show(
+            lines: lines.map { Terminal.output.paint($0) },
+            [
+                "valid": true, "roles": .array(declarations.roles.map(JSONValue.string)),
+                "needs_jwt": .boolean(declarations.needsJWT),
+            ])
     }
 
     private func checkReload(_ path: String, _ logger: Logger) async throws {

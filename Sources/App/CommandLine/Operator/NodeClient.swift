@@ -24,6 +24,8 @@ struct NodeClient: ImportDestination {
     private let probeURL: String?
     /// Follows the message for a 401 or a missing answer. Empty, or begins with a line end.
     private let advice: String
+    /// Follows the message for a missing answer.
+    private let portAdvice: String
     /// Whether a connection that ends early throws `LostAnswer`.
     private var reportsLostAnswers: Bool = false
 
@@ -40,7 +42,7 @@ struct NodeClient: ImportDestination {
         return try await body(
             Self(
                 client: client, url: options.url, token: token, host: options.host, probeURL: probeURL,
-                advice: advice(options)))
+                advice: advice(options), portAdvice: options.portAdvice))
     }
 
     /// The same client, with no longer a timeout than `limit`.
@@ -155,7 +157,7 @@ struct NodeClient: ImportDestination {
             let isLost: Bool =
                 failure.cause is IOError || Self.reason(failure.cause) == HTTPClient.Failure.closed.rawValue
             if reportsLostAnswers, isLost { throw LostAnswer() }
-            throw CommandFailure("no answer from \(url): \(Self.reason(failure.cause))\(advice)")
+            throw CommandFailure("no answer from \(url): \(Self.reason(failure.cause))\(advice)\(portAdvice)")
         }
     }
 

@@ -71,6 +71,14 @@ struct NodeOptions: ParsableArguments {
         return scheme.lowercased() + url.dropFirst(scheme.count)
     }
 
+    /// For a URL without a port, at which nobody answers. Empty, or begins with a line end.
+    var portAdvice: String {
+        guard host == nil, var parts = URLComponents(string: url), parts.port == nil else { return "" }
+        let triedPort: Int = parts.scheme == "https" ? 443 : 80
+        parts.port = URLComponents(string: Self.defaultURL)?.port
+        return "\nA URL without a port means port \(triedPort). For a node's usual port, try --url \(parts)"
+    }
+
     /// Whether the command line names a node other than the default one.
     var namesAnotherNode: Bool { (givenURL != nil || port != nil) && url != Self.defaultURL }
 
