@@ -1,4 +1,5 @@
 # make run      starts a cluster of three nodes on this machine; with TRANSPORT=zmq over ZeroMQ
+# make demo     cuts the link between two nodes, and shows their merge; takes TRANSPORT=zmq, and STEP=1 for pauses
 # make bench    tells which transport is faster on this machine
 # make test     runs lint, the Swift tests, the acceptance suite and the simulator's regression seeds
 # make test-extended  adds packages, browser, examples, budgets and a quarter of each campaign; .ci/run runs both
@@ -20,10 +21,13 @@
 
 .PHONY: run bench test test-extended test-exhaustive quick test-upgrade test-install soak fuzz docs build build-tests
 .PHONY: dist deb release format clean install install-for-packages install-for-tests install-for-extended
-.PHONY: install-for-exhaustive
+.PHONY: install-for-exhaustive demo install-for-demo
 
 run: build
 	scripts/run-cluster $(TRANSPORT)
+
+demo: install-for-demo build
+	scripts/demo $(TRANSPORT) $(if $(STEP),--step)
 
 bench: build
 	.build/release/auto-cluster-sync bench transports
@@ -80,6 +84,9 @@ clean:
 
 install:
 	scripts/install-missing
+
+install-for-demo:
+	scripts/install-missing --for-demo
 
 install-for-packages:
 	scripts/install-missing --for-packages
