@@ -55,9 +55,10 @@ class Checkout:
         for folder in ["scripts", ".build/release"]:
             (directory / folder).mkdir(parents=True)
         (directory / program).symlink_to(executable())
-        for file in [".gitignore", "Makefile", "scripts/run-cluster"]:
+        for file in [".gitignore", "Makefile", "scripts/run-cluster", "scripts/demo"]:
             shutil.copy(ROOT / file, directory / file)
-        shutil.copytree(ROOT / "configs", directory / "configs")
+        for folder in ["configs", "scripts/outage"]:
+            shutil.copytree(ROOT / folder, directory / folder)
         self.log = directory / ".build/make.log"
         self.type("git init --quiet && git add .")
         declared = directory / "configs/collections.yaml"
