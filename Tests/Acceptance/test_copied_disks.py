@@ -3,7 +3,6 @@
 import contextlib
 import pathlib
 import shutil
-import time
 from collections.abc import Iterator
 
 import pytest
@@ -18,7 +17,10 @@ def nodes(tmp_path: pathlib.Path) -> Iterator[list[Node]]:
     with contextlib.ExitStack() as ends:
         nodes = [ends.enter_context(Node(tmp_path, name)) for name in ["office", "north", "south"]]
         for node in nodes:
-            node.settings["collections"] = {"products": {"fields": {"sold": "counter"}}}
+            node.settings["collections"] = {
+                "products": {"fields": {"sold": "counter"}},
+                "markers": {"fields": {"note": "string"}, "ttl": "1s"},
+            }
         yield nodes
 
 
@@ -37,6 +39,17 @@ def sell(node: Node, amount: int, options: str = "") -> None:
 def sold(nodes: list[Node]) -> int:
     await_settled(nodes)
     return int(nodes[0].ask("GET", TEA)["sold"])
+
+
+def await_sweep(nodes: list[Node]) -> None:
+    """A sweep removes what has expired, and then adds up older shares. The marker expires after all sales so far."""
+
+    def stored() -> int:
+        return sum(int(query(node.database, "SELECT count(*) FROM markers")[0]) for node in nodes)
+
+    nodes[0].ask("POST", "/api/markers?w=all", {})
+    eventually("a sweep has removed the marker", lambda: stored() == 0)
+    await_settled(nodes)
 
 
 def swap_disk(node: Node, image: pathlib.Path) -> None:
@@ -104,9 +117,7 @@ def test_a_clone_counts_after_its_twin_has_started_several_times(nodes: list[Nod
     for _ in range(5):
         till.start_ready()
         sell(till, 1, "?w=all")
-        await_settled(pair)
-        # A sweep has time to add shares up.
-        time.sleep(4)
+        await_sweep(pair)
         till.stop()
     till.start_ready()
     swap_disk(till, image)
