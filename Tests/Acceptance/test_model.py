@@ -14,6 +14,7 @@ from model import differences, surface
 from model.hosts import DECLARATIONS, RETENTIONS, make_network, protect
 from model.invariants import Caveat
 from model.machine import Run
+from model.repeat_scripts import REPEATS
 from model.scenes import scene
 from model.scripts import BREACHES, DIFFERENCES
 
@@ -48,6 +49,15 @@ def test_the_invariants_hold_when(name: str) -> None:
     with scene() as played:
         BREACHES[name](played, *played.world.hosts)
         assert not played.world.tally.caveats
+
+
+@pytest.mark.isolated("net")
+@pytest.mark.parametrize("name", REPEATS)
+def test_a_request_with_a_key_counts_once_when(name: str) -> None:
+    prepare_network()
+    with scene() as played:
+        REPEATS[name](played, *played.world.hosts)
+        assert played.world.tally.twins, "no second node has executed the request"
 
 
 def test_each_route_and_command_has_a_step_or_a_reason(tmp_path: pathlib.Path) -> None:

@@ -99,6 +99,13 @@ def require_named(turn: Turn, output: str) -> None:
 @step("compact", "POST /admin/collections/{collection}/compact")
 def compact(turn: Turn) -> None:
     turn.aim_at(turn.ideal.record)
+    compact_this(turn)
+
+
+@step(weight=0)
+def compact_this(turn: Turn) -> None:
+    if not turn.record:
+        raise Skipped
     output = turn.command("compact", "--collection", turn.collection, "--id", turn.id, "--json")
     turn.wrote(Change(by="compact"))
     require_named(turn, output)

@@ -8,6 +8,9 @@ from .invariants import Request
 from .records import EMPTY, KEYS, UNEQUAL_KEYS, Key, keys_of, texts, unexpired
 from .rights import reaches
 
+# A caller and an `Idempotency-Key`.
+Receipt = tuple[str, str]
+
 
 @dataclasses.dataclass
 class Change:
@@ -25,6 +28,8 @@ class Change:
     by: str = "api"
     # The writes whose increments are in the total of an exported record.
     includes: frozenset["Write"] = frozenset()
+    # Its caller and `Idempotency-Key`. Two nodes that are apart may each execute such a request.
+    receipt: Receipt | None = None
 
     def applied(self, record: Record | None) -> Record | None:
         if self.deletes:
@@ -63,6 +68,10 @@ class Write:
     def creates(self) -> bool:
         return not self.before and not self.change.deletes
 
+    def is_twin_of(self, other: "Write") -> bool:
+        """Whether the two are executions of one request with a key."""
+        return other is not self and bool(self.change.receipt) and self.change.receipt == other.change.receipt
+
 
 class Ideal:
     def __init__(self, *sources: "Ideal") -> None:
@@ -81,6 +90,10 @@ class Ideal:
         self.observed: dict[Key, Record | None] = dict(sources[0].observed) if sources else {}
         # The key, field, time and origin of each dismissed conflict.
         self.dismissed: set[tuple[str, ...]] = set().union(*(source.dismissed for source in sources))
+        # The requests of repeats.py that the node knows, with the statuses and ids that their executions have got.
+        self.receipts: dict[Receipt, frozenset[str]] = {}
+        for receipt, answers in [item for source in sources for item in source.receipts.items()]:
+            self.receipts[receipt] = answers | self.receipts.get(receipt, frozenset())
         # The records of entries.py.
         self.entries: dict[Key, Record] = {}
         for key, entry in [item for source in sources for item in source.entries.items()]:

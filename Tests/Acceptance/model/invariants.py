@@ -44,6 +44,8 @@ class Request:
     # It is an undo or a compaction.
     restores: bool
     seen: frozenset["Request"] = dataclasses.field(repr=False)
+    # Its caller and `Idempotency-Key`.
+    receipt: tuple[str, str] | None = None
 
     @property
     def is_of_user(self) -> bool:
@@ -153,7 +155,7 @@ class Audit:
         if not before or (after and not changed(before, after) and not ends_earlier(before, after)):
             return
         # No delete excuses a change of a record that was created after it.
-        born = first_living_create(known)
+        born = first_living_create(known, arrived)
         if ends := [one for one in arrived if one.ends and (one.after or one.number > born)]:
             self.count_ends(before, after, known, ends)
             return
@@ -199,10 +201,12 @@ class Audit:
         return bool({*holders} & {*theirs}) or any(hands_over(one, holder) for one in theirs for holder in holders)
 
 
-def first_living_create(requests: frozenset[Request]) -> int:
-    """The number of the first create that no delete has seen."""
+def first_living_create(requests: frozenset[Request], arrived: frozenset[Request]) -> int:
+    """The number of the first create that no delete has seen. A create with a key dates from its first execution."""
     deleted = {old for one in requests if one.before and not one.after for old in one.seen}
-    return min((one.number for one in requests - deleted if one.begins), default=0)
+    living = {one for one in requests - deleted if one.begins}
+    receipts = {one.receipt for one in living if one.receipt}
+    return min((one.number for one in living | {old for old in arrived if old.receipt in receipts}), default=0)
 
 
 def has_grant(requests: frozenset[Request], name: str, value: object) -> bool:

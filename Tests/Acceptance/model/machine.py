@@ -9,12 +9,12 @@ from collections.abc import Iterator
 
 import pytest
 
-from . import admin, changes, entries, history, reads, transfers, unequal, writes  # noqa: F401 (they add their steps)
+from . import admin, changes, entries, history, reads, repeats, transfers, unequal, writes  # noqa: F401 (they add steps)
 from .differences import Row
 from .hosts import Host
 from .invariants import Caveat
 from .pasts import PASTS
-from .records import KEYS, UNEQUAL_KEYS
+from .records import KEYS, UNEQUAL_KEYS, Key
 from .steps import STEPS, Cue, Refused, Skipped, Turn, Unknown
 from .world import COLLECTIONS, Tally, World
 
@@ -25,6 +25,8 @@ LAST_STEPS = 6
 # The steps that write the key of their cue.
 RIVALS = ["patch"] * 5 + ["put", "put", "post", "delete", "sql", "undo_to_time"]
 RIVAL_ATTEMPTS = 4
+# What happens to a record beside two executions of one request.
+BETWEEN = [None] * 5 + ["patch", "set_counter", "set_counter", "delete", "undo_to_time", "compact_this"]
 
 
 class Run:
@@ -128,9 +130,18 @@ class Run:
         for key in self.chance.sample(KEYS, len(KEYS) - 1) + UNEQUAL_KEYS:
             pair = [special, self.chance.choice([host for host in self.world.running if not host.is_cut])]
             self.chance.shuffle(pair)
+            if key in KEYS and self.chance.randrange(2):
+                yield from self.repeat_apart(key, *pair)
             for host in pair * RIVAL_ATTEMPTS:
                 if self.world.only_follows(host, key):
                     yield Cue(host, self.chance.choice(RIVALS), key) if key in KEYS else Cue(host, "try_rights")
+
+    def repeat_apart(self, key: Key, first: Host, second: Host) -> Iterator[Cue]:
+        """Both sides execute one request, and either may write the record again before the repeat and after it."""
+        yield Cue(first, "write_with_key", key)
+        for name in [self.chance.choice(BETWEEN), "repeat_elsewhere", self.chance.choice(BETWEEN)]:
+            if name:
+                yield Cue(second if name == "repeat_elsewhere" else self.chance.choice([first, second]), name, key)
 
     def summary(self) -> str:
         kinds = ["done", "refused", "unknown", "skipped"]
@@ -139,6 +150,7 @@ class Run:
         tally = self.tally
         return "\n".join([
             *lines, f"merges: {tally.merges}, with concurrent writes: {tally.concurrent_merges}",
+            f"keyed requests that two nodes have executed: {tally.twins}",
             f"pages of changes: {tally.pages}, lost cursors: {tally.lost_cursors}",
             "excused: " + ", ".join(f"{row.value} {tally.excused[row]}" for row in Row),
             "caveats: " + ", ".join(f"{caveat.name.lower()} {tally.caveats[caveat]}" for caveat in Caveat),

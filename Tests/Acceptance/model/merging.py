@@ -24,6 +24,8 @@ ROWS = {
     "meets an unexpired create": Row.TWO_CREATES, "misses the expiry": Row.LATE_EXPIRY,
     "is swept": Row.FORGOTTEN_DELETE,
 }
+# A request with a key counts once. These are ways to do so, and no exceptions.
+ONCE = ["goes with its twin", "creates at its own time"]
 MOST_CHOICES = 4
 
 
@@ -46,7 +48,7 @@ def outcomes(log: list[Write], rescued_until: int) -> Iterator[Outcome]:
 def outcomes_by(chosen: set[Choice], log: list[Write]) -> Iterator[Outcome]:
     # A sweep waits for no outsider, however long deletes are remembered.
     rows = ROWS if any(write.is_beyond for write in log) else ROWS | {"is swept": Row.RENEWAL}
-    excuses = {(rows[what], write) for what, write in chosen}
+    excuses = {(rows[what], write) for what, write in chosen if what not in ONCE}
     life = last_life(log, chosen, excuses)
     if not life:
         yield Outcome(None, excuses)
@@ -72,6 +74,10 @@ def choices(log: list[Write], rescued_until: int) -> Iterator[Choice]:
         meets_outsider = any(old.is_outside or write.is_outside for old in creates)
         meets_late = any(old.is_beyond or write.is_beyond for old in creates)
         is_rescued = write.number <= rescued_until
+        if write.change.add and any(map(write.is_twin_of, log)):
+            yield "goes with its twin", write
+        if (first := first_create(write, log)) and not are_plain_creates(first, write, log):
+            yield "creates at its own time", write
         if is_concurrent and may_begin_anew(write):
             yield "begins anew", write
         if is_rescued and meets_late and begins(write):
@@ -90,6 +96,20 @@ def choices(log: list[Write], rescued_until: int) -> Iterator[Choice]:
             yield "is swept", write
         if is_concurrent and write.change.deletes and write.stored and not write.before:
             yield "finds no row", write
+
+
+def first_create(write: Write, log: list[Write]) -> Write | None:
+    """The create that this one repeats on another node."""
+    twins = [old for old in log if old.is_twin_of(write) and old.number < write.number and old.creates]
+    return twins[0] if twins and write.creates else None
+
+
+def are_plain_creates(first: Write, repeat: Write, log: list[Write]) -> bool:
+    """Whether only edits and deletes of these two have followed. The repeat has to lose to those of the first."""
+    later = [write for write in log if write.number > first.number and write is not repeat]
+    is_apart = any(begins(write) or write.seen.isdisjoint([first, repeat]) for write in later)
+    may_end = any(write.is_beyond or write.change.values.get("expires_at") for write in log)
+    return repeat.change.by == "api" and not is_apart and not may_end
 
 
 def begins(write: Write) -> bool:
@@ -113,7 +133,7 @@ def is_forgotten(write: Write, chosen: set[Choice]) -> bool:
 
 
 def last_life(log: list[Write], chosen: set[Choice], excuses: set[Excuse]) -> list[Write]:
-    """The writes that show in the record."""
+    """The writes that show in the record. Adds the repeated creates among them to `chosen`."""
     # Each write with the create that it belongs to.
     life: dict[Write, Write] = {}
     cause = Row.DELETE_WINS
@@ -136,6 +156,10 @@ def last_life(log: list[Write], chosen: set[Choice], excuses: set[Excuse]) -> li
             later = {old: create for old, create in life.items() if create.number > born and not is_alone}
             excuses |= {(Row.WRITTEN_ANEW, old) for old in life if old not in write.seen}
             life, cause = later | {write: write}, Row.WRITTEN_ANEW
+        elif (first := first_create(write, log)) and ("creates at its own time", write) not in chosen:
+            if first in life:
+                life[write] = write
+                chosen.add(("repeats a create", write))
         elif write.creates:
             if ("meets an unexpired create", write) in chosen:
                 life = {old: create for old, create in life.items() if create not in write.seen}
@@ -159,6 +183,8 @@ def written(write: Write, chosen: set[Choice]) -> tuple[Record, Record]:
     """The values that a write names, and those that it replaces."""
     if is_anew(write, chosen):
         return write.after, EMPTY
+    if ("repeats a create", write) in chosen:
+        return {}, EMPTY
     return write.change.values, write.before or EMPTY
 
 
@@ -193,7 +219,7 @@ def latest(life: list[Write], name: str, chosen: set[Choice]) -> Iterator[tuple[
         values, replaced = written(write, chosen) if write else (EMPTY | creator, EMPTY)
         value, excuses = values[name], set()
         if name == "hits":
-            increments = uncounted(life, write)
+            increments = uncounted(life, write, chosen)
             value += sum(other.change.add for other in increments)
             excuses = {(Row.ON_TOP, other) for other in increments if write and other.number < write.number}
         if value not in found:
@@ -204,17 +230,27 @@ def latest(life: list[Write], name: str, chosen: set[Choice]) -> Iterator[tuple[
         passed = passed | {(Row.EQUAL_VALUE, write)}
 
 
-def uncounted(life: list[Write], total: Write | None) -> list[Write]:
-    """The increments that are not a part of the total that this write has set."""
+def uncounted(life: list[Write], total: Write | None, chosen: set[Choice]) -> list[Write]:
+    """The increments that are not a part of the total that this write has set.
+
+    Of twins only one counts. If a delete or a compaction has taken one of them, it may have taken the other too.
+    """
     counted = total.seen | total.change.includes if total else frozenset()
-    return [write for write in life if write.change.add and write not in counted]
+    found: list[Write] = []
+    for write in life:
+        twins = list(filter(write.is_twin_of, life))
+        is_once = counted.isdisjoint(twins) and not any(twin in found for twin in twins)
+        is_gone = not twins and ("goes with its twin", write) in chosen
+        if write.change.add and write not in counted and is_once and not is_gone:
+            found.append(write)
+    return found
 
 
 def elements(life: list[Write], chosen: set[Choice], keeps: bool) -> tuple[list[str], set[Excuse]]:
     """`keeps`: an empty set that is written anew leaves unseen elements alone."""
     present: dict[str, bool] = {}
     excuses = set()
-    for write in life:
+    for write in [write for write in life if ("repeats a create", write) not in chosen]:
         values, replaced = written(write, chosen)
         is_whole = is_anew(write, chosen) or (write.change.by == "undo" and write.creates)
         if is_whole and (write.after["tags"] or not keeps):

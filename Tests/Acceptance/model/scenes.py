@@ -10,12 +10,20 @@ from harness.nodes import eventually, require
 
 from .hosts import Host
 from .records import Key
+from .repeats import begin, execution_of, repeat
 from .steps import Turn
 from .unequal import attempt, versions
 from .world import Tally, World
 from .writes import Plan, carry_out, change_of, patch_with_ttl, write_statuses
 
 KEY = "sessions/ann:1"
+
+
+def plan_of(turn: Turn, add: int, values: Record) -> Plan:
+    body = values | ({"hits": {"$add": add}} if add else {})
+    plan = Plan("PATCH", f"{turn.path}?create=true", body, write_statuses(turn, body), change_of(turn, values))
+    plan.change.add = add
+    return plan
 
 
 class Scene:
@@ -35,9 +43,7 @@ class Scene:
     def write(self, host: Host, caller: str = "ann", add: int = 0, expires: bool = False, **values: object) -> str:
         """Creates or updates `KEY`. Returns a time between this write and the next."""
         def step(turn: Turn) -> None:
-            body = values | ({"hits": {"$add": add}} if add else {})
-            plan = Plan("PATCH", f"{turn.path}?create=true", body, write_statuses(turn, body), change_of(turn, values))
-            plan.change.add = add
+            plan = plan_of(turn, add, values)
             if expires:
                 patch_with_ttl(turn, plan, 0.1)
             else:
@@ -45,6 +51,15 @@ class Scene:
 
         self.take(host, step, caller=caller)
         return self.world.outputs["times"][-1]
+
+    def write_with_key(self, host: Host, add: int = 0, **values: object) -> None:
+        """Creates or updates `KEY` with a new `Idempotency-Key`."""
+        self.take(host, lambda turn: begin(turn, execution_of(turn, {KEY: plan_of(turn, add, values)})), caller="ann")
+
+    def repeat(self, *hosts: Host) -> None:
+        """Sends the last request with a key to each of these nodes."""
+        for host in hosts:
+            self.take(host, repeat, self.world.outputs["keyed"][-1])
 
     def send(self, host: Host, caller: str, method: str, key: Key, body: Record | None = None, query: str = "") -> None:
         """A request for one of `UNEQUAL_KEYS`, which has to succeed."""

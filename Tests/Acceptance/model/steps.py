@@ -12,7 +12,7 @@ from harness.nodes import NO_ANSWER, await_equal, require
 
 from .differences import Row
 from .hosts import Host
-from .ideal import Change
+from .ideal import Change, Receipt
 from .records import KEYS, Key, collection_of, keys_of, now
 from .rights import USERS, reaches
 from .world import COLLECTIONS, World, read, shown
@@ -64,6 +64,10 @@ class Turn:
         self.start = now()
         self.token: str | None = None
         self.has_written = False
+        # The step's writes carry this key.
+        self.receipt: Receipt | None = None
+        # The last request that has succeeded with it: its method and path, its body, and its answer.
+        self.keyed: tuple[str, object, Answer] | None = None
         self.aim(chance.choice(KEYS))
 
     def aim(self, key: Key) -> None:
@@ -116,6 +120,9 @@ class Turn:
         self, request: str, body: object = None, headers: dict[str, str] | None = None, *, expect: int | list[int] = 200
     ) -> Answer:
         """Returns a success, and raises `Refused` for an expected error."""
+        is_keyed = self.receipt and not request.startswith("GET")
+        if is_keyed:
+            headers = {"Idempotency-Key": self.receipt[1], **(headers or {})}
         said = [f"{json.dumps(part):.600}" for part in [body, headers] if part]
         self.world.tell(" ".join([self.host.name, self.caller, request, *said]))
         try:
@@ -132,6 +139,8 @@ class Turn:
         self.token = answer.headers.get("Sync-Token")
         if answer.status >= 400:
             raise Refused
+        if is_keyed:
+            self.keyed = request, body, answer
         return answer
 
     def command(self, *words: object, caller: str = "admin", text: str = "", refusal: str | None = None) -> str:
@@ -159,6 +168,7 @@ class Turn:
 
     def wrote(self, change: Change, key: Key | None = None) -> None:
         self.has_written = True
+        change.receipt = self.receipt
         if change.by != "sql" and self.has_kept_expiry(key or self.key):
             change.values.pop("expires_at", None)
         self.world.write(self.host, "admin" if change.by == "sql" else self.caller, key or self.key, change, self.start)

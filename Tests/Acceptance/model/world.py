@@ -16,7 +16,7 @@ from harness.nodes import PATIENCE_SECONDS, Failure, await_equal, await_settled,
 
 from .differences import Row
 from .hosts import ENTRIES, ENTRY, NUMBERS, WORK, Host
-from .ideal import Change, Ideal, Write
+from .ideal import Change, Ideal, Receipt, Write
 from .invariants import Audit, Caveat, Request
 from .merging import Outcome, outcomes
 from .records import KEYS, UNEQUAL_KEYS, Key, by_key, collection_of, now, unexpired
@@ -74,6 +74,8 @@ class Tally:
     # The answers of `_changes` with 200, and with 410.
     pages: int = 0
     lost_cursors: int = 0
+    # The repeats that a node has executed, since it had not heard of the first write.
+    twins: int = 0
 
     @property
     def is_thin(self) -> bool:
@@ -139,7 +141,8 @@ class World:
         self.note(key, ideal.stored[key])
         if write.before or write.after or reaches(caller, "delete", collection_of(key), write.stored):
             named = {name for name in change.values if name != "expires_at" or change.pins}
-            self.note_request(host, caller, key, write.before, write.after, named, change.by in ["undo", "compact"])
+            restores = change.by in ["undo", "compact"]
+            self.note_request(host, caller, key, write.before, write.after, named, restores, change.receipt)
         for other in self.hosts:
             other.has_seen_all &= other.ideal is ideal
 
@@ -148,10 +151,10 @@ class World:
 
     def note_request(
         self, host: Host, caller: str, key: Key, before: Record | None, after: Record | None, named: set[str],
-        restores: bool,
+        restores: bool, receipt: Receipt | None = None,
     ) -> None:
         seen = host.ideal.requests[key]
-        request = Request(next(self.numbers), caller, key, before, after, named, restores, seen)
+        request = Request(next(self.numbers), caller, key, before, after, named, restores, seen, receipt)
         self.audit.judge_request(request)
         host.ideal.requests[key] |= {request}
 

@@ -92,7 +92,10 @@ def write_statuses(turn: Turn, values: Record, creates: bool = True) -> list[int
 
 
 def plan_post(turn: Turn) -> Plan:
-    values = some_values(turn) | named_team(turn)
+    return post_of(turn, some_values(turn) | named_team(turn))
+
+
+def post_of(turn: Turn, values: Record) -> Plan:
     faults = {
         409: turn.record, 422: not may_name(turn), 404: turn.record and not turn.may("create"),
         403: is_forbidden(turn, values, None),
@@ -105,7 +108,10 @@ def plan_put(turn: Turn) -> Plan:
     guarded = {"author": turn.owner or turn.pick(OWNERS)}
     if turn.team:
         guarded = {} if turn.owner else guarded | {"board": turn.pick(TEAMS), "paid": turn.one_in(2)}
-    values = guarded | some_values(turn)
+    return put_of(turn, guarded | some_values(turn))
+
+
+def put_of(turn: Turn, values: Record) -> Plan:
     cleared = {"title": None, "text": None, "tags": [], "link": None} if turn.record else {}
     return Plan("PUT", turn.path, values, write_statuses(turn, values), change_of(turn, cleared | values))
 
@@ -205,11 +211,19 @@ def put_back(turn: Turn) -> None:
 
 @step("POST /api/_batch", weight=3)
 def batch(turn: Turn) -> None:
+    carry_out_batch(turn, plan_batch(turn))
+
+
+def plan_batch(turn: Turn) -> dict[Key, Plan]:
     caller, plans = turn.caller, {}
     for key in turn.chance.sample(keys_of(turn.collection), turn.pick([2, 3])):
         turn.aim(key)
         turn.caller = caller
         plans[key] = turn.pick([plan_patch] * 4 + [plan_put, plan_delete if turn.record else plan_post])(turn)
+    return plans
+
+
+def carry_out_batch(turn: Turn, plans: dict[Key, Plan]) -> None:
     turn.reach = list(plans)
     requests = [
         {"method": plan.method, "url": plan.url} | ({} if plan.body is None else {"body": plan.body})

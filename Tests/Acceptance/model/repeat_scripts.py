@@ -1,0 +1,162 @@
+"""Short histories in which two nodes execute one request with an `Idempotency-Key`."""
+
+from harness.clients import same
+
+from .admin import backup, compact
+from .history import undo_to
+from .hosts import Host
+from .pasts import cut, rejoin, restore, start, stop
+from .repeats import misuse_key, read_latest, send_message_with_key, write_and_read_latest
+from .scenes import KEY, Scene
+from .scripts import Script, expect
+from .writes import delete
+
+REPEATS: dict[str, Script] = {}
+
+
+def repeated(script: Script) -> Script:
+    REPEATS[script.__name__] = script
+    return script
+
+
+def add_and_cut(scene: Scene, a: Host, c: Host) -> str:
+    """Adds 5 to 100 on `a`, which `c` does not hear of. Returns a time before that."""
+    before = scene.write(a, hits=100)
+    cut(scene.world, c)
+    scene.write_with_key(a, add=5)
+    return before
+
+
+def meet(scene: Scene, host: Host, **values: object) -> None:
+    """The nodes meet. Each then replays the request, and shows these values without a conflict."""
+    rejoin(scene.world, host)
+    scene.repeat(*scene.world.hosts)
+    for other in scene.world.hosts:
+        expect(other, **values)
+        same(other.client().get("/api/_conflicts").json, [], f"the conflicts on {other.name}")
+
+
+@repeated
+def it_is_repeated_behind_a_cut(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    add_and_cut(scene, a, c)
+    scene.repeat(b, c, c)
+    scene.take(c, misuse_key)
+    scene.take(c, read_latest, c.name)
+    meet(scene, c, hits=105)
+    scene.take(a, write_and_read_latest)
+
+
+@repeated
+def an_assignment_has_seen_the_first_execution(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    add_and_cut(scene, a, c)
+    scene.write(b, hits=50)
+    scene.repeat(c)
+    meet(scene, c, hits=50)
+
+
+@repeated
+def an_assignment_has_seen_the_repeat(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    add_and_cut(scene, a, c)
+    scene.repeat(c)
+    scene.write(c, hits=50)
+    meet(scene, c, hits=50)
+
+
+@repeated
+def an_assignment_has_seen_neither(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    scene.write(a, hits=100)
+    stop(scene.world, b)
+    cut(scene.world, c)
+    scene.write_with_key(a, add=5)
+    scene.repeat(c)
+    stop(scene.world, a)
+    stop(scene.world, c)
+    c.set_cut(False)
+    cut(scene.world, b)
+    start(scene.world, b)
+    scene.write(b, hits=50)
+    b.set_cut(False)
+    rejoin(scene.world, a)
+    meet(scene, c, hits=55)
+
+
+@repeated
+def the_first_execution_is_undone(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    scene.take(b, undo_to, add_and_cut(scene, a, c))
+    scene.repeat(c)
+    meet(scene, c, hits=100)
+
+
+@repeated
+def an_undo_goes_back_to_a_time_after_both(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    add_and_cut(scene, a, c)
+    scene.repeat(c)
+    after = scene.world.outputs["times"][-1]
+    meet(scene, c, hits=105)
+    for host in [a, c]:
+        scene.write(host, add=1)
+        scene.take(host, undo_to, after)
+        expect(host, hits=105)
+
+
+@repeated
+def the_record_is_compacted_in_between(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    add_and_cut(scene, a, c)
+    scene.take(b, compact)
+    scene.repeat(c)
+    rejoin(scene.world, c)
+    expect(c, hits=105)
+
+
+@repeated
+def a_restored_node_takes_the_repeat(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    scene.write(a, hits=100)
+    scene.take(c, backup)
+    scene.write(a, hits=200)
+    scene.write_with_key(c, add=5)
+    restore(scene.world, c, scene.world.outputs["backups"][0])
+    cut(scene.world, c)
+    start(scene.world, c)
+    scene.repeat(c)
+    meet(scene, c, hits=205)
+
+
+@repeated
+def a_created_record_is_edited_in_between(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    cut(scene.world, c)
+    scene.write_with_key(a, add=5, title="t1", text="t2")
+    scene.write(b, title="t3")
+    scene.repeat(c)
+    meet(scene, c, title="t3", text="t2", hits=5)
+
+
+@repeated
+def a_created_record_is_deleted_in_between(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    cut(scene.world, c)
+    scene.write_with_key(a, add=5, title="t1")
+    scene.take(b, delete)
+    scene.repeat(c)
+    rejoin(scene.world, c)
+    scene.repeat(a, c)
+    c.client().expect(404, f"GET /api/{KEY}")
+
+
+@repeated
+def its_id_is_deleted_and_used_again_in_between(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    cut(scene.world, c)
+    scene.write_with_key(a, title="t1")
+    scene.take(b, delete)
+    scene.write(b, text="t2")
+    scene.repeat(c)
+    rejoin(scene.world, c)
+    expect(c, text="t2")
+
+
+@repeated
+def the_node_chooses_the_id(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    cut(scene.world, c)
+    scene.take(a, send_message_with_key)
+    scene.repeat(c)
+    rejoin(scene.world, c)
+    scene.repeat(b)
+    same(len(b.client().get("/api/messages").json), 1, "the number of messages")
