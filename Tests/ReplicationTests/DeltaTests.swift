@@ -78,7 +78,7 @@ struct DeltaTests {
         var configuration = ReplicationConfiguration()
         configuration.maxMessageBytes = maxBytes
         var own = OwnStream(StreamID(origin: NodeID(node), start: 1), configuration)
-        return own.number(rows)
+        return own.number(rows, maxBatchBytes: 0)
     }
 
     @Test("the writer's exact rows are merged, although the receiver has replaced their registers")

@@ -107,8 +107,8 @@ struct RecordTests {
     @Test("todos and records share no message, so that listeners of any release read those with todos")
     func messages() throws {
         var own = OwnStream(StreamID(origin: NodeID(1), start: 1), ReplicationConfiguration())
-        let messages = own.number([EncodedRow(row("a")), EncodedRow(record(.deleted, 1)), EncodedRow(row("b"))]).map(
-            \.whole)
+        let rows = [EncodedRow(row("a")), EncodedRow(record(.deleted, 1)), EncodedRow(row("b"))]
+        let messages = own.number(rows, maxBatchBytes: 0).map(\.whole)
         #expect(messages.map(\.first) == [1, 3, 1])
         #expect(throws: ReplicationMessage.Failure.unknownRecord) {
             try ReplicationMessage.decode([1] + messages[1].dropFirst())
@@ -120,7 +120,7 @@ struct RecordTests {
         let old = record(.created(atMilliseconds: 1), 1)
         let new = UserRecord(key: old.key, presence: old.presence, since: .least)
         var own = OwnStream(StreamID(origin: NodeID(1), start: 1), ReplicationConfiguration())
-        let messages = own.number([old, new, new, old].map { EncodedRow($0) }).map(\.whole)
+        let messages = own.number([old, new, new, old].map { EncodedRow($0) }, maxBatchBytes: 0).map(\.whole)
         #expect(messages.map(\.first) == [3, 4, 3])
         #expect(throws: ReplicationMessage.Failure.unknownRecord) {
             try ReplicationMessage.decode([3] + messages[1].dropFirst())
