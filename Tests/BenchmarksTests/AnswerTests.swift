@@ -64,7 +64,10 @@ struct AnswerTests {
         let cases: [(TransportsAnswer, String)] = [
             (answer(throughput: Self.secondHigher), "about equally fast, so keep a, the default."),
             (answer(["b", "c"]), "about equally fast, so take any of them."),
-            (answer(burst: [[10, 10], [11, 11]]), "close, so keep a, the default; b leads in bursts (1.10x)."),
+            (
+                answer(burst: [[10, 10], [11, 11]]),
+                "close, so keep a, the default. By a small margin, b leads in bursts (1.10x)."
+            ),
             (answer(burst: Self.noisy), "disagree too much to show a winner"),
             (answer(burst: Self.secondHigher), "take b, which leads on real nodes in bursts (3.0x)."),
             (
@@ -82,17 +85,18 @@ struct AnswerTests {
 
     @Test("The second sentence has the transports alone, and their headroom if there is any")
     func adviceFromMessages() {
-        #expect(answer().advice[1] == "Measured alone, no transport leads clearly.")
+        #expect(answer().advice[1] == "Without HTTP and database, no transport leads clearly.")
         #expect(
             answer(throughput: [[300, 300, 300], [900, 900, 900]], roundTrip: Self.secondHigher).advice[1] == """
-                Measured alone, b leads in throughput (3.0x), a in round trips (3.0x); the lowest message rate is \
-                still 30x the nodes' create rate.
+                Without HTTP and database, b leads in throughput (3.0x), a in round trips (3.0x). Even the slowest \
+                carries 30 messages while the nodes store one write.
                 """)
     }
 
     @Test("Text and page begin with the answer, and have the tables only with the details")
     func details() throws {
         var report = report(answer(["a", "<b>"], burst: Self.secondHigher))
+        #expect(report.text.hasPrefix("For speed take <b>"))
         #expect(report.text.contains("\n  burst (u)        10.0   30.0   <b>, 3.0x\n"))
         let places = try ["For speed take &lt;b&gt;", "<svg", "<table", "Baselines"].map {
             try #require(report.html.firstRange(of: $0)).lowerBound

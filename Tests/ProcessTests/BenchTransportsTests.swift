@@ -26,13 +26,14 @@ final class BenchTransportsTests: SingleNode {
             "bench transports --quick --seconds 0.02 --rounds 1 --directory . --json a.json")
         // Warnings depend on the machine, and the first line names the time that the run takes.
         let lines = text.split(separator: "\n", omittingEmptySubsequences: false)
-            .drop { !$0.hasPrefix("auto-cluster-sync") }.filter { !$0.hasPrefix("Warning") }.dropLast()
+            .drop { !$0.hasPrefix("Measuring") }.dropFirst().filter { !$0.hasPrefix("Warning") }.dropLast()
         #expect((15...22).contains(lines.count) && lines.allSatisfy { $0.count <= 120 }, "\(text)")
         #expect(text.contains(/Three real nodes +udp +zmq +better\n  POST until visible/) && !text.contains("**"))
         let report = try JSONDecoder().decode(Report.self, from: Data(contentsOf: directory.appending(path: "a.json")))
         #expect(report.tables.first?.title == "Against C, 200 bytes, two endpoints" && report.tables.count == 8)
         #expect(report.answer.rows.map { $0.rounds.map(\.count) } == Array(repeating: [1, 1], count: 10))
         #expect(report.answer.advice.count == 2)
+        #expect(lines.joined(separator: " ").hasPrefix(report.answer.advice.joined(separator: " ")), "\(text)")
     }
 
     @Test(

@@ -13,7 +13,7 @@ extension TransportsAnswer {
         }
     }
 
-    /// Two sentences. Real nodes decide the first; the second is about the transports alone.
+    /// Two paragraphs. Real nodes decide the first; the second is about the transports alone.
     private var loopbackAdvice: [String] {
         guard transports.count > 1 else {
             let (write, burst) = (figures(.writeP50).first?.grouped ?? "-", figures(.burst).first?.grouped ?? "-")
@@ -32,7 +32,7 @@ extension TransportsAnswer {
     var otherReasons: String? {
         if case .hosts(_, let faults) = network, faults.contains(where: { $0 != nil }) { return nil }
         guard transports.contains("udp"), transports.contains("zmq") else { return nil }
-        return "Speed aside: zmq if UDP is blocked or other programs subscribe; udp for Serf agents or above 100 nodes."
+        return "Take zmq if UDP is blocked or other programs subscribe. Take udp for Serf agents or above 100 nodes."
     }
 
     /// The choice that follows from these measures. `place` begins the sentence.
@@ -48,7 +48,7 @@ extension TransportsAnswer {
             guard !strengths.isEmpty else {
                 return "\(place) the transports are about equally fast, so \(choice)."
             }
-            return "\(place) the transports are close, so \(choice); \(words(strengths))."
+            return "\(place) the transports are close, so \(choice). By a small margin, \(words(strengths))."
         }
         guard strengths.count == 1 else {
             let choices = strengths.map { "\($0.transports.listed("or")) for \($0.measures.listed())" }
@@ -60,11 +60,13 @@ extension TransportsAnswer {
 
     private var adviceFromMessages: String {
         let strengths = strengths(in: [.throughput: "throughput", .roundTrip: "round trips", .bulk: "bulk transfer"])
-        let sentence = "Measured alone, " + (strengths.isEmpty ? "no transport leads clearly" : words(strengths))
+        let leaders: String = strengths.isEmpty ? "no transport leads clearly" : words(strengths)
+        let sentence: String = "Without HTTP and database, \(leaders)."
         guard let messages = figures(.throughput).min(), let creates = figures(.burst).max(), creates > 0,
             messages >= 2 * creates
-        else { return sentence + "." }
-        return sentence + "; the lowest message rate is still \((messages / creates).asFactor) the nodes' create rate."
+        else { return sentence }
+        let headroom: String = (messages / creates).fixed(0)
+        return "\(sentence) Even the slowest carries \(headroom) messages while the nodes store one write."
     }
 
     /// `a leads in bursts (2.0x), b in round trips (1.5x)`.

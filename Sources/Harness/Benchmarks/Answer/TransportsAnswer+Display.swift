@@ -16,7 +16,7 @@ extension TransportsAnswer {
         }
     }
 
-    /// The table and the advice as plain text. Up to four transports fit into 120 columns.
+    /// The advice and then the table, as plain text. Up to four transports fit into 120 columns.
     func text(on machine: Machine) -> String {
         let sections = cells.map { section in
             section.enumerated().map { index, row in [(index == 0 ? "" : "  ") + row[0]] + row.dropFirst() }
@@ -32,8 +32,9 @@ extension TransportsAnswer {
             auto-cluster-sync \(machine.version) on \(machine.cores) cores (\(machine.processor)), \
             \(machine.fileSystem), \(network.name); \(rounds) round\(rounds == 1 ? "" : "s")
             """
-        let blocks = [run.wrapped()] + sections.map { $0.map(line).joined() } + [advice.map { $0.wrapped() }.joined()]
-        return blocks.joined(separator: "\n") + (otherReasons?.wrapped() ?? "")
+        let verdict: String = advice.map { $0.wrapped() }.joined() + (otherReasons?.wrapped() ?? "")
+        let tables: [String] = sections.map { $0.map(line).joined() }
+        return ([verdict] + tables + [run.wrapped()]).joined(separator: "\n")
     }
 
     /// The leads of all measures. A single transport has none, and shows its latency.
