@@ -55,7 +55,15 @@ public struct ConformanceCase: Sendable, CustomTestStringConvertible {
     public let claim: String
     /// The plugin, and other parameters such as the channel.
     public let variant: String
+    /// Whether the check bounds real time, so that a busy machine may fail it. Another case checks the rest of its scene.
+    public fileprivate(set) var boundsTime: Bool = false
     let body: @Sendable () async throws -> Void
+
+    init(claim: String, variant: String, body: @escaping @Sendable () async throws -> Void) {
+        self.claim = claim
+        self.variant = variant
+        self.body = body
+    }
 
     /// Runs the check. Records an issue or throws when the promise is broken.
     public func run() async throws { try await body() }
@@ -66,7 +74,21 @@ public struct ConformanceCase: Sendable, CustomTestStringConvertible {
 
 /// One promise, which can be checked for any plugin.
 struct ConformanceCheck: Sendable {
+    /// The deadline of a wait that is no part of the promise.
+    static let patience: Duration = .seconds(90)
+
     let cases: @Sendable (TestedPlugin) -> [ConformanceCase]
+
+    /// As `perSetting`, for cases with `boundsTime`.
+    static func timed(
+        _ claim: String, _ body: @escaping @Sendable (Setting) async throws -> Void
+    ) -> ConformanceCheck {
+        ConformanceCheck { plugin in
+            var cases: [ConformanceCase] = perSetting(claim, body).cases(plugin)
+            for index in cases.indices { cases[index].boundsTime = true }
+            return cases
+        }
+    }
 
     static func perPlugin(
         _ claim: String, _ body: @escaping @Sendable (TestedPlugin) async throws -> Void

@@ -165,18 +165,18 @@ enum ExchangeChecks {
     }
 
     /// A receiver that passes its deadline gets an error, and the exchange is closed.
-    static func receiveDeadline(setting: Setting) async throws {
+    static func receiveDeadline(setting: Setting, within bound: Duration) async throws {
         try await withNodes(setting, 2) { nodes in
             let (ours, theirs) = try await nodes[0].open(.replication, to: nodes[1])
             try await theirs.send(TestMessage.make(1))
-            #expect(try await ours.receive(within: .seconds(20)) == TestMessage.make(1))
+            #expect(try await ours.receive(within: bound) == TestMessage.make(1))
             let start = ContinuousClock.now
             await #expect(throws: ExchangeError.noAnswer) {
                 _ = try await ours.receive(until: start + .milliseconds(100))
             }
-            #expect(.now - start >= .milliseconds(100) && .now - start < .seconds(10))
+            #expect(.now - start >= .milliseconds(100) && .now - start < bound)
             await #expect(throws: ExchangeError.closed) { try await ours.send(TestMessage.make(2)) }
-            #expect(try await theirs.receive(within: .seconds(20)) == nil)
+            #expect(try await theirs.receive(within: bound) == nil)
         }
     }
 
@@ -242,7 +242,12 @@ extension ExchangeChecks {
         .perPlugin("An address where nothing listens refuses, one that is silent does not answer", nobodyThere),
         .perPlugin(
             "A dial that waits longer than its deadline before the node runs is refused all the same", dialBeforeRun),
-        .perSetting("A receiver waits until its deadline, and the exchange is closed then", receiveDeadline),
+        .perSetting("A receiver waits until its deadline, and the exchange is closed then") {
+            try await receiveDeadline(setting: $0, within: ConformanceCheck.patience)
+        },
+        .timed("A receiver gives up soon after its deadline") {
+            try await receiveDeadline(setting: $0, within: .seconds(10))
+        },
         .perPlugin("Cancelling the task ends an attempt", cancelAttempt),
         .perPlugin("Exchanges past the bound are closed, those within go on", tooManyExchanges),
     ]

@@ -102,7 +102,7 @@ enum LifecycleChecks {
         }
     }
 
-    static func stopWhileBusy(setting: Setting) async throws {
+    static func stopWhileBusy(setting: Setting, within bound: Duration) async throws {
         let fixture = setting.plugin.fixture()
         try await withNodes(fixture, [NodeOptions(key: setting.key)]) { others in
             let node = TestNode(try fixture.makeNode(NodeOptions(key: setting.key)))
@@ -126,7 +126,7 @@ enum LifecycleChecks {
             let start = ContinuousClock.now
             running.cancel()
             try await running.value
-            #expect(ContinuousClock.now - start < .seconds(2))
+            #expect(ContinuousClock.now - start < bound)
             broadcasting.cancel()
             #expect(await waiting.value == nil)
             #expect(await sending.value == .closed)
@@ -200,7 +200,12 @@ extension LifecycleChecks {
         .perSetting("Nothing passes between clusters of different names, and each side is told both", otherCluster),
         .perSetting("A cluster with the longest name works as any", ownCluster),
         .perPlugin("An address in use is an error before anything runs", addressInUse),
-        .perSetting("Cancelling a busy node ends it within 2 s and leaves nothing behind", stopWhileBusy),
+        .perSetting("Cancelling a busy node ends it and leaves nothing behind") {
+            try await stopWhileBusy(setting: $0, within: ConformanceCheck.patience)
+        },
+        .timed("Cancelling a busy node ends it within 2 s") {
+            try await stopWhileBusy(setting: $0, within: .seconds(2))
+        },
         .perPlugin("A node stops at once when its task was cancelled before it ran", cancelledBeforeStart),
         .perSetting("What was handed over before the end is still sent", flushAtEnd),
     ]

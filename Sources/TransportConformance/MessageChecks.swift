@@ -99,12 +99,31 @@ enum MessageChecks {
         }
     }
 
+    @discardableResult
+    private static func sendBurst(from node: TestNode) -> [[UInt8]] {
+        let messages: [[UInt8]] = (0..<20_000).map { TestMessage.make($0, size: 100) }
+        for message in messages { node.transport.broadcast(message, on: .replication, options: BroadcastOptions()) }
+        return messages
+    }
+
+    /// A receiver that gets no processor time may lose any share of a burst, and also the first messages after it.
+    static func afterBurst(setting: Setting) async throws {
+        try await withNodes(setting, 2) { nodes in
+            let sent: Set<[UInt8]> = Set(sendBurst(from: nodes[0]))
+            let later: [UInt8] = TestMessage.make(sent.count, size: 100)
+            await eventually("a later message arrives", within: ConformanceCheck.patience) {
+                nodes[0].transport.broadcast(later, on: .replication, options: BroadcastOptions())
+                return nodes[1].messages(on: .replication).contains(later)
+            }
+            let arrived: Set<[UInt8]> = Set(nodes[1].messages(on: .replication)).subtracting([later])
+            let (intactCount, damagedCount) = (arrived.intersection(sent).count, arrived.subtracting(sent).count)
+            #expect(intactCount > 0 && damagedCount == 0)
+        }
+    }
+
     static func burst(setting: Setting) async throws {
         try await withNodes(setting, 2) { nodes in
-            for number in 0..<20_000 {
-                nodes[0].transport.broadcast(
-                    TestMessage.make(number, size: 100), on: .replication, options: BroadcastOptions())
-            }
+            sendBurst(from: nodes[0])
             await eventually("99 of 100 arrive", within: .seconds(20)) {
                 Set(nodes[1].messages(on: .replication)).count >= 19_800
             }
@@ -132,7 +151,8 @@ extension MessageChecks {
         .perSetting("A broadcast skips whom it is told to skip and still reached everyone", skipping),
         .perSetting("Channels are separate, and a peer gets nothing of a channel it does not understand", channels),
         .perChannel("The largest message arrives; one byte more is dropped and counted", largestMessage),
-        .perSetting("A burst of 20,000 small messages arrives nearly whole", burst),
+        .perSetting("A burst damages no message, and later ones still arrive", afterBurst),
+        .timed("A burst of 20,000 small messages arrives nearly whole", burst),
         .perPlugin("A full receive queue drops the oldest and counts", receiveQueueFull),
     ]
 }

@@ -15,7 +15,12 @@ enum StrangerChecks {
         .perChannel("Who hangs up without a word is another transport", hangsUp),
         .perChannel("Who answers with words of its own is another transport", answers),
         .perChannel("Who resets every connection is another transport", resets),
-        .perSetting("Who speaks another protocol is hung up on without a word", isHungUpOn),
+        .perSetting("Who speaks another protocol is hung up on without a word") {
+            try await isHungUpOn(setting: $0, within: ConformanceCheck.patience)
+        },
+        .timed("Who speaks another protocol is hung up on within 5 s") {
+            try await isHungUpOn(setting: $0, within: .seconds(5))
+        },
     ]
 
     static func hangsUp(setting: Setting, channel: Channel) async throws {
@@ -42,7 +47,7 @@ enum StrangerChecks {
         }
     }
 
-    static func isHungUpOn(setting: Setting) async throws {
+    static func isHungUpOn(setting: Setting, within bound: Duration) async throws {
         let fixture = setting.plugin.fixture()
         guard fixture.usesSockets, !fixture.speaksFirst else { return }
         try await withNodes(fixture, [NodeOptions(key: setting.key)]) { nodes in
@@ -50,7 +55,7 @@ enum StrangerChecks {
             await eventually("it is connected") { socket.connectError() == nil && socket.peerAddress != nil }
             #expect(socket.write(Array("GET / HTTP/1.0\r\n\r\n".utf8)[...]) == .moved(18))
             var (bytes, last): ([UInt8], StreamSocket.Transfer) = ([], .wouldBlock)
-            await eventually("it hangs up", within: .seconds(5)) {
+            await eventually("it hangs up", within: bound) {
                 last = socket.read(into: &bytes)
                 return last != .wouldBlock
             }

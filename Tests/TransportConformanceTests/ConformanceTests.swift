@@ -1,22 +1,15 @@
 import Testing
 import TransportConformance
 
-/// Parts of the claims whose checks have a short bound on time.
-private let timedClaims = ["within 2 s", "waits until its deadline", "is hung up on", "arrives nearly whole"]
-
 private func untimed(_ group: Conformance.Group) -> [ConformanceCase] {
-    Conformance.cases(group, over: plugins).filter { each in !timedClaims.contains { each.claim.contains($0) } }
+    Conformance.cases(group, over: plugins).filter { !$0.boundsTime }
 }
 
 /// Runs the conformance suite for every plugin of this repository.
 @Suite("Every plugin keeps its promises")
 struct ConformanceTests {
-    @Test("Promises about time hold", .serialized, arguments: timedClaims)
-    func measuredPromises(_ claim: String) async throws {
-        let promises = Conformance.cases(over: plugins).filter { $0.claim.contains(claim) }
-        try #require(!promises.isEmpty)
-        for promise in promises { try await promise.run() }
-    }
+    @Test("Promises about time hold", .serialized, arguments: Conformance.cases(over: plugins).filter(\.boundsTime))
+    func measuredPromise(_ promise: ConformanceCase) async throws { try await promise.run() }
 
     @Suite("Messages", .serialized)
     struct Messages {
