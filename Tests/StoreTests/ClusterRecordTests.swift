@@ -87,13 +87,11 @@ struct ClusterRecordTests {
         let store = try open()
         _ = try await store.created("a")
         #expect(try await !store.page(after: nil, maxBytes: 1_000).hasSkipped)
-        let other = try OtherProgram(store.path)
-        // The open transaction keeps the store from taking the edit over.
-        try other.run("UPDATE todos SET todo = 'edited'; BEGIN IMMEDIATE")
-        let page: RowPage = try await store.page(after: nil, maxBytes: 1_000)
-        try other.run("ROLLBACK")
-        #expect(page.hasSkipped == (page.count == 0))
+        // An open store could take the edit over before the page is read.
         await store.close()
+        try OtherProgram(store.path).run("UPDATE todos SET todo = 'edited'")
+        let page = try Reader(path: store.path).page(after: nil, maxBytes: 1_000)
+        #expect(page.hasSkipped && page.count == 0)
     }
 
     @Test("A file without rows gets a new identity at each start, until nodes have agreed on one")

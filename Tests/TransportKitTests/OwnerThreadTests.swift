@@ -51,8 +51,9 @@ struct OwnerThreadTests {
         #expect(theirs.read(into: &bytes) == .moved(3) && bytes == [1, 2, 3])
         #expect(theirs.read(into: &bytes) == .ended)
         listener.close()
-        let late = Result { try StreamSocket.connect(to: address) }
-        if case .success(let late) = late {
+        switch Result(catching: { try StreamSocket.connect(to: address) }) {
+        case .failure(let error): #expect(error as? ExchangeError == .refused)
+        case .success(let late):
             try poller.add(late.descriptor, tag: 3, wantsWrite: true)
             _ = try poller.wait(until: .now + .seconds(5))
             #expect(late.connectError() == .refused)
