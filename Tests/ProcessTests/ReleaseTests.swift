@@ -46,6 +46,21 @@ final class ReleaseTests: SingleNode {
             var exchanges: [Exchange]
         }
 
+        /// A cursor of `/api/_changes`, and all that the release has listed after it.
+        struct Cursor: Decodable {
+            var cursor: String
+            var changes: [AnyJSON]
+        }
+
+        struct Shared: Decodable {
+            /// The admin token.
+            var token: String
+            /// The output of `declare`.
+            var declarations: String
+        }
+
+        var cursors: [Cursor]?
+        var shared: Shared?
         var teams: Teams?
         var records: Records?
         var todos: [Todo]
@@ -64,6 +79,7 @@ final class ReleaseTests: SingleNode {
     static let versionsWithCounters = versionsWithRecords.filter { $0 != "0.3.0" }
     static let versionsWithTeams = versionsWithCounters.filter { $0 != "0.4.0" }
     static let versionsWithCompaction = versionsWithTeams.filter { $0 != "0.5.0" }
+    static let versionsWithCursors = versionsWithCompaction.filter { $0 != "0.6.0" }
 
     private static func lines(of file: URL) -> [String] {
         ((try? String(contentsOf: file, encoding: .utf8)) ?? "").split(separator: "\n").map(String.init)
@@ -224,7 +240,7 @@ final class ReleaseTests: SingleNode {
         let script = try NodeProcess(command: command, in: directory, log: "interface.txt")
         try #require(script.waitForExit(seconds: 300)?.status == 0, "\(script.output)")
         let present = Set(Self.lines(of: script.logFile))
-        #expect(Self.versions.starts(with: ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"]))
+        #expect(Self.versions.starts(with: ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0"]))
         for version in Self.versions {
             let released = Self.lines(of: Self.releases.appending(path: "\(version)/interface.txt"))
             #expect(Set(released.map { $0.prefix { $0 != " " } }) == ["command", "flag", "metric", "route", "setting"])
@@ -276,6 +292,73 @@ final class ReleaseTests: SingleNode {
         let node = try await run(configuration(records.stopped[0].collections, of: version))
         let answer = try await client.get("/api/things/plain", ["Sync-Token: \(records.token)"])
         #expect(answer.status == 200, "\(answer.text)")
+        node.stop()
+    }
+
+    /// All changes of the products after a cursor, and the cursor at their end.
+    private func changes(after cursor: String) async throws -> (changes: [AnyJSON], cursor: String) {
+        let page = try await client.get("/api/_changes?collection=products&after=\(cursor)")
+        try #require(page.status == 200, "\(page.text)")
+        let listed: [AnyJSON] = page.json?["changes"]?.elements ?? []
+        let next: String = try #require(page.json?["cursor"]?.text)
+        guard page.text.contains(#""more":true"#) else { return (listed, next) }
+        let rest = try await changes(after: next)
+        return (listed + rest.changes, rest.cursor)
+    }
+
+    @Test(
+        "a cursor of changes from before the upgrade gives the later changes", arguments: versionsWithCursors,
+        [["stopped.db"], ["killed.db", "killed.db-wal"]])
+    func cursors(version: String, files: [String]) async throws {
+        let expected = try expected(of: version)
+        let cursors = try #require(expected.cursors)
+        for (name, target) in zip(files, ["node.db", "node.db-wal"]) { try copy(name, of: version, to: target) }
+        let node = try await run(configuration(try #require(expected.records).stopped[0].collections, of: version))
+        var ends: [String] = []
+        for recorded in cursors {
+            let found = try await changes(after: recorded.cursor)
+            #expect(found.changes == recorded.changes)
+            ends.append(found.cursor)
+        }
+        #expect(ends.count == 2)
+        #expect(try await client.send("DELETE", "/api/products/counted").status == 204)
+        for cursor in cursors.map(\.cursor) + ends {
+            let last = try await changes(after: cursor).changes.last { $0["id"]?.text == "counted" }
+            #expect(last?["record"] == .null, "after \(cursor)")
+        }
+        for cursor in ends { #expect(try await changes(after: cursor).changes.count == 1) }
+        node.stop()
+    }
+
+    /// Goes on from `scripts/releases/shared.py`.
+    @Test("a node follows the declarations that a release has shared", arguments: versionsWithCursors)
+    func sharedDeclarations(version: String) async throws {
+        let shared = try #require(try expected(of: version).shared)
+        try copy("shared.db", of: version, to: "node.db")
+        let tokens = directory.appending(path: "admin.tokens")
+        try shared.token.write(to: tokens, atomically: true, encoding: .utf8)
+        try FileManager.default.setAttributes([.posixPermissions: 0o600], ofItemAtPath: tokens.path)
+        let node = try await run(
+            """
+            node:
+              name: follower
+              http: { host: 127.0.0.1, port: \(port), admin_tokens_file: admin.tokens }
+              transport: { bind_addr: "127.0.0.1:0" }
+              database: { path: node.db }
+            cluster: { seeds: [], declarations: shared, join_timeout: 0.1 }
+            """)
+        let target = "\(client.urlOption) --token-file admin.tokens"
+        #expect(try directory.command("declare \(target)").contains(shared.declarations))
+        let read = try await client.send("PATCH", "/api/notices/first", #"{"reads": {"$add": 1}}"#)
+        #expect(read.json?["text"]?.text == "Closed on Monday", "\(read.text)")
+        #expect(try await client.get("/api/totals/all").json?["reads"]?.integer == 8)
+        #expect(try await client.get("/api/salaries").status == 403)
+
+        let later = "collections: { notices: { fields: { text: string, reads: counter, place: string } } }"
+        try later.write(to: directory.appending(path: "later.yaml"), atomically: true, encoding: .utf8)
+        try directory.command("apply later.yaml --yes \(target)")
+        let placed = try await client.send("PATCH", "/api/notices/first", #"{"place": "door"}"#)
+        #expect(placed.json?["place"]?.text == "door" && placed.json?["reads"]?.integer == 8, "\(placed.text)")
         node.stop()
     }
 

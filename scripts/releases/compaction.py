@@ -18,8 +18,8 @@ PENDING: str = """
 FORMAT: int = 9
 # A sweep drops the entries of a set once 64 can go.
 PASSERS: list[str] = [f"passer-{number}" for number in range(100)]
-# A sweep adds up all but the last of a node's temporary shares, once two can go.
-AMOUNTS: list[list[int]] = [[1, 2, 3, 600], [10, 20, 30]]
+# A sweep adds up all but the last eight of a node's shares, once two can go. Each amount has a process of its own.
+AMOUNTS: list[list[int]] = [[1, 2, 3, 600, *[5, -5] * 4], [10, 20, 30, *[7, -7] * 4]]
 
 
 def patch(node: Node, key: str, **fields: object) -> None:

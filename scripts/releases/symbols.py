@@ -13,14 +13,23 @@ IMPLICIT: set[str] = {"Swift.BitwiseCopyable", "Swift.Copyable", "Swift.Escapabl
 MANIFEST: pathlib.Path = pathlib.Path(__file__).resolve().parents[2] / "Package.swift"
 
 
-def symbols(build: pathlib.Path) -> list[str]:
-    """Extracts the graphs from the modules in a directory such as .build/debug."""
+def plan_of(build: pathlib.Path) -> str:
+    """The commands that have made a directory such as .build/debug."""
     plan = build.resolve().parents[1] / f"{build.resolve().name}.yaml"
     require(plan.exists() and (build / "Modules").is_dir(), f"{build} is no directory that `swift build` has made")
-    # The modules in C, as the build has given them to the compiler.
-    command = "".join(re.findall(r'"-module-name","(?:ACSExecutable|AutoClusterSyncHummingbird)".*', plan.read_text()))
+    return plan.read_text()
+
+
+def compiler_options(build: pathlib.Path) -> list[str]:
+    """The target, and the modules in C as the build has given them to the compiler."""
+    command = "".join(re.findall(r'"-module-name","(?:ACSExecutable|AutoClusterSyncHummingbird)".*', plan_of(build)))
     options = [word for option in re.findall(r'"-Xcc","([^"]*)"', command) for word in ["-Xcc", option]]
-    options += ["-target", json.loads(run("swift", "-print-target-info"))["target"]["triple"]]
+    return [*options, "-target", json.loads(run("swift", "-print-target-info"))["target"]["triple"]]
+
+
+def symbols(build: pathlib.Path) -> list[str]:
+    """Extracts the graphs from the modules in a directory such as .build/debug."""
+    options = compiler_options(build)
     products = re.findall(r"\.library\(name: \S+ targets: \[(.*?)\]", MANIFEST.read_text())
     with tempfile.TemporaryDirectory(prefix="acs-symbols-") as name:
         for module in sorted(set(re.findall(r"\w+", " ".join(products)))):

@@ -1,0 +1,48 @@
+"""The bytes of each kind of message between nodes: the samples of `Tests/FuzzTests/Wire`, encoded by a release."""
+
+import os
+import pathlib
+import re
+import subprocess
+import tempfile
+
+from harness.nodes import ROOT, require, run
+
+from .symbols import compiler_options, plan_of
+
+SAMPLES: pathlib.Path = ROOT / "Tests/FuzzTests/Wire"
+MAIN: str = "for sample in try WireSample.all() { print(try sample.line()) }\n"
+# The modules that the samples import, and all below them.
+MODULES: list[str] = [
+    "ACSCluster",
+    "ACSMembership",
+    "ACSReplication",
+    "ACSRuntime",
+    "ACSZMQWire",
+    "CACSSockets",
+    "CACSZMQGuard",
+    "ContainersPreview",
+    "DequeModule",
+    "HeapModule",
+    "InternalCollectionsUtilities",
+    "Keys",
+    "Transport",
+    "TransportKit",
+    "TransportUDP",
+    "TransportZMQ",
+]
+
+
+def messages(build: pathlib.Path) -> str:
+    """Links the samples with the objects in a directory such as .build/release, and returns one line for each."""
+    [package] = set(re.findall(r'"-module-name","ACSReplication".*?"-package-name","([^"]*)"', plan_of(build)))
+    objects = [path for module in MODULES for path in sorted((build / f"{module}.build").rglob("*.o"))]
+    with tempfile.TemporaryDirectory(prefix="acs-messages-") as name:
+        main, program = pathlib.Path(name, "main.swift"), pathlib.Path(name, "samples")
+        main.write_text(MAIN)
+        command = ["swiftc", "-swift-version", "6", "-wmo", "-package-name", package, *compiler_options(build)]
+        command += ["-I", str(build / "Modules"), "-module-cache-path", f"{name}/cache", "-use-ld=lld"]
+        command += map(os.fspath, [main, *sorted(SAMPLES.glob("WireSample*.swift")), *objects])
+        result = subprocess.run([*command, "-o", program], capture_output=True, text=True)
+        require(result.returncode == 0, f"the samples do not compile against {build}: {result.stderr}")
+        return run(str(program))
