@@ -3,6 +3,7 @@ The clients write todos, and records with tokens and write concern.
 After 0.4.0 and 0.5.0, a client also changes the counter and the set of a large record, and one node goes back for a while.
 Deltas and compaction begin with the last upgrade, and the old release then refuses the files.
 After 0.6.0 the same client writes. Both releases send deltas and compact throughout, and a node can always go back.
+A till sends each sale with an `Idempotency-Key`, and repeats it on the upgraded nodes. Stock and books stay exact.
 
     --release=VERSION            a release from 0.4.0 on; default: the last one
     AUTO_CLUSTER_SYNC            the new executable; default: that of `make build`
@@ -16,6 +17,7 @@ import pytest
 from harness.writers import Clients
 from harness.record_client import COLLECTIONS
 from harness.tally_client import TallyClient
+from harness.upgrade_till import SHOP, STOCK, TEA, UpgradeTill, knows_keys
 from harness.nodes import (
     PATIENCE_SECONDS, Node, await_equal, await_whole, build_released, eventually, executable, require, run, start_cluster)
 
@@ -36,6 +38,22 @@ def stored_records(path: pathlib.Path) -> list[bytes]:
         return [record for record, in database.execute("SELECT bytes FROM acs_records")]
 
 
+def stored_receipts(path: pathlib.Path) -> int:
+    return sum(b"acs_receipts/" in record[:20] for record in stored_records(path))
+
+
+def check_receipts_hidden(node: Node, program: str) -> None:
+    """`program` is the node's own executable."""
+    texts = {path: node.request("GET", path) for path in ["/api", "/api/_conflicts", "/health/info", "/openapi.json"]}
+    texts |= {path: node.request("GET", path) for path in ["/admin/collections", "/admin/export", "/admin/rescued"]}
+    texts["status"] = 200, run(program, "status", "--url", node.url, statuses=(0, 3)).encode()
+    for source, (_, text) in texts.items():
+        require(b"acs_receipts" not in text, f"{node.name} shows receipts in {source}: {text[:2_000]!r}")
+    require(node.request("GET", "/api/acs_receipts")[0] == 404, f"{node.name} lists receipts")
+    conflicts = [one for one in node.ask("GET", "/api/_conflicts") if one["collection"] in SHOP]
+    require(not conflicts, f"{node.name} lists repeats as conflicts: {conflicts}")
+
+
 class Upgrade:
     """The upgrade of one cluster."""
 
@@ -48,13 +66,14 @@ class Upgrade:
         self.ends = contextlib.ExitStack()
         self.nodes = [self.make_node(f"node-{number}") for number in range(1, 4)]
         self.tally = TallyClient(self.nodes)
-        self.clients = Clients(self.nodes, self.tally)
+        self.till = UpgradeTill(self.nodes)
+        self.clients = Clients(self.nodes, self.tally, self.till)
         self.kept: list[str] = []
 
     def make_node(self, name: str) -> Node:
         node = self.ends.enter_context(Node(self.directory, name, self.transport, self.key))
         node.settings["node"]["database"]["collection_interval"] = 1
-        node.settings["collections"] = COLLECTIONS | PAGES
+        node.settings["collections"] = COLLECTIONS | PAGES | SHOP
         return node
 
     def run(self) -> None:
@@ -64,6 +83,7 @@ class Upgrade:
             eventually("a page is taken", lambda: self.nodes[0].request("PUT", "/api/pages/home", page)[0] == 201)
             past = self.write_history()
             self.tally.create()
+            self.till.create()
             self.pass_elements(self.tally)
             self.prove("three old nodes")
             if self.has_deltas:
@@ -111,6 +131,8 @@ class Upgrade:
             node.start(self.new)
             node.await_synced()
             require(node.has(missed), f"{node.name} says that it is synced, and lacks a write that it has missed")
+            goal = self.clients.acknowledged(node, "repeat") + 5
+            eventually(f"{node.name} takes repeats", lambda: self.clients.acknowledged(node, "repeat") >= goal)
 
     def has_old_format(self, node: Node) -> bool:
         return file_format(node.database) == (9 if self.has_deltas else 8)
@@ -280,6 +302,7 @@ class Upgrade:
         for node in self.nodes:
             self.check_data(node)
             self.check_counts(node)
+            check_receipts_hidden(node, self.new if knows_keys(node) else self.old)
             require(node.info()["synced"], f"{node.name} is not synced")
         print(f"{self.transport}: {state}; all {self.clients.total()} acknowledged writes are there", flush=True)
 
@@ -301,9 +324,10 @@ class Upgrade:
 
     def shows_all_records(self, node: Node) -> bool:
         counts = {collection["name"]: collection.get("count") for collection in node.ask("GET", "/api")}
-        if counts["products"] is None or counts["pages"] is None:
-            return False
-        return node.total("acs_store_records") == counts["products"] + counts["pages"]
+        lasting = [counts[name] for name in ["products", "pages", *SHOP]]
+        # An old release counts the receipts too, as records of a collection that it does not declare.
+        receipts = stored_receipts(node.database) if not knows_keys(node) else 0
+        return None not in lasting and node.total("acs_store_records") == sum(lasting) + receipts
 
     def spread(self, writer: Node, readers: list[Node]) -> str:
         """Creates a todo that stays, and returns its key once the readers have it."""
@@ -349,6 +373,49 @@ def test_a_cluster_upgrades_node_by_node_and_loses_no_write(transport: str, old:
     print(f"logs and databases: {directory}")
     Upgrade(directory, transport, old, executable()).run()
     shutil.rmtree(directory)
+
+
+def test_an_old_node_passes_receipts_and_corrections_on(tmp_path: pathlib.Path, transport: str, old: str) -> None:
+    """The two new nodes never run together."""
+    with contextlib.ExitStack() as ends:
+        office, relay, shop = (ends.enter_context(Node(tmp_path, name, transport)) for name in ["office", "old", "shop"])
+        for node in [office, relay, shop]:
+            node.settings["collections"] = SHOP
+        start_cluster([relay], old)
+        for node in [office, shop]:
+            node.settings["cluster"] |= {"seeds": [relay.address], "join_timeout": 1}
+        office.start()
+        await_whole([office, relay])
+        till = UpgradeTill([office])
+        till.create()
+        passed, doubled = till.new_sale(), till.new_sale()
+        require(till.send(office, passed) is False, "the first sale is not new")
+        await_equal([office, relay])
+        office.stop()
+        shop.start_ready()
+        await_equal([shop, relay])
+        require(till.send(shop, passed) is True, "the old node has not passed the receipt on")
+
+        relay.stop()
+        require(till.send(shop, doubled) is False, "the second sale is not new")
+        shop.stop()
+        office.start_ready()
+        require(till.send(office, doubled) is False, "the office has heard of the second sale")
+        relay.start(old)
+        relay.await_state("ready")
+        await_equal([office, relay])
+        office.stop()
+        shop.start_ready()
+        await_equal([shop, relay])
+        for node, program in [(shop, executable()), (relay, old)]:
+            till.check(node)
+            require(node.ask("GET", TEA)["stock"] == STOCK - 2, f"{node.name} does not count two sales")
+            check_receipts_hidden(node, program)
+        shop.stop()
+        office.start_ready()
+        await_equal([office, relay])
+        till.check(office)
+        require(till.send(office, doubled) is True, "the office has forgotten the second sale")
 
 
 def test_an_old_node_passes_shared_declarations_on(tmp_path: pathlib.Path, old: str) -> None:

@@ -4,6 +4,7 @@ import collections, concurrent.futures, json, random, threading, time
 from .nodes import NO_ANSWER, Node, require, todo_path
 from .record_client import RecordClient
 from .tally_client import TallyClient
+from .upgrade_till import UpgradeTill
 
 # Text and tick of a todo; `None`: there is no such todo.
 State = tuple[str, bool] | None
@@ -74,12 +75,15 @@ class Client:
             require(shown.get(key) in allowed, f"{node.name} shows {key} as {shown.get(key)}, expected {allowed}")
 
 
-class Clients:
-    """Three clients of todos, two of records, and `tally`. They write during each `with` statement."""
+AnyClient = Client | RecordClient | TallyClient | UpgradeTill
 
-    def __init__(self, nodes: list[Node], tally: TallyClient) -> None:
-        self.clients: list[Client | RecordClient | TallyClient] = [Client(f"client{number}", nodes) for number in range(3)]
-        self.clients += [*(RecordClient(f"writer{number}", nodes) for number in range(2)), tally]
+
+class Clients:
+    """Three clients of todos, two of records, `tally` and `till`. They write during each `with` statement."""
+
+    def __init__(self, nodes: list[Node], tally: TallyClient, till: UpgradeTill) -> None:
+        self.clients: list[AnyClient] = [Client(f"client{number}", nodes) for number in range(3)]
+        self.clients += [*(RecordClient(f"writer{number}", nodes) for number in range(2)), tally, till]
         self.kinds = {kind for client in self.clients for kind in client.KINDS}
         self.is_resting = threading.Event()
         self.pool = concurrent.futures.ThreadPoolExecutor(len(self.clients))
@@ -94,7 +98,7 @@ class Clients:
         for future in self.running:
             future.result()
 
-    def keep_writing(self, client: Client | RecordClient | TallyClient) -> None:
+    def keep_writing(self, client: AnyClient) -> None:
         while not self.is_resting.is_set():
             client.step()
             time.sleep(0.02)
