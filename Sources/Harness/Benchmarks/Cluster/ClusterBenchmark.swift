@@ -24,6 +24,8 @@ package struct ClusterBenchmark: Sendable {
         case loads
         /// Records of a collection beside todos.
         case collections
+        /// Increments with an `Idempotency-Key` beside those without.
+        case receipts
         /// Totals, views and search beside SQLite alone, and reads with a JWT.
         case queries
         /// Write concern, tokens, live queries and expiry on three nodes, over the first transport.
@@ -112,6 +114,9 @@ package struct ClusterBenchmark: Sendable {
             guard options.largeTodos > 0 else { return ([], nil) }
             return (try await LoadBenchmark(fleet: fleet, options: options).run(progress), nil)
         case .collections: return ([try await CollectionBenchmark(fleet: fleet, options: options).run(progress)], nil)
+        case .receipts:
+            let collection = CollectionBenchmark(fleet: fleet, options: options)
+            return ([try await Blocking.run { try collection.keyedIncrements(progress) }], nil)
         case .queries:
             return ([try await Blocking.run { try QueryBenchmark(fleet: fleet, options: options).run(progress) }], nil)
         case .consistency:

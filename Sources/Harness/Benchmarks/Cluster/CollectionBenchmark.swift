@@ -12,6 +12,7 @@ struct CollectionBenchmark: Sendable {
     private static let smallCount = 10_000
     /// Beside the id.
     private static let wideFieldCount = 19
+    private static let counters: String = "{pages: {fields: {title: string, views: counter}}}"
     private static let declaration = "{notes: {fields: {todo: string, completed: boolean}, indexes: [created_at]}}"
 
     let fleet: Fleet
@@ -34,6 +35,46 @@ struct CollectionBenchmark: Sendable {
         var rows = try await Blocking.run { try requests(progress) + updates(progress) + imports(progress) }
         if options.largeTodos > 0 { rows += try await large(progress) }
         for (name, samples) in rows { table.add(name, samples.figures) }
+        return table
+    }
+
+    /// Increments with an `Idempotency-Key` against the same ones without, and the room that their receipts take.
+    func keyedIncrements(_ progress: (String) -> Void) throws(BenchmarkError) -> BenchmarkReport.Table {
+        progress("records: increments with a key")
+        var nodes: [MeasuredNode] = []
+        defer { for node in nodes { node.stop() } }
+        for name in ["keyed", "unkeyed"] {
+            let node: MeasuredNode = try .alone(name, in: fleet, collections: Self.counters)
+            nodes.append(node)
+            _ = try HTTPLoad(port: node.httpPort, connections: 16, expectedStatus: 201).run(
+                until: .requests(Self.smallCount), .pages)
+        }
+        func increments(side: Int, round: Int) -> RequestSeries {
+            side == 0
+                ? .keyedPageViews(count: Self.smallCount, round: round)
+                : .pageViews(count: Self.smallCount, round: round, isIncrement: true)
+        }
+        // Both files get the same increments, so they differ by the receipts.
+        for (side, node) in nodes.enumerated() {
+            _ = try HTTPLoad(port: node.httpPort, connections: 64).run(
+                until: .requests(Self.smallCount), increments(side: side, round: rounds))
+            node.stop()
+        }
+        let receiptBytes: Double = Double(nodes[0].databaseBytes - nodes[1].databaseBytes) / Double(Self.smallCount)
+        for node in nodes {
+            try node.start()
+            try node.waitUntilReady()
+        }
+        var table = BenchmarkReport.Table(
+            "Increments with a key", subject: "figure",
+            columns: ["ratio", "lower quartile", "upper quartile", "with a key", "without"], goals: [.more],
+            note: """
+                Two nodes take turns, in \(rounds) rounds of \(Self.burstSeconds.short) s, and the last columns are \
+                requests per second. Each request has a new Idempotency-Key. The bytes are the growth of the database \
+                by \(Self.smallCount) receipts, with their indexes.
+                """)
+        table.add("increment, 64 connections", try compare(nodes, connections: 64, increments).figures)
+        table.add("bytes of a receipt", [nil, nil, nil, receiptBytes, nil])
         return table
     }
 
@@ -90,7 +131,7 @@ struct CollectionBenchmark: Sendable {
     /// Increments, and updates with history, each against plain updates.
     private func updates(_ progress: (String) -> Void) throws(BenchmarkError) -> [(String, PairedSamples)] {
         let declarations: [(name: String, text: String)] = [
-            ("increment", "{pages: {fields: {title: string, views: counter}}}"),
+            ("increment", Self.counters),
             ("update with history", "{pages: {fields: {title: string, views: integer}, history: 7d}}"),
             ("plain update", "{pages: {fields: {title: string, views: integer}}}"),
         ]

@@ -53,6 +53,18 @@ package struct RequestSeries: Sendable {
         }
     }
 
+    /// The increments of `pageViews`, each with an `Idempotency-Key` in the form of a UUID. Each round has other keys.
+    package static func keyedPageViews(count: Int, round: Int) -> Self {
+        let plain: Self = pageViews(count: count, round: round, isIncrement: true)
+        return Self { number in
+            let key: String = "\(10_000_000 + round)-0000-4000-8000-\(100_000_000_000 + number)"
+            var request: [UInt8] = plain.text(number)
+            let lineEnd: Int = request.firstIndex(of: UInt8(ascii: "\r")) ?? 0
+            request.insert(contentsOf: "\r\nIdempotency-Key: \(key)".utf8, at: lineEnd)
+            return request
+        }
+    }
+
     /// One writer's share of the creates for these sensors. Each has the time of `clock`, for `QueryReaders`.
     package static func readings(of sensors: Range<Int>, writer: Int, writerCount: Int, clock: Stopwatch) -> Self {
         Self { number in
