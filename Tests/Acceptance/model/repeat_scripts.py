@@ -160,3 +160,14 @@ def the_node_chooses_the_id(scene: Scene, a: Host, b: Host, c: Host) -> None:
     rejoin(scene.world, c)
     scene.repeat(b)
     same(len(b.client().get("/api/messages").json), 1, "the number of messages")
+
+
+@repeated
+def another_write_loses_beside_the_repeat(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    """The repeat is no conflict, but must not hide that of the assignment before it."""
+    add_and_cut(scene, a, c)
+    scene.write(c, hits=9_000)
+    scene.repeat(c)
+    scene.take(a, delete)
+    rejoin(scene.world, c)
+    same([one["field"] for one in b.client().get("/api/_conflicts").json], ["hits"], "the fields with a conflict")
