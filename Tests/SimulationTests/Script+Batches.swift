@@ -29,6 +29,45 @@ extension Script {
                 guard let end = world.end(of: .latest, on: 2) else { return false }
                 return end.cause == .met && end.notAsked == [world.nodes[1].name]
                     && world.nodes[2].replica.rows["written-1"] != nil
-            }
+            },
+            Script(.refusedBatch, nodes: 2, "a refused batch keeps a cart that was renewed behind a cut") { world in
+                world.found(0..<2)
+                world.write(.create(text: "x"), key: "things/coupon", on: 0)
+                world.write(.create(text: "x"), keys: ["things/cart"], on: 0, timeToLive: .milliseconds(3_000))
+                world.run(seconds: 1)
+                world.cut([1])
+                world.write(.update(text: "y", completed: nil), keys: ["things/cart"], on: 0, timeToLive: .never)
+                world.run(seconds: 4)
+                world.write(.delete, keys: ["things/coupon", "things/cart"], on: 1, timeToLive: nil)
+                world.run(seconds: 1)
+                world.mend([1])
+                world.require("equal replicas") { $0.isWhole && $0.areEqual }
+                return ["things/coupon", "things/cart"].allSatisfy { world.nodes[0].replica.visible($0) != nil }
+            },
+            Script(.timelyBatch, nodes: 2, "the later price wins after a batch with a record from the future") {
+                world in
+                let node = world.nodes[0]
+                var file = MemoryReplica(
+                    nodeID: node.nodeID, cluster: node.replica.cluster, without: world.options.without)
+                var till = MemoryReplica(nodeID: NodeID(1))
+                let future = WallReading(milliseconds: world.trueMilliseconds + 365 * World.day)
+                let tea = till.write([RecordWrite(.create, Things.key("things/tea"))], at: future).map(\.new)
+                _ = file.merge(tea, at: world.reading(node))
+                node.replica = MemoryDatabase(file)
+                world.found(0..<2)
+                func write(_ kind: WriteKind, _ keys: [String], on index: Int) {
+                    world.write(kind, keys: keys.map { "things/\($0)" }, on: index, timeToLive: nil)
+                    world.run(seconds: 4)
+                }
+                write(.create(text: "new"), ["coffee"], on: 0)
+                write(.update(text: "sold", completed: nil), ["tea", "coffee"], on: 0)
+                world.cut([1])
+                for (price, index) in [("380", 1), ("390", 1), ("400", 0)] {
+                    write(.update(text: price, completed: nil), ["coffee"], on: index)
+                }
+                world.mend([1])
+                world.require("equal replicas") { $0.isWhole && $0.areEqual }
+                return node.replica.visible("things/coffee")?.text?.value == "400"
+            },
         ]
 }

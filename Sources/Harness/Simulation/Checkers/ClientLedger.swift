@@ -30,6 +30,9 @@ package struct ClientLedger: Sendable {
         /// No clock had shown a later time when the write was asked for, in milliseconds. A write with a later stamp is
         /// newer for certain, however wrong the clocks are. `nil`: unknown.
         var horizon: Int64?
+
+        /// For a write that no client has asked for.
+        static let ofNode = Span(askedAt: .zero, answeredAt: .zero, isTimely: false)
     }
 
     /// Every write to one todo, by register.
@@ -90,6 +93,16 @@ package struct ClientLedger: Sendable {
     /// The values of this write are no invention, whatever time their stamps have.
     mutating func allow(_ write: OutsideWrite, by origin: NodeID) {
         outside[write.key, default: []].append((write.kind, origin))
+    }
+
+    /// A node has moved a client's text to this stamp.
+    mutating func allow(text: Register<ByteString>, of key: ByteString) {
+        todos[key]?.text.append(Version(value: text.value, stamp: text.stamp, span: .ofNode, isAcknowledged: false))
+    }
+
+    /// A node has repeated a client's delete.
+    mutating func allow(deleteOf key: ByteString, at stamp: Stamp) {
+        todos[key]?.presence.append(Version(value: .deleted, stamp: stamp, span: .ofNode, isAcknowledged: false))
     }
 
     /// The lives of the record before this stamp are accounted for.
@@ -206,7 +219,7 @@ extension ClientLedger {
                 report(.resurrection, "\(key) has a field of a deleted life")
             }
         }
-        for row in replica.sortedRows where !Conflict.isKey(row.key) {
+        for row in replica.sortedRows where !row.key.isBookkeeping {
             if let fault = invention(row.todo) { report(.inventedWrite, "\(row.key): \(fault)") }
         }
         return faults
@@ -260,8 +273,7 @@ extension ClientLedger {
             _ value: Value?, as register: Register<Value>?, by origin: NodeID, _ all: inout [Version<Value>]
         ) {
             guard let value, let stamp = register?.stamp, stamp.origin == origin else { return }
-            let span = Span(askedAt: .zero, answeredAt: .zero, isTimely: false)
-            all.append(Version(value: value, stamp: stamp, span: span, isAcknowledged: false))
+            all.append(Version(value: value, stamp: stamp, span: .ofNode, isAcknowledged: false))
         }
         for (kind, origin) in outside[row.key] ?? [] {
             let (presence, text, completed): (Presence?, String?, Bool?) =

@@ -117,6 +117,9 @@ extension World {
         noteLoss(of: node)
         noteRescues(among: lost.sortedRows, on: node)
         exemptTraces(in: lost, survivors: (others + [replacement].compactMap { $0 }).map(\.rows))
+        if !repeats.entries.isEmpty {
+            repeats.noteLoss(of: lost.rows, survivors: (others + [replacement].compactMap { $0 }).map(\.rows))
+        }
         for write in ledger.exempt(lost, survivors: others + [replacement].compactMap { $0 }) {
             excuses.exempt(write, .lostDisk)
         }

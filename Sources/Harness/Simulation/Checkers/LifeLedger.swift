@@ -77,6 +77,8 @@ extension World {
             let key: ByteString = record.key.text
             guard let end = ledger.todos[key]?.ends.possible, end < record.since else { continue }
             for write in lives.writes(to: key, createdSince: end) where write.life < record.since {
+                // The repeat of a keyed create has written the same again.
+                if repeats.knows(key), record.fields.shown(write.name)?.value == write.value { continue }
                 let hasEnded: Bool = lives.expiry(of: write, key, before: record.since) ?? .max <= latest
                 guard !hasEnded || lives.isRenewed(write, of: key, beyond: latest) else { continue }
                 if let excuse = lives.excuse(for: write, of: key) ?? graveyard.excuse(for: key, life: write.life) {

@@ -60,6 +60,8 @@ package struct Violation: Hashable, Sendable, CustomStringConvertible {
         case batch
         /// A counter has lost an increment, or has one that it should not have.
         case counter
+        /// A request with a key has counted twice or not at all, or its repeat has undone a later write.
+        case repeats = "repeat"
         /// A value of a collection with history was overwritten unseen, and is no listed conflict.
         case trace
         /// A queue holds more than its limit.

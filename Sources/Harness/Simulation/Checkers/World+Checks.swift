@@ -68,7 +68,7 @@ extension World {
         }
         guard stamp.origin == node.nodeID else { return }
         guard !(before.map { wall.isAhead($0.latestStamp.time) } ?? false) else { return }
-        guard !wall.isAhead(stamp.time) || !(isInBatch || isFloorAhead(of: wall, on: node)) else { return }
+        guard !wall.isAhead(stamp.time) || !isFloorAhead(of: wall, on: node) else { return }
         guard !isInBatch || lastTimes[node.index] != stamp else { return }
         if let last = lastTimes[node.index], last.origin == stamp.origin, stamp.time <= last.time {
             violate(.clock, "\(node.name) went from \(last.time) to \(stamp.time)")
@@ -110,7 +110,9 @@ extension World {
     func checkData() {
         for disorder in ledger.disorders { violate(.disorder, disorder) }
         for overtaking in ledger.overtakings { violate(.hangingDisk, overtaking) }
+        noteCorrections()
         checkPresumedEnds()
+        checkRepeats()
         checkTallies()
         checkTraces()
         for (write, excuse) in ledger.contestedLosses(in: present[0].replica, graveyard) {

@@ -144,6 +144,7 @@ extension World {
     /// A guest has given up a row. A node that every round has waited for has no todo to give up.
     private func noteForgotten(_ row: RowHeader, by node: SimulatedNode) {
         node.view.forget(row.key.text)
+        if !row.isDeleted, Receipt.isKey(row.key) { violate(.repeats, "\(node.name) rescues \(row.key.text)") }
         if !row.isDeleted {
             node.rescuedCount += 1
             graveyard.rescued[row.key.text, default: []].append(row)
@@ -156,11 +157,15 @@ extension World {
         // The tombstone of a sweep is as old as its record, so the floor of an earlier round may cover it.
         let isSwept: Bool =
             row.isDeleted && sessions.sweeps.contains(.init(key: row.key.text, stamp: row.presenceStamp))
+        // A living receipt is reported as deleted, but any create that the floor has buried later covers it.
+        func isCovered(by floor: Floor) -> Bool {
+            Receipt.isKey(row.key) ? floor.covers(row.presenceStamp) : floor.covers(row)
+        }
         let wasAwaited =
             !node.isCopy && !isSwept
             && graveyard.rounds.allSatisfy { round in
                 round.databases.contains(node.nodeID)
-                    || !(round.floor.covers(row) || (isEnded && round.keys.contains(row.key.text)))
+                    || !(isCovered(by: round.floor) || (isEnded && round.keys.contains(row.key.text)))
             }
         let isRobbed = options.faults.onlyRevert && !isEnded && !node.isReverted && !node.isOverruled
         if wasAwaited || isRobbed || !(graveyard.expectsGuests || hasShortRetention) {

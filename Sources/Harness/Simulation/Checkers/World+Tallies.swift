@@ -139,7 +139,7 @@ extension World {
     }
 
     /// A fault has hit the key, and the record has values from the damaged copy, which has lost its stamps.
-    private func excuse(forDamageTo record: UserRecord) -> Excuse? {
+    func excuse(forDamageTo record: UserRecord) -> Excuse? {
         guard excuses.forgottenKeys[record.key.text] != nil else { return nil }
         return (record.fields + record.entries).contains { $0.life == .least } ? .lostDisk : nil
     }

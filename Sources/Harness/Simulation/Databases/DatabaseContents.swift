@@ -1,5 +1,6 @@
 internal import ACSReplication
 internal import ACSStore
+internal import Transport
 
 /// The rows of an SQLite file as the checkers see them. All rows are read once, and later only those that have changed.
 struct DatabaseContents {
@@ -21,11 +22,16 @@ struct DatabaseContents {
         // A damaged file may not be readable as a whole, and still take writes.
         if !isRead || !isKept { read(store) }
         guard let store else { return }
-        for key in changed.sorted() {
-            guard case .success(let found) = Result(catching: { try store.row(Things.key(key)) }) else { continue }
-            rows[key] = found
-        }
+        for key in changed.sorted() { read(key, from: store) }
         changed = []
+    }
+
+    /// A change of a receipt may have corrected its records.
+    private mutating func read(_ key: ByteString, from store: SteppedStore) {
+        guard case .success(let found) = Result(catching: { try store.row(Things.key(key)) }) else { return }
+        rows[key] = found
+        guard Receipt.isKey(Things.key(key)) else { return }
+        for record in Receipt.repeatedRecords(in: found?.record) { read(record.text, from: store) }
     }
 
     private mutating func read(_ store: SteppedStore?) {

@@ -134,7 +134,8 @@ final class MemoryDatabase: NodeDatabase {
             rows.joinRows(from: 0)
             committed.append(rows)
         }
-        return results
+        // No client sees a receipt.
+        return results.filter { if case .written(let row, _) = $0.outcome { !Receipt.isKey(row.key) } else { true } }
     }
 
     func end(_ end: ProcessEnd, _ rest: LastCommit, at wall: WallReading) -> [DatabaseResult] {
@@ -155,7 +156,9 @@ final class MemoryDatabase: NodeDatabase {
     /// A batch has an outcome for each of its records.
     private func applyAll(_ work: DatabaseWork, _ wall: WallReading) -> [DatabaseResult.Outcome] {
         guard case .write(let write) = work, Things.key(write.key).kind == .record else { return [apply(work, wall)] }
-        let rows = replica.write(write.recordWrites, at: wall.forWrite(arrivedAt: write.arrival))
+        let (rows, isReplay) = replica.write(
+            write.recordWrites, key: write.keyed?.key, at: wall.forWrite(arrivedAt: write.arrival))
+        if rows.isEmpty, isReplay { return [.replayed] }
         return rows.isEmpty ? [.refused(replica.rows[write.key])] : rows.map { .written($0.new, before: $0.old?.todo) }
     }
 

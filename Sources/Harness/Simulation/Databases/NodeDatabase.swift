@@ -143,6 +143,8 @@ struct DatabaseResult {
         case written(EncodedRow, before: Row?)
         /// There was nothing to write, or the condition of the write did not hold. With the row that the write has met.
         case refused(EncodedRow?)
+        /// The node has all writes of a keyed request already.
+        case replayed
         case merged(MergeOutcome)
         case collected(GCAnswer)
         case saved
@@ -215,6 +217,8 @@ struct ClientWrite: Sendable {
     var maxContentBytes: Int?
     /// The whole write, in place of `kind`.
     var record: RecordWrite?
+    /// The whole request, in place of `kind`.
+    var keyed: KeyedRequest?
 
     var namesText: Bool {
         switch kind {
@@ -226,6 +230,7 @@ struct ClientWrite: Sendable {
     /// The writes of records, as the REST API would give them to the store.
     var recordWrites: [RecordWrite] {
         if let record { return [record] }
+        if let keyed { return keyed.writes }
         let action: RecordWrite.Action =
             switch kind {
             case .create: tally?.isUpsert == true ? .upsert : .create

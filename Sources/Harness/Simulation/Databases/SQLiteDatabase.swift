@@ -377,9 +377,23 @@ final class SQLiteDatabase: NodeDatabase {
     private func submit(_ write: ClientWrite, as request: Request, to store: SteppedStore) {
         let (address, arrival): (TodoAddress, Int64?) = (.externID(write.key.string), write.arrival)
         guard Things.key(write.key).kind == .todo else {
-            return store.write(write.recordWrites, arrival: arrival) { [unowned self] result, attempts in
+            return store.write(write.recordWrites, key: write.keyed?.key, arrival: arrival) {
+                [unowned self] result, attempts in
                 for key in write.batch { contents.noteChange(of: key) }
+                if let key = write.keyed?.key { contents.noteChange(of: key.receipt.text) }
+                if case .success(let outcomes) = result, !outcomes.replays.isEmpty,
+                    attempts.suffix(outcomes.count).allSatisfy({ $0.after == nil })
+                {
+                    contents.noteChange(of: write.key)
+                    return note(request, .replayed, attempts)
+                }
                 note(request, write.key, result.map { _ in }, attempts)
+                // A key that has expired gives its record another id, for which there is no attempt.
+                guard let order = write.keyed?.orderKey, case .success(let outcomes) = result,
+                    case .created(let row)? = outcomes.first, row.key.text != order
+                else { return }
+                contents.noteChange(of: row.key.text)
+                note(request, .written(row, before: nil))
             }
         }
         var todo: TodoWrite =

@@ -6,7 +6,7 @@ extension Faults {
         "pauses": pauses, "distant": distant, "clocks": clocks, "tills": tills, "donors": donors, "bridges": bridges,
         "disks": disks, "names": names, "farewells": farewells, "moves": moves, "guests": guests,
         "hangs": hangs, "versions": versions, "procedures": procedures, "outside": outside, "records": records,
-        "sessions": sessions, "loads": loads, "chaos": chaos,
+        "sessions": sessions, "loads": loads, "repeats": repeats, "chaos": chaos,
     ]
 
     private static let loss = Faults {
@@ -203,6 +203,20 @@ extension Faults {
         $0.loss = 0.05
     }
 
+    /// Keyed requests run on several nodes, which are often apart and restart.
+    private static let repeats: Faults = Faults {
+        $0.repeats = 300
+        $0.records = 0.3
+        $0.sets = 0.5
+        $0.quickGC = 0.5
+        $0.cutTime = .milliseconds(500)...(.seconds(10))
+        $0.splits = 8
+        $0.oneWayCuts = 4
+        $0.crashes = 8
+        $0.slowDisks = 2
+        $0.loss = 0.05
+    }
+
     /// Empty nodes get their data by bulk loads, during which they and their donors die.
     private static let loads: Faults = Faults {
         $0.smallPages = 1
@@ -226,6 +240,7 @@ extension Faults {
         $0.records = 0.5
         $0.sets = 0.5
         $0.sessions = 180
+        $0.repeats = 120
         $0.oldVersions = 0.15
         $0.upgrades = 4
         $0.oldNodes = 0.15

@@ -149,6 +149,8 @@ package struct Faults: Hashable, Sendable {
     /// A client that carries its token from node to node writes. Some of its writes wait for a majority, and some have a
     /// time to live.
     package var sessions = 0.0
+    /// A client sends a request with an `Idempotency-Key`, and repeats it up to three times on any nodes.
+    package var repeats: Double = 0
     /// An operator adds a key, uses it, and removes the old one.
     package var keyRotations = 0.0
 
@@ -215,7 +217,7 @@ package struct Faults: Hashable, Sendable {
         "evictions": \.evictions, "retirements": \.retirements, "late-changes": \.lateChanges,
         "old-versions": \.oldVersions, "upgrades": \.upgrades, "old-nodes": \.oldNodes,
         "snapshots": \.snapshots, "silent-seeds": \.silentSeeds, "replacements": \.replacements,
-        "key-rotations": \.keyRotations, "records": \.records, "sessions": \.sessions,
+        "key-rotations": \.keyRotations, "records": \.records, "sessions": \.sessions, "repeats": \.repeats,
         "small-pages": \.smallPages, "load-crashes": \.loadCrashes, "sets": \.sets, "small-limits": \.smallLimits,
     ]
 

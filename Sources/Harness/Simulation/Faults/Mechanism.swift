@@ -200,4 +200,24 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case oldLives
     /// A create ends an expired record that its node has never seen, with `StoreKind.memory`.
     case unseenExpiry
+    /// A refused batch deletes no record that looks expired, with `StoreKind.memory`.
+    case refusedBatch
+    /// A batch passes no stamp from the future on to its other rows, with `StoreKind.memory`.
+    case timelyBatch
+    /// A node that has the receipt of a request does not execute it again, with `StoreKind.memory`.
+    case replay
+    /// It does execute those writes whose records have not arrived, with `StoreKind.memory`.
+    case completion
+    /// A node takes back the increments of all executions of a request but the first, with `StoreKind.memory`.
+    case corrections
+    /// An assignment tells which increments it has seen, with `StoreKind.memory`.
+    case shareTimes
+    /// A repeated create beats no edit of the first, with `StoreKind.memory`.
+    case keptEdits
+    /// A record that only a repeated create has brought back is deleted again, with `StoreKind.memory`.
+    case repeatedDelete
+    /// A node dismisses the conflicts that only a repeat has caused, with `StoreKind.memory`.
+    case repeatedConflicts
+    /// The corrections that wait for an execution survive a restart, with `StoreKind.memory`.
+    case durableLinks
 }

@@ -5,6 +5,9 @@ package import Transport
 /// The rows of one node in memory, with the answers of a store in their simplest form. Tests compare the real
 /// store with it, and simulated nodes use it as their database.
 package struct MemoryReplica: Replica, Sendable {
+    /// The rows that a request has changed, and whether it was answered as a repeat.
+    typealias Written = (rows: [(old: EncodedRow?, new: EncodedRow)], isReplay: Bool)
+
     /// The node that its writes are stamped with.
     package internal(set) var nodeID: NodeID
     /// All rows by the text of their keys, tombstones included. No todo may have the text of a record's key.
@@ -45,8 +48,13 @@ package struct MemoryReplica: Replica, Sendable {
     /// See `TopSums.resumeKey`.
     private(set) var resumeKey: RowKey?
     private var isBulkLoadOver: Bool = false
+    /// See `RepeatCorrector`: the receipts of each record.
+    var repeatLinks: [RowKey: [RowKey: RepeatLink]] = [:]
+    var repeatNews = RepeatNews()
+    /// The wall time of the last write or merge.
+    private(set) var correctionTime = WallReading(milliseconds: 0)
     /// Mechanisms that are switched off.
-    fileprivate let without: Set<Mechanism>
+    let without: Set<Mechanism>
 
     /// An empty replica.
     package init(
@@ -62,6 +70,7 @@ package struct MemoryReplica: Replica, Sendable {
     private(set) subscript(key: RowKey) -> EncodedRow? {
         get { rows[key.text] }
         set {
+            if Receipt.isKey(key) { repeatNews.note(receipt: key, from: rows[key.text]?.record, to: newValue?.record) }
             (rows[key.text], recordVersion) = (newValue, max(recordVersion, newValue?.record?.wireVersion ?? 0))
             if key.kind == .record { expiries[key] = newValue?.record?.expiresAtMilliseconds }
             let place = CompactionQueue.Place(of: newValue?.record, for: key, terms.compaction)
@@ -81,6 +90,7 @@ package struct MemoryReplica: Replica, Sendable {
         writtenByMerges = []
         compactions = CompactionQueue()
         replaced = ReplacedRegisters()
+        if without.contains(.durableLinks) { repeatLinks = [:] }
         lastStart = max(lastStart + 1, UInt64(clamping: wall.milliseconds))
         return lastStart
     }
@@ -121,10 +131,33 @@ package struct MemoryReplica: Replica, Sendable {
 
     /// Carries out the writes as one batch, and gives the rows that have changed.
     mutating func write(_ writes: [RecordWrite], at wall: WallReading) -> [(old: EncodedRow?, new: EncodedRow)] {
+        store(writes, key: nil, at: wall).rows
+    }
+
+    /// The same for a request that may have a key. Its receipt is the last of the rows.
+    mutating func write(_ writes: [RecordWrite], key: IdempotencyKey?, at wall: WallReading) -> Written {
+        if without.contains(.completion), let key, self[key.receipt] != nil { return ([], true) }
+        let written: Written = store(writes, key: key, at: wall)
+        correctionTime = wall
+        correctRepeats()
+        return written
+    }
+
+    private mutating func store(_ writes: [RecordWrite], key: IdempotencyKey?, at wall: WallReading) -> Written {
         let writer = Planner(self, wall)
-        let mode: RecordWrite.Mode = without.contains(.batchStamp) ? .separate : .atomic
-        let plan: RecordPlan<EncodedRow>? = try? writer.plan(writes.compactMap { mutated($0, at: wall) }, mode: mode)
-        let planned = plan?.rows ?? []
+        if without.contains(.replay), let key { writer.rows[key.receipt.text] = nil }
+        let mode: RecordWrite.Mode = without.contains(.batchStamp) && key == nil ? .separate : .atomic
+        var plan: RecordPlan<EncodedRow>? = try? writer.plan(
+            writes.compactMap { mutated($0, at: wall) }, mode: mode, key: key)
+        if without.contains(.refusedBatch), let outcomes = plan?.outcomes, outcomes.last == .missing {
+            plan = try? writer.plan([writes[outcomes.count - 1]], mode: mode)
+        }
+        let planned: [(old: EncodedRow?, new: EncodedRow)] = (plan?.rows ?? []).map { old, new in
+            if without.contains(.replay), old == nil, let hidden = self[new.key] {
+                return (hidden, hidden.merged(with: new))
+            }
+            return (old, without.contains(.shareTimes) ? new.withoutShareTimes : new)
+        }
         (clock, writer.rows) = (writer.clock, [:])
         let full: [CompactionQueue.Place] = (plan?.outcomes ?? []).compactMap(\.compactable).map {
             CompactionQueue.Place(of: self[$0]?.record, for: $0, terms.compaction)
@@ -134,7 +167,7 @@ package struct MemoryReplica: Replica, Sendable {
             if let old, old.header.presenceStamp != new.header.presenceStamp { fence.bury(old.header, at: wall) }
             put(new)
         }
-        return planned.map { ($0.old, $0.new.withDelta(from: $0.old)) }
+        return (planned.map { ($0.old, $0.new.withDelta(from: $0.old)) }, plan?.outcomes.replays.isEmpty == false)
     }
 
     /// See `Store.rebuild`.
@@ -142,7 +175,7 @@ package struct MemoryReplica: Replica, Sendable {
         request.rows(stored: { self[$0] }, replaced: { replaced[$0] })
     }
 
-    fileprivate var terms: WriteTerms {
+    var terms: WriteTerms {
         WriteTerms(
             writer: shareWriter, collectedUpTo: fence.state.floor.time,
             keepsHistory: keepsHistory,
@@ -213,6 +246,8 @@ package struct MemoryReplica: Replica, Sendable {
             let step: MergeOutcome.Step = merge(row, into: self[row.key], self[row.key], trust, at: wall)
             outcome.note(step, of: row.header, at: wall)
         }
+        correctionTime = wall
+        correctRepeats()
         return outcome
     }
 
@@ -229,7 +264,7 @@ package struct MemoryReplica: Replica, Sendable {
     }
 
     @discardableResult
-    private mutating func put(_ row: EncodedRow) -> EncodedRow {
+    mutating func put(_ row: EncodedRow) -> EncodedRow {
         if let old = self[row.key] {
             tree.remove(hasher.digest(old))
             replaced.note(old, replacedBy: row)
@@ -257,16 +292,19 @@ private final class Planner: RecordWriter {
     private let terms: WriteTerms
     /// `nil` without `Mechanism.collectedKeys`.
     private let fence: Fence?
+    /// Without `Mechanism.timelyBatch`: the greatest stamp so far. The clock seems to have passed it.
+    private var greatest: HybridTime?
 
     init(_ replica: MemoryReplica, _ wall: WallReading) {
         (wallReading, clock, rows, node) = (wall, replica.clock, replica.rows, replica.nodeID)
         timeBeforeCreate = replica.fence.timeBeforeCreate(by: replica.nodeID, at: wall)
         (terms, fence) = (replica.terms, replica.without.contains(.collectedKeys) ? nil : replica.fence)
+        greatest = replica.without.contains(.timelyBatch) ? .zero : nil
     }
 
     func terms(for key: RowKey) -> WriteTerms {
         var terms: WriteTerms = terms
-        if Conflict.isKey(key) { terms.keepsHistory = false }
+        if key.isBookkeeping { terms.keepsHistory = false }
         if let fence { terms.collectedUpTo = fence.collectedUpTo(key) }
         return terms
     }
@@ -276,7 +314,9 @@ private final class Planner: RecordWriter {
     }
 
     func stamp(after earlier: HybridTime) throws(StoreError) -> Stamp {
-        Stamp(time: clock.next(wallReading, after: earlier), origin: node)
+        let time: HybridTime = clock.next(wallReading, after: max(earlier, greatest ?? .zero))
+        greatest = greatest.map { _ in time }
+        return Stamp(time: time, origin: node)
     }
 
     func creation(after earlier: HybridTime?, atMilliseconds: Int64?) throws(StoreError) -> (Int64, Stamp) {
@@ -296,7 +336,12 @@ extension MemoryReplica: RowMerger {
     package func plan(merging row: EncodedRow, over stored: EncodedRow?, _ trust: Fence.Trust, at wall: WallReading)
         -> MergePlan
     {
-        let met: EncodedRow? = without.contains(.unseenExpiry) ? nil : stored
+        var met: EncodedRow? = stored
+        if !without.isEmpty, let ours = stored?.record, let theirs = row.record {
+            let time: Int64 = wall.confirmedMilliseconds
+            let isAfterExpiry: Bool = ours.succeeds(theirs, at: time) || theirs.succeeds(ours, at: time)
+            if without.contains(isAfterExpiry ? .unseenExpiry : .keptEdits) { met = nil }
+        }
         var plan = MergePlan(row.meeting(met, at: wall), over: stored, fence, trust, at: wall)
         if without.contains(.oldLives) { plan.verdict = .merge }
         if without.contains(.fieldDrop) { plan.merged = plan.merged.keepingFields(of: stored) }
@@ -307,6 +352,7 @@ extension MemoryReplica: RowMerger {
     package mutating func keep(_ conflicts: [Conflict], of _: [UserRecord], at wall: WallReading) {
         for conflict in conflicts where self[conflict.ownKey] == nil && !without.contains(.conflicts) {
             writtenByMerges += write([conflict.create(forMilliseconds: historyMilliseconds)], at: wall).map(\.new)
+            if let record = self[conflict.ownKey]?.record, !repeatLinks.isEmpty { repeatNews.note(conflict: record) }
         }
     }
 
@@ -326,6 +372,9 @@ extension MemoryReplica: RowMerger {
     /// A new row gets bytes of its own, so that it does not keep its message alive.
     package mutating func store(merged: EncodedRow, over old: EncodedRow?, from _: NodeID, broadcasts: Bool) {
         put(old == nil ? merged.compacted : merged)
+        if let record = merged.record, !repeatLinks.isEmpty, !Receipt.isKey(merged.key) {
+            repeatNews.note(merged: record, over: old?.record)
+        }
         if broadcasts { writtenByMerges.append(merged) }
     }
 }

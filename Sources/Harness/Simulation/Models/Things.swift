@@ -54,7 +54,7 @@ enum Things {
     static func isLarge(_ key: ByteString) -> Bool { key.string.last.map { "147".contains($0) } == true }
 
     static func key(_ text: ByteString) -> RowKey {
-        RowKey(text.utf8.starts(with: "\(name)/".utf8) || Conflict.isKey(RowKey(.record, text)) ? .record : .todo, text)
+        RowKey(text.utf8.starts(with: "\(name)/".utf8) || RowKey(.record, text).isBookkeeping ? .record : .todo, text)
     }
 
     /// The fields that a write names.

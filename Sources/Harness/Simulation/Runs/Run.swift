@@ -76,6 +76,7 @@ package struct Run {
         Workload(plan: plan, end: end).schedule(in: world)
         Sessions(end: end).schedule(in: world)
         Stories(end: end).schedule(in: world)
+        Repeats(end: end).schedule(in: world)
         while world.now < end {
             world.admitMembers()
             world.run(until: min(end, world.now + .seconds(1)))

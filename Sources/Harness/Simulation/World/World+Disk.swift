@@ -17,25 +17,32 @@ extension World {
     func write(_ kind: WriteKind, keys: [String], on index: Int, timeToLive: TimeToLive?, request: UInt64? = nil)
         -> Bool
     {
-        guard let key = keys.first else { return false }
+        guard var write = clientWrite(kind, keys: keys, on: index) else { return false }
+        write.timeToLive = timeToLive
+        write.request = request
+        if Things.key(write.key).kind == .record, write.namesText {
+            // Sessions and stories rely on the 409 of a create.
+            write.tally = tally(for: keys, on: nodes[index], varying: request == nil ? options.faults.sets : 0)
+            if keys[0] == Things.floor { write.maxContentBytes = limits.contentBytes }
+        }
+        return commit(.write(write), on: index)
+    }
+
+    /// A write that arrives now; `nil` when the node does not take it.
+    func clientWrite(_ kind: WriteKind, keys: [String], on index: Int) -> ClientWrite? {
+        guard let key = keys.first else { return nil }
         guard isServing(index), Things.key(ByteString(key)).kind == .todo || takesRecord(kind, on: nodes[index]) else {
-            return false
+            return nil
         }
         checkFirstService(of: nodes[index])
         let isConditional = options.store == .sqlite && diskChance(0.2)
         let arrival = reading(nodes[index]).milliseconds
         ledger.noteTime(arrival)
-        var write = ClientWrite(
+        return ClientWrite(
             key: ByteString(key), kind: kind, isConditional: isConditional, askedAt: now,
             arrival: options.without.contains(.arrivalStamps) ? nil : arrival, horizon: horizon(on: nodes[index]),
             declaration: nodes[index].declaration, clearsUnknownFields: options.without.contains(.unknownFields),
-            timeToLive: timeToLive, batch: keys.count > 1 ? keys.map { ByteString($0) } : [], request: request)
-        if Things.key(write.key).kind == .record, write.namesText {
-            // Sessions and stories rely on the 409 of a create.
-            write.tally = tally(for: keys, on: nodes[index], varying: request == nil ? options.faults.sets : 0)
-            if key == Things.floor { write.maxContentBytes = limits.contentBytes }
-        }
-        return commit(.write(write), on: index)
+            batch: keys.count > 1 ? keys.map { ByteString($0) } : [])
     }
 
     /// Any write of a record, in a world without checkers. No answer comes if the process ends first.
@@ -108,7 +115,7 @@ extension World {
         node.disk.isCommitting = false
         stats.commits += 1
         node.replica.knowledge.commonVersion = commonVersion(on: node)
-        node.replica.knowledge.compaction = compaction
+        node.replica.knowledge.compaction = compaction(on: node)
         let results = node.replica.commitTransaction(at: reading(node))
         noteOutsideWrites(on: node)
         for result in results where options.hasCheckers {
@@ -124,15 +131,23 @@ extension World {
     }
 
     /// Random clients make few entries.
-    private var compaction: Compaction {
+    private func compaction(on node: SimulatedNode) -> Compaction {
         var rule: Compaction = options.faults.sets > 0 ? .eager : .standard
         rule.limits = limits
         if hasCopiedDisks { rule.keptShareCount = Compaction.standard.keptShareCount }
+        // A sum of corrections drops those for the executions of an outsider. The manual says so, and no excuse covers it.
+        if options.faults.repeats > 0, hasOutsider(for: node) { rule.minShareCount = nil }
         rule.retention = tombstoneRetention ?? .zero
         rule.waitsForEvicted = !options.without.contains(.keptRemovals)
         if options.without.contains(.setCompaction) { rule.minElementCount = nil }
         if options.without.contains(.shareHandoff) { rule.minShareCount = nil }
         return rule
+    }
+
+    /// Whether a database may have writes that no sweep of this node waits for.
+    private func hasOutsider(for node: SimulatedNode) -> Bool {
+        let replicas: [NodeID] = node.replica.gc.state.roster.replicas.map(\.nodeID)
+        return present.contains { $0.isCopy || !replicas.contains($0.nodeID) }
     }
 
     /// Commits may come between the read and its answer.
@@ -166,6 +181,7 @@ extension World {
         case (.merge(_, let rows, _), .merged(let outcome)), (.walkMerge(_, let rows, _, _), .merged(let outcome)):
             for (row, isNews) in zip(rows, outcome.isNews) where isNews { spread?.merged(row.todo.key, at: now) }
             noteRescues(among: rows, on: node)
+            repeats.note(merged: rows, in: node.replica)
         case (_, .failed(let error)): noteFailure(error, of: node.index)
         default: break
         }
@@ -232,6 +248,7 @@ extension World {
         if case .sweep = result.work { return noteSweep(result, on: node) }
         guard case .write(let write) = result.work else { return }
         tallies.note(write, result, isAcknowledged: isAcknowledged)
+        repeats.note(write, result, isAcknowledged: isAcknowledged, isDiskDamaged: node.disk.isDamaged)
         if case .refused(let row?) = result.outcome { checkRefusal(of: write, over: row, on: node) }
         for (row, before) in result.attempts { noteTrace(of: row, over: before, isAcknowledged: false) }
         func note(
@@ -244,10 +261,9 @@ extension World {
         for attempt in result.attempts { note(attempt.row.todo, false, false) }
         if case .written(let encoded, let before) = result.outcome {
             noteTrace(of: encoded, over: before, isAcknowledged: isAcknowledged)
-            // The stamp of a batch may follow another of its rows.
             note(
-                encoded.todo, isTimely(encoded.todo, after: write.batch.isEmpty ? before : encoded.todo, on: node),
-                isAcknowledged, encoded.record, over: before)
+                encoded.todo, isTimely(encoded.todo, after: before, on: node), isAcknowledged, encoded.record,
+                over: before)
         }
     }
 

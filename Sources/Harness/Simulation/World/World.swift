@@ -80,6 +80,7 @@ package final class World {
     var graveyard = Graveyard()
     var traces: TraceLedger = TraceLedger()
     var tallies: TallyLedger
+    var repeats: RepeatLedger
     var lives: LifeLedger = LifeLedger()
     /// What the checkers let pass, and why.
     var excuses: ExcuseLedger = ExcuseLedger()
@@ -146,6 +147,7 @@ package final class World {
         outsideGenerator = SeededGenerator(seed: seed ^ 0x6f75_7473_6964_6521)
         sessions = SessionLedger(generator: SeededGenerator(seed: seed ^ 0x7365_7373_696f_6e73))
         tallies = TallyLedger(generator: SeededGenerator(seed: seed ^ 0x7461_6c6c_6965_7321))
+        repeats = RepeatLedger(generator: SeededGenerator(seed: seed ^ 0x7265_7065_6174_7321))
         network = Network(count: options.nodeCount, hasConnections: options.transport == .zmq)
         for index in 0..<options.nodeCount {
             let name = options.clusterNames[index % options.clusterNames.count]

@@ -38,6 +38,8 @@ package struct WorldStats: Hashable, Sendable {
     package var rebuiltDeltas: Int = 0
     /// Attempts at that which have failed.
     package var mismatchedDeltas: Int = 0
+    /// Executions of keyed requests beyond the first of each.
+    package var repeatedExecutions: Int = 0
     /// Commits of all databases.
     package var commits = 0
     /// Rounds of garbage collection that ended well.

@@ -1,0 +1,48 @@
+internal import ACSReplication
+internal import Transport
+
+/// A request with an `Idempotency-Key`. Its client sends it unchanged, however often.
+struct KeyedRequest: Sendable {
+    /// An amount for a counter, which the request creates if it is missing.
+    struct Increment: Sendable {
+        let key: ByteString
+        let amount: Int64
+    }
+
+    /// All writes to a counter have this text, so they make no conflict.
+    static let counterText: String = "till"
+
+    /// No two requests have the same one.
+    let number: UInt64
+    /// Whether the request begins with the create of an order, and leaves its id to the node.
+    var hasOrder: Bool = false
+    var increments: [Increment] = []
+    /// A further write, which no checker follows. Only scripts have one.
+    var other: RecordWrite?
+
+    var key: IdempotencyKey { IdempotencyKey(hashOfKey: UInt128(number), fingerprint: number) }
+    var orderText: String { "order \(number)" }
+    /// The record that a node makes for the order.
+    var orderKey: ByteString? { hasOrder ? ByteString("\(Things.name)/\(key.recordID(at: 0))") : nil }
+
+    var writes: [RecordWrite] {
+        var all: [RecordWrite] = []
+        if let orderKey {
+            all.append(RecordWrite(.create, Things.key(orderKey), [(Things.text, FieldValue(.string(orderText)))]))
+            all[0].hasGeneratedID = true
+        }
+        for increment in increments {
+            var write: RecordWrite = Self.write(.upsert, toCounter: increment.key)
+            write.changes.operations = [(Things.count, .add(increment.amount, within: .min ... .max))]
+            all.append(write)
+        }
+        return all + [other].compactMap(\.self)
+    }
+
+    /// A write of the text alone.
+    static func write(_ action: RecordWrite.Action, toCounter key: ByteString) -> RecordWrite {
+        var write = RecordWrite(action, Things.key(key), [(Things.text, FieldValue(.string(counterText)))])
+        if Things.isLarge(key) { write.defaults = [Things.notes] }
+        return write
+    }
+}

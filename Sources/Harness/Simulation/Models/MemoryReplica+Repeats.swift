@@ -1,0 +1,58 @@
+package import ACSReplication
+internal import Transport
+
+/// The corrections of repeated requests, without the mechanisms that are off.
+extension MemoryReplica: RepeatCorrector {
+    /// Call this after writes and merges.
+    mutating func correctRepeats() {
+        guard !repeatNews.isEmpty else { return }
+        correct(exchange(&repeatNews, with: RepeatNews()))
+    }
+
+    /// See the protocol.
+    package func latest(_ key: RowKey) -> (stored: EncodedRow, row: EncodedRow)? { self[key].map { ($0, $0) } }
+
+    /// See the protocol.
+    package func terms(for key: RowKey) -> WriteTerms {
+        var result: WriteTerms = terms
+        if key.isBookkeeping { result.keepsHistory = false }
+        if !without.contains(.collectedKeys) { result.collectedUpTo = fence.collectedUpTo(key) }
+        return result
+    }
+
+    /// See the protocol.
+    package func receipts(of record: RowKey, includingSettled: Bool) -> [RowKey] {
+        (repeatLinks[record] ?? [:]).filter { includingSettled || $0.value == .open }.keys.sorted()
+    }
+
+    /// See the protocol. It is asked only for conflicts, which all have a time to live.
+    package func keys(startingWith prefix: String) -> [RowKey] {
+        without.contains(.repeatedConflicts)
+            ? [] : expiries.keys.filter { $0.text.utf8.starts(with: prefix.utf8) }.sorted()
+    }
+
+    /// See the protocol.
+    package mutating func link(_ record: RowKey, to receipt: RowKey, as link: RepeatLink?) {
+        repeatLinks[record, default: [:]][receipt] = link
+        if repeatLinks[record]?.isEmpty == true { repeatLinks[record] = nil }
+    }
+
+    /// See the protocol.
+    package mutating func store(correction: EncodedRow, over old: EncodedRow) {
+        let isOff: Bool = without.contains(correction.header.isDeleted ? .repeatedDelete : .corrections)
+        guard !isOff || Conflict.isKey(correction.key) else { return }
+        if correction.header.isDeleted { fence.bury(old.header, at: correctionTime) }
+        writtenByMerges.append(put(correction).withDelta(from: old))
+    }
+}
+
+extension EncodedRow {
+    /// See `Mechanism.shareTimes`.
+    var withoutShareTimes: EncodedRow {
+        guard let record else { return self }
+        return EncodedRow(
+            UserRecord(
+                key: key, presence: record.presence, since: record.since, fields: record.fields,
+                entries: record.entries.filter { !$0.isShareTime }, marks: record.marks))
+    }
+}
