@@ -12,6 +12,8 @@ struct TraceLedger {
     /// The texts, and the records of conflicts, that went with a database.
     var lostTexts: Set<ExcuseLedger.Write> = []
     var lostConflicts: Set<ByteString> = []
+    /// For each database, its wall times when it entered as a guest.
+    var entryTimes: [NodeID: [Int64]] = [:]
     /// The latest write to each key that kept no marks. It raises no conflict for what it replaces.
     private(set) var unmarked: [ByteString: (upTo: Stamp, excuse: Excuse)] = [:]
     /// For each database and key, the latest version that the database, or a copy of it, may not know of.
@@ -72,8 +74,19 @@ extension World {
     func checkTraces() {
         let rows: [ByteString: EncodedRow] = present[0].replica.rows
         for (key, texts) in traces.texts.sorted(by: { $0.key < $1.key }) {
-            for text in texts where !lives.hasExpired(text, of: key) { checkTrace(of: text, key, in: rows) }
+            for text in texts where !lives.hasExpired(text, of: key) && !hasExpiredOutside(text, of: key) {
+                checkTrace(of: text, key, in: rows)
+            }
         }
+    }
+
+    /// A returning node rescues the values under the floor that it has missed, unless they have expired by then.
+    private func hasExpiredOutside(_ text: UserRecord.Field, of key: ByteString) -> Bool {
+        guard graveyard.rounds.contains(where: { text.stamp.time <= $0.floor.time }),
+            let entry = traces.entryTimes[text.stamp.origin]?.first(where: { $0 > text.stamp.time.milliseconds })
+        else { return false }
+        let own: UserRecord? = lives.versions[key]?.first { $0.record.latestStamp == text.stamp }?.record
+        return own?.isAlive(at: entry) == false
     }
 
     /// A text is current, was replaced by a write that had seen it, is a listed conflict, or has lost to an equal text.

@@ -33,6 +33,7 @@ extension World {
         case (.collect(.enter, _), .collected(.done(let removed))):
             for row in removed { noteForgotten(row, by: node) }
             stats.entries += 1
+            traces.entryTimes[node.nodeID, default: []].append(reading(node).milliseconds)
             say("\(node.name) enters as a guest")
             if options.faults.onlyCollect { violate(.guest, "\(node.name) is a guest, though nothing went wrong") }
         default: break
