@@ -1,5 +1,6 @@
 package import ACSReplication
 internal import ACSAPIValues
+package import ACSRuntime
 internal import ACSStore
 
 /// Writes that change nothing, such as a repeated create or delete. See DESIGN.md, "Repeated writes".
@@ -24,10 +25,10 @@ extension Node {
     }
 
     /// The outcomes of a request if this node has all of an earlier execution. It writes nothing, so it needs no room.
-    package func replay(of key: IdempotencyKey) async throws(NodeError) -> [RecordOutcome] {
+    package func replay(of key: IdempotencyKey, for user: UserID? = nil) async throws(NodeError) -> [RecordOutcome] {
         let store: Store = try servingStore
         let result: Result<[RecordOutcome], StoreError> = await withUnsafeContinuation { task in
-            store.submit([], mode: .dryRun, key: key, for: nil) { task.resume(returning: $0) }
+            store.submit([], mode: .dryRun, key: key, for: user) { task.resume(returning: $0) }
         }
         return try result.mapError { NodeError($0) }.get()
     }

@@ -81,10 +81,15 @@ def pair(new_node):
 def test_a_repeated_create_makes_a_second_record_only_without_an_id(pair):
     a, b = pair
     assert statuses(follow(a, "concurrent-writes", "Write concern")) == [201]
-    repeated = follow(b, "api", "Repeating a request")
-    assert statuses(repeated) == [409] and "sync-replicas: 2" in repeated.lower()
+    status, headers, _ = b.exchange("POST", PRODUCTS + "?w=majority", {"id": "sencha", "name": "Sencha"})
+    assert (status, headers["Sync-Replicas"]) == (409, "2")
     assert ids(a) == ids(b) == ["sencha", "tea"]
     assert len({node.ask("POST", PRODUCTS, {"name": "Mate"})["id"] for node in pair}) == 2
+
+
+def test_a_repeated_increment_with_a_key_counts_once(lone):
+    follow(lone, "api", "Repeating a request")
+    assert lone.ask("GET", PRODUCTS + "/sencha")["stock"] == 98
 
 
 def test_a_late_edit_shows_in_a_new_todo_but_not_in_a_new_record(pair):

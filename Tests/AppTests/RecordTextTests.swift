@@ -1,3 +1,4 @@
+import ACSReplication
 import Foundation
 import Testing
 

@@ -8,7 +8,7 @@ extension IdempotencyKey {
     /// The lengths of a client's key.
     package static let lengths: ClosedRange<Int> = 1...255
     /// For a key of another length.
-    package static let expectation: String = "expected a key of 1 to 255 characters"
+    package static let expectation: String = "a key of 1 to 255 characters"
 
     /// The key for a client's request. Nodes of two releases have to agree on these hashes, so they must never change.
     ///

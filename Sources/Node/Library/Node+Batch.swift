@@ -23,10 +23,9 @@ extension Node {
         public mutating func create<Record>(
             _ record: Record, in collection: RecordCollection<Record>, expires: Expiry? = nil
         ) throws(NodeError) -> String {
-            let shape: CollectionShape = collection.shape
             let planned: WritePlan = try collection.plan(
                 .create, record, expires: expires, ifVersion: nil, keyedAt: idempotencyKey.map { ($0, writes.count) })
-            try add(planned, shape)
+            try add(planned, to: collection)
             return planned.draft.key.id
         }
 
@@ -35,8 +34,7 @@ extension Node {
             _ record: Record, in collection: RecordCollection<Record>, expires: Expiry? = nil,
             ifVersion version: String? = nil
         ) throws(NodeError) {
-            let shape: CollectionShape = collection.shape
-            try add(collection.plan(.put, record, expires: expires, ifVersion: version), shape)
+            try add(collection.plan(.put, record, expires: expires, ifVersion: version), to: collection)
         }
 
         /// Adds an update.
@@ -46,7 +44,8 @@ extension Node {
         ) throws(NodeError) {
             let shape: CollectionShape = collection.shape
             try add(
-                shape.write(.patch, id: id, shape.body(setting: fields), expires: expires, ifVersion: version), shape)
+                shape.write(.patch, id: id, shape.body(setting: fields), expires: expires, ifVersion: version),
+                to: collection)
         }
 
         /// Adds an update that creates the record if there is none.
@@ -55,7 +54,9 @@ extension Node {
             expires: Expiry? = nil
         ) throws(NodeError) {
             let shape: CollectionShape = collection.shape
-            try add(shape.write(.upsert, id: id, shape.body(setting: fields), expires: expires, ifVersion: nil), shape)
+            try add(
+                shape.write(.upsert, id: id, shape.body(setting: fields), expires: expires, ifVersion: nil),
+                to: collection)
         }
 
         /// Adds a delete. The batch fails if there is no such record.
@@ -63,16 +64,20 @@ extension Node {
             _ id: String, in collection: RecordCollection<Record>, ifVersion version: String? = nil
         ) throws(NodeError) {
             let shape: CollectionShape = collection.shape
-            try add(shape.write(.delete, id: id, JSONObject(), expires: nil, ifVersion: version), shape)
+            try add(shape.write(.delete, id: id, JSONObject(), expires: nil, ifVersion: version), to: collection)
         }
 
-        private mutating func add(_ write: WritePlan, _ shape: CollectionShape) throws(NodeError) {
+        private mutating func add<Record>(_ write: WritePlan, to collection: RecordCollection<Record>) throws(NodeError)
+        {
+            guard collection.idempotencyKey == nil else {
+                throw NodeError(.invalid, "a write in a batch takes no key; use Batch(idempotencyKey:)")
+            }
             guard writes.count < RecordRules.maximumBatchCount else {
                 throw NodeError(.tooLarge, "a batch has at most \(RecordRules.maximumBatchCount) writes")
             }
             writes.append(write)
             writes[writes.count - 1].draft.isInBatch = true
-            if let concern = shape.rules.declaration.writeConcern { concerns.insert(concern) }
+            if let concern = collection.shape.rules.declaration.writeConcern { concerns.insert(concern) }
         }
     }
 

@@ -10,13 +10,26 @@ extension RecordCollection {
     ///
     /// For 24 hours, a repeat on a node that has the first write writes nothing, and returns the record as it is now. If
     /// that is gone, the repeat throws ``NodeError/Code/notFound``. Another write with the same key throws
-    /// ``NodeError/Code/invalid``.
+    /// ``NodeError/Code/invalid``, but all closures for one id count as the same write. A ``Node/Batch`` takes a key of its own.
     ///
     /// - Parameter key: 1 to 255 characters that you choose anew for each write.
     public func withIdempotencyKey(_ key: String) -> RecordCollection {
         var keyed: RecordCollection = self
         keyed.idempotencyKey = key
         return keyed
+    }
+
+    /// The outcomes of a call that has been made before, once its concern is met. For the calls that read before they write.
+    func replay(of call: CallDescription, _ concern: Node.WriteConcern?) async throws(NodeError) -> [RecordOutcome]? {
+        guard let idempotencyKey else { return nil }
+        let key: IdempotencyKey = try CallDescription.key(idempotencyKey, for: [call])
+        let outcomes: [RecordOutcome] = try await node.replay(of: key)
+        guard !outcomes.replays.isEmpty else { return nil }
+        await node.cover(outcomes.replays, of: key)
+        if let end = try await node.confirmWrites(concerns(concern)).end, end.cause != .met {
+            throw .tooFewReplicas(end.replicaCount)
+        }
+        return outcomes
     }
 }
 
@@ -55,7 +68,9 @@ struct CallDescription: Sendable {
     /// The key for these calls in one transaction.
     static func key(_ text: String, for calls: [CallDescription]) throws(NodeError) -> IdempotencyKey {
         guard IdempotencyKey.lengths.contains(text.unicodeScalars.count) else {
-            throw NodeError(faults: [RequestFault(message: IdempotencyKey.expectation, location: NodeError.keyLocation)]
+            throw NodeError(faults: [
+                RequestFault(message: "expected \(IdempotencyKey.expectation)", location: NodeError.keyLocation)
+            ]
             )
         }
         return IdempotencyKey(text, of: caller, request: .array(calls.map(\.json)))

@@ -84,13 +84,18 @@ extension RecordCollection {
     private func undo(_ id: String, _ target: Node.UndoTarget, _ concern: Node.WriteConcern?) async throws(NodeError)
         -> Record?
     {
+        let call = CallDescription(name: "undo", collection: shape.name, id: id, version: target.text)
+        if let replay = try await replay(of: call, concern) {
+            guard let record = replay.first?.row?.record else { return nil }
+            return try decode(record)
+        }
         _ = try await node.catchUp(on: shape.rules.declaration.name)
         let key: RowKey = try shape.rules.key(id)
         guard
             var undo = try await node.planUndo(of: key, to: target, by: shape.rules).plan
                 ?? idempotencyKey.map({ _ in shape.rules.idleUndo(of: key) })
         else { return nil }
-        undo.call = CallDescription(name: "undo", collection: shape.name, id: id, version: target.text)
+        undo.call = call
         do throws(NodeError) {
             let outcomes: [RecordOutcome] = try await node.commit(
                 [undo], concerns(concern), key: idempotencyKey, isBatch: false)

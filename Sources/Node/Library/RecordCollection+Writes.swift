@@ -83,6 +83,9 @@ extension RecordCollection {
         _ id: String, expires: Node.Expiry?, concern: Node.WriteConcern?,
         _ change: (inout Record) -> Result<Void, Failure>
     ) async throws(NodeError) -> Result<Record, Failure> {
+        // A repeat reads another version, and may compute other values, or none.
+        let call = CallDescription(name: "modify", collection: shape.name, id: id, expires: expires)
+        if let replay = try await replay(of: call, concern) { return .success(try decode(written: replay)) }
         for _ in 0..<Self.maximumAttempts {
             guard !Task.isCancelled else { throw .cancelled }
             guard let entry = try await entry(id) else { throw .noSuchRecord }
@@ -104,8 +107,7 @@ extension RecordCollection {
             do throws(NodeError) {
                 var plan: WritePlan = try shape.write(
                     .patch, id: id, changed, expires: expires, ifVersion: entry.version)
-                // A repeat reads another version, and may compute other values.
-                plan.call = CallDescription(name: "modify", collection: shape.name, id: id, expires: expires)
+                plan.call = call
                 return .success(try await write(plan, concern, isRetried: true))
             } catch {
                 guard error.code == .versionMismatch else { throw error }
@@ -171,6 +173,10 @@ extension RecordCollection {
     {
         let outcomes: [RecordOutcome] = try await node.commit(
             [write], concerns(concern), key: idempotencyKey, isBatch: false, isRetried: isRetried)
+        return try decode(written: outcomes)
+    }
+
+    private func decode(written outcomes: [RecordOutcome]) throws(NodeError) -> Record {
         guard let record = outcomes.first?.row?.record else {
             throw NodeError(.notFound, "an earlier call with this key has made the write, and the record is gone")
         }

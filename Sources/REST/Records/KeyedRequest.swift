@@ -10,11 +10,10 @@ internal import HummingbirdCore
 struct KeyedRequest {
     fileprivate static let parameter = Operation.Parameter(
         "Idempotency-Key", in: .header,
-        .string().checked(documentedAs: [("minLength", 1)]) { value in
-            guard case .string(let text) = value else { return nil }
-            return IdempotencyKey.lengths.contains(unquoted(text).unicodeScalars.count)
-                ? nil : IdempotencyKey.expectation
-        },
+        .string(
+            pattern: Schema.Pattern(expression: #"^(.{1,255}|".{1,255}")$"#, expectation: IdempotencyKey.expectation) {
+                IdempotencyKey.lengths.contains(unquoted($0).unicodeScalars.count)
+            }),
         "1 to 255 characters that you choose anew for each write, such as a UUID. If you repeat the write with them "
             + "within 24 hours, on any node, it counts once.")
 

@@ -13,7 +13,11 @@ final class KeyedWrites: Sendable {
     /// The receipts of one user in a day. One for a large batch counts as several.
     static let maximumDailyCount: Int = 100_000
 
+    /// The records, or their KiB, that a user over a limit gets replayed in a minute.
+    private static let lateReplayCount: Int = 4_096
+
     private let node: Node
+    private let lateReplays = LockedBox(RateLimiter(lateReplayCount, per: .seconds(60)))
     private let start: ContinuousClock.Instant = .now
     private let allowance = LockedBox(
         RateLimiter(maximumDailyCount, per: .milliseconds(IdempotencyKey.lifeMilliseconds)))
@@ -44,8 +48,9 @@ final class KeyedWrites: Sendable {
         } catch {
             // A full disk, a limit or a new declaration may refuse what has succeeded before.
             guard let problem = error as? Problem ?? Problem(failure: error), problem.status != .serviceUnavailable,
-                let known = try? await node.replay(of: request.key), !known.replays.isEmpty
+                let known = try? await node.replay(of: request.key, for: arguments.caller.user), !known.replays.isEmpty
             else { throw error }
+            if problem.status == .tooManyRequests, !admitsReplay(of: known, arguments) { throw error }
             outcomes = known
         }
         let replays: [Replay] = outcomes.replays
@@ -69,13 +74,18 @@ final class KeyedWrites: Sendable {
         return (outcomes, confirmation)
     }
 
+    /// A replay sends its records to the peers again, so a user who is over a limit must not loop on one.
+    private func admitsReplay(of outcomes: [RecordOutcome], _ arguments: Arguments) -> Bool {
+        let size: Int = outcomes.reduce(0) { $0 + 1 + ($1.row?.bytes.count ?? 0) >> 10 }
+        let user: UserID = ListCaller(arguments).id
+        return lateReplays.update { $0.take(min(size, Self.lateReplayCount), for: user, at: .now - start) } == nil
+    }
+
     /// Returns the number of receipts that it has counted.
     private func take(for work: Consistency.Transaction, _ arguments: Arguments) throws(Problem) -> Int {
         let names: Set<String> = Set(work.writes.map(\.key.collection))
-        guard
-            node.declarations.collections.contains(where: { names.contains($0.name) && $0.isStranger(arguments.caller) }
-            )
-        else { return 0 }
+        let written: [CollectionDeclaration] = node.declarations.collections.filter { names.contains($0.name) }
+        guard written.contains(where: { $0.isStranger(arguments.caller) }) else { return 0 }
         let bytes: Int = work.writes.reduce(0) { (sum: Int, write: RecordWrite) -> Int in
             write.changes.operations.reduce(sum + write.key.text.utf8.count + 32) { $0 + $1.name.count + 16 }
         }

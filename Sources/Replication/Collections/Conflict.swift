@@ -56,6 +56,11 @@ package struct Conflict: Hashable, Sendable {
     /// The beginning of the ids of one collection's conflicts.
     package static func idPrefix(of collection: String) -> String { collection + ":" }
 
+    /// The beginning of the `ownKey`s of a collection's conflicts whose lost writes have this time.
+    static func keyPrefix(of collection: String, at time: HybridTime) -> String {
+        "\(Self.collection)/\(idPrefix(of: collection))" + String(~time.rawValue | 1 << 63, radix: 16)
+    }
+
     /// The same on each node that finds the conflict. The conflicts of a collection are neighbours, the latest first.
     package var ownKey: RowKey {
         var bytes: [UInt8] = Array(field) + [0] + key.text.utf8
@@ -96,8 +101,9 @@ package struct Conflict: Hashable, Sendable {
 extension Conflict {
     /// Reads a conflict's own record; `nil` for a dismissed one, and for any other.
     package init?(_ record: UserRecord) {
+        guard Self.isKey(record.key) else { return nil }
         let values: [FieldValue] = Self.names.map { record[$0] }
-        guard Self.isKey(record.key), case .string(let text)? = values[0].content else { return nil }
+        guard case .string(let text)? = values[0].content else { return nil }
         self.init(
             key: RowKey(.record, ByteString(text)), field: values[1].bytes, lost: values[2], kept: values[3],
             stamp: Self.lostStamp(in: record))

@@ -40,7 +40,7 @@ extension UserRecord {
         func closesShare(_ entry: Field) -> Bool {
             !hasNotes && entry.isTemporaryShare
                 && entries.shown(.share, of: entry.fieldName).count {
-                    $0.stamp.origin == stamp.origin && $0.isTemporaryShare && $0.name != entry.name
+                    $0.stamp.origin == stamp.origin && $0.isTemporaryShare && $0.name != entry.name || $0.isCorrection
                 } >= compaction.keptShareCount
         }
         var names: [ArraySlice<UInt8>] = []

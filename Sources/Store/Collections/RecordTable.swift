@@ -200,6 +200,10 @@ extension RecordTable {
 
     static let anyBetween: String = "SELECT 1 FROM acs_records WHERE extern_id > ?1 AND extern_id <= ?2"
 
+    /// The keys that go on with hexadecimal digits after ?1.
+    static let keysWithPrefix: String =
+        "SELECT extern_id FROM acs_records WHERE extern_id > ?1 AND extern_id < ?1 || 'g' ORDER BY extern_id"
+
     static let afterID: String = RowTables.select(.all, in: .records) + " WHERE id > ?1 ORDER BY id"
 
     /// Whether the table's present row has a record.

@@ -7,7 +7,8 @@ extension Transaction {
     mutating func noteForRepeats(from before: EncodedRow?, to after: EncodedRow?, isMerged: Bool) -> Bool {
         guard let record = (after ?? before)?.record else { return false }
         guard Receipt.isKey(record.key) else {
-            if isMerged, state.mayHaveRepeats { repeats.note(merged: record, over: before?.record) }
+            guard state.mayHaveRepeats else { return false }
+            if isMerged { repeats.note(merged: record, over: before?.record) } else { repeats.note(conflict: record) }
             return false
         }
         let (old, new): (UserRecord?, UserRecord?) = (before?.record, after?.record)
@@ -43,6 +44,7 @@ private final class RepeatLinks {
     let open: Statement
     let put: Statement
     let remove: Statement
+    let keys: Statement
 
     init(on connection: borrowing Connection) throws(StoreError) {
         let select: String = "SELECT receipt FROM acs_repeats WHERE record = ?1"
@@ -50,11 +52,12 @@ private final class RepeatLinks {
         open = try Statement(select + " AND is_open ORDER BY receipt", on: connection)
         put = try Statement("REPLACE INTO acs_repeats VALUES (?1, ?2, ?3)", on: connection)
         remove = try Statement("DELETE FROM acs_repeats WHERE record = ?1 AND receipt = ?2", on: connection)
+        keys = try Statement(RecordTable.keysWithPrefix, on: connection)
     }
 
-    static func receipts(of record: RowKey, by select: borrowing Statement) throws(StoreError) -> [RowKey] {
+    static func keys(for text: String, by select: borrowing Statement) throws(StoreError) -> [RowKey] {
         defer { select.reset() }
-        try select.bind(record.text.string, at: 1)
+        try select.bind(text, at: 1)
         var found: [RowKey] = []
         while try select.step() { found.append(RowKey(.record, ByteString(select.text(0)))) }
         return found
@@ -80,8 +83,12 @@ private struct Corrector: RepeatCorrector {
     func terms(for key: RowKey) -> WriteTerms { transaction.terms(for: key) }
 
     func receipts(of record: RowKey, includingSettled: Bool) throws(StoreError) -> [RowKey] {
-        if includingSettled { return try RepeatLinks.receipts(of: record, by: links.all) }
-        return try RepeatLinks.receipts(of: record, by: links.open)
+        if includingSettled { return try RepeatLinks.keys(for: record.text.string, by: links.all) }
+        return try RepeatLinks.keys(for: record.text.string, by: links.open)
+    }
+
+    func keys(startingWith prefix: String) throws(StoreError) -> [RowKey] {
+        try RepeatLinks.keys(for: prefix, by: links.keys)
     }
 
     func link(_ record: RowKey, to receipt: RowKey, as link: RepeatLink?) throws(StoreError) {

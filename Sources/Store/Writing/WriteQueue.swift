@@ -193,9 +193,9 @@ final class WriteQueue: @unchecked Sendable {
 
     /// Whether a client's write may run now. For the writer alone, once it has the database's lock.
     func beginClientWrite() -> Bool {
-        guard !refusesClients.isSet else { return false }
-        owesClients.set()
-        return true
+        // In this order, either this write sees the refusal, or the stop sees this write.
+        _ = owesClients.setFirst()
+        return !refusesClients.isSet
     }
 
     /// The work that was taken last is finished. For the writer alone.

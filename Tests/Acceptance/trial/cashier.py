@@ -1,4 +1,4 @@
-"""The program of a till. A sale is a batch with a receipt, as in "Repeating an increment" of docs/api.md."""
+"""The program of a till. A sale is a batch whose create has an id, so the same till refuses a repeat."""
 
 import concurrent.futures
 import json

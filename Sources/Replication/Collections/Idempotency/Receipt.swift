@@ -19,6 +19,10 @@ package struct Receipt {
         /// The writes to the record, by their places in the request.
         var steps: [(index: Int, status: Replay.Status)] = []
         var increments: [Increment] = []
+        /// For an update, the `nameHash` of its first values and elements.
+        var written: [UInt16] = []
+        /// A hash of what the counters and sets have shown afterwards; 0 in a record that raises no conflicts.
+        var mergedDigest: UInt32 = 0
     }
 
     /// What the effects of one execution share.
@@ -62,6 +66,9 @@ package struct Receipt {
             .flatMap { (try? Self.effects(in: $0)) ?? [] }
     }
 
+    /// The records that a merge of this receipt may correct.
+    package static func repeatedRecords(in record: UserRecord?) -> [RowKey] { duplicates(in: record).keys.sorted() }
+
     /// For each record that one request has reached several times: those effects, the first one first.
     static func duplicates(in record: UserRecord?) -> [RowKey: [[Effect]]] {
         // The usual receipt has its expiry and one execution.
@@ -83,10 +90,22 @@ extension Receipt.Effect {
     func hasArrived(in record: UserRecord?, collectedUpTo: HybridTime) -> Bool {
         guard let record else { return life.time <= collectedUpTo }
         guard record.since <= life else { return true }
-        return record.latestStamp.time >= stamp.time
-            && (!isCreate || record.creation(by: header.fingerprint) != nil)
+        if steps.last?.status == .deleted { return record.isDeleted || record.since >= life }
+        return (isCreate ? record.creation(by: header.fingerprint) != nil : hasValues(in: record))
             && increments.allSatisfy { $0.life < record.since || record.includes($0, of: self) }
     }
+
+    /// Records travel whole, so a later register of the same node proves it. Otherwise all values must be overwritten.
+    private func hasValues(in record: UserRecord) -> Bool {
+        guard !written.isEmpty else { return true }
+        let later: [UserRecord.Field] = (record.fields + record.entries).filter { $0.stamp >= stamp }
+        return later.contains { $0.stamp.origin == stamp.origin } || Set(later.map(\.nameHash)).isSuperset(of: written)
+    }
+}
+
+extension UserRecord.Field {
+    /// Names a register in a receipt, which must not keep the text of an element.
+    var nameHash: UInt16 { UInt16(truncatingIfNeeded: name.withUnsafeBytes { SipHash(key0: 0, key1: 0).hash($0) }) }
 }
 
 extension RowKey {

@@ -89,16 +89,17 @@ extension RecordWriter {
                     .record, ByteString(name + "/" + key.recordID(at: index, reuse: reuse)))
             }
             if isGenerated { generate(reuse: 0) }
-            guard let row = try record(progress.writes[index].key)?.row, let stored = row.record, !stored.isDeleted
-            else { continue }
-            let created: Stamp? = stored.creation(by: key.fingerprint)
+            guard let row = try record(progress.writes[index].key)?.row, let stored = row.record else { continue }
+            // No other request makes this id, so its tombstone tells of an execution too.
+            let created: Stamp? =
+                isGenerated && stored.isDeleted ? stored.presence.stamp : stored.creation(by: key.fingerprint)
             let age: Int64 = wallReading.confirmedMilliseconds - (created ?? stored.presence.stamp).time.milliseconds
             if created != nil, age < IdempotencyKey.lifeMilliseconds, !isExpired {
                 let steps: [(index: Int, status: Replay.Status)] = progress.writes.enumerated()
                     .filter { $0.element.key == row.key }
                     .map { ($0, $0 == index ? .created : $1.action == .delete ? .deleted : .updated) }
                 progress.note(steps, of: row.key, row, at: wallReading)
-            } else if isGenerated {
+            } else if isGenerated, !stored.isDeleted {
                 generate(reuse: max(1, age / IdempotencyKey.lifeMilliseconds))
             }
         }
@@ -109,7 +110,8 @@ extension RecordWriter {
         for plan: RecordPlan<Stored>, of open: [Int], in writes: [RecordWrite], _ key: IdempotencyKey,
         over old: UserRecord?, isAlive: Bool
     ) throws(Failure) -> (UserRecord, [Receipt.Effect]) {
-        let terms: WriteTerms = terms(for: key.receipt)
+        // A presumed end would drop the execution of an evicted node. The fence keeps a collected receipt out.
+        let terms = WriteTerms(writer: terms(for: key.receipt).writer)
         let base: UserRecord
         let stamp: Stamp
         if let old, isAlive {
@@ -195,6 +197,19 @@ extension Receipt.Effect {
     fileprivate mutating func finish(in record: UserRecord) {
         stamp = record.latestStamp
         life = record.life
+        if !isCreate {
+            let own: [UserRecord.Field] = [record.fields, record.entries].joined().filter { [stamp] in
+                $0.stamp == stamp && ($0.entryKind == nil || $0.isElement)
+            }
+            written = own.prefix(16).map(\.nameHash)
+        }
+        if !record.marks.isEmpty, !record.entries.isEmpty {
+            let seed = SipHash(key0: header.fingerprint, key1: 0)
+            let hash: UInt128 = record.entryFieldNames.reduce(0) {
+                $0 &* 3 &+ record[$1].bytes.withUnsafeBytes { seed.hash($0) }
+            }
+            mergedDigest = UInt32(truncatingIfNeeded: hash)
+        }
         for index in increments.indices {
             let share: ArraySlice<UInt8> = UserRecord.EntryKind.share.name(increments[index].field, header.writer)
             increments[index].life = record.entries.shown(share)?.life ?? life

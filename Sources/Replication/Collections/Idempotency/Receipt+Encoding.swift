@@ -10,9 +10,11 @@ internal import Transport
 /// Effects follow up to the end:
 ///
 ///     key           u16 length, bytes
-///     flags         u8    bit 0 a create; bit 1 a time follows; bit 2 a life follows
+///     flags         u8    bit 0 a create; bit 1 a time follows; bit 2 a life follows; bit 3 a digest follows
 ///     time          u64   else that of the register's stamp, which also has the origin
 ///     life          stamp else that of the effect
+///     digest        u32   else 0
+///     written       u8 count, and that many u16
 ///     steps         u16 count, and for each: index u16, status u8
 ///     increments    u16 count, and for each: the field's name as u8 length and bytes, amount u64,
 ///                   and u8 1 with a stamp, or u8 0 for the life of the effect
@@ -61,9 +63,12 @@ extension Receipt.Effect {
         bytes += key.text.utf8
         let hasTime: Bool = stamp.time != register.time
         let hasLife: Bool = life != Stamp(time: stamp.time, origin: register.origin)
-        bytes.append((isCreate ? 1 : 0) | (hasTime ? 2 : 0) | (hasLife ? 4 : 0))
+        bytes.append((isCreate ? 1 : 0) | (hasTime ? 2 : 0) | (hasLife ? 4 : 0) | (mergedDigest != 0 ? 8 : 0))
         if hasTime { bytes.append(bigEndian: stamp.time.rawValue) }
         if hasLife { life.append(to: &bytes) }
+        if mergedDigest != 0 { bytes.append(bigEndian: mergedDigest) }
+        bytes.append(UInt8(written.count))
+        for hash in written { bytes.append(bigEndian: hash) }
         bytes.append(bigEndian: UInt16(steps.count))
         for step in steps {
             bytes.append(bigEndian: UInt16(step.index))
@@ -89,6 +94,8 @@ extension Receipt.Effect {
         let stamp = Stamp(time: time, origin: register.origin)
         self.init(header: header, key: key, stamp: stamp, life: flags & 4 != 0 ? try Stamp(from: &reader) : stamp)
         isCreate = flags & 1 != 0
+        if flags & 8 != 0 { mergedDigest = try reader.integer() }
+        for _ in 0..<(try reader.integer(UInt8.self)) { written.append(try reader.integer()) }
         for _ in 0..<(try reader.integer(UInt16.self)) {
             let index = Int(try reader.integer(UInt16.self))
             guard index < header.writeCount, let status = Replay.Status(rawValue: try reader.integer()) else {

@@ -17,6 +17,8 @@ package protocol RepeatCorrector {
     func terms(for key: RowKey) -> WriteTerms
     /// The receipts that are linked to this record, in a fixed order.
     func receipts(of record: RowKey, includingSettled: Bool) throws(Failure) -> [RowKey]
+    /// The keys of the living records that begin with this text, in a fixed order.
+    func keys(startingWith prefix: String) throws(Failure) -> [RowKey]
     /// Sets or removes a link.
     mutating func link(_ record: RowKey, to receipt: RowKey, as link: RepeatLink?) throws(Failure)
     /// Stores and broadcasts a write of this node.
@@ -27,7 +29,7 @@ package protocol RepeatCorrector {
 package enum RepeatLink: Sendable {
     /// An execution has not reached the record, so each merge may bring it.
     case open
-    /// Only an assignment, a create or a delete can call for a further correction.
+    /// Only an assignment, a create, a delete or a conflict can call for a further correction.
     case settled
 }
 
@@ -47,11 +49,11 @@ package struct RepeatNews: Sendable {
 
     /// Call this for each change of a receipt.
     package mutating func note(receipt key: RowKey, from old: UserRecord?, to new: UserRecord?) {
-        let listed: [RowKey: [[Receipt.Effect]]] = Receipt.duplicates(in: new)
-        for record in Receipt.duplicates(in: old).keys.sorted() where listed[record] == nil {
+        let listed: [RowKey] = Receipt.repeatedRecords(in: new)
+        for record in Set(Receipt.repeatedRecords(in: old)).subtracting(listed).sorted() {
             links.append((record, key, nil))
         }
-        for record in listed.keys.sorted() {
+        for record in listed {
             links.append((record, key, .open))
             records[record] = records[record] ?? false
         }
@@ -59,10 +61,16 @@ package struct RepeatNews: Sendable {
 
     /// Call this for each other record that a merge changes, unless the store has no link at all.
     package mutating func note(merged new: UserRecord, over old: UserRecord?) {
+        guard !Conflict.isKey(new.key) else { return note(conflict: new) }
         let isAltered: Bool =
             new.since != old?.since || new.presence != old?.presence
             || !new.entries.lazy.filter(\.isShareTime).elementsEqual((old?.entries ?? []).lazy.filter(\.isShareTime))
         records[new.key] = isAltered || records[new.key] == true
+    }
+
+    /// The same for the record of a conflict that this node has found.
+    package mutating func note(conflict record: UserRecord) {
+        if let conflict = Conflict(record) { records[conflict.key] = true }
     }
 }
 
@@ -70,28 +78,68 @@ extension RepeatCorrector {
     /// Call this after the writes and merges of a transaction. A compaction then never precedes a correction that is due.
     package mutating func correct(_ news: RepeatNews) throws(Failure) {
         for (record, receipt, state) in news.links { try link(record, to: receipt, as: state) }
+        // The receipt of a batch lists all its records.
+        var read: [RowKey: [RowKey: [[Receipt.Effect]]]] = [:]
         for key in news.records.keys.sorted() {
             let receipts: [RowKey] = try receipts(of: key, includingSettled: news.records[key] == true)
-            if !receipts.isEmpty { try correct(key, by: receipts) }
+            for receipt in receipts where read[receipt] == nil {
+                read[receipt] = Receipt.duplicates(in: try latest(receipt)?.row.record)
+            }
+            if !receipts.isEmpty { try correct(key, by: receipts.map { ($0, read[$0]?[key] ?? []) }) }
         }
     }
 
-    private mutating func correct(_ key: RowKey, by receipts: [RowKey]) throws(Failure) {
+    private mutating func correct(_ key: RowKey, by receipts: [(key: RowKey, requests: [[Receipt.Effect]])])
+        throws(Failure)
+    {
         guard let (stored, row) = try latest(key), let record = row.record else { return }
         let terms: WriteTerms = terms(for: key)
         var requests: [[Receipt.Effect]] = []
-        for receipt in receipts {
-            let listed: [[Receipt.Effect]] = Receipt.duplicates(in: try latest(receipt)?.row.record)[key] ?? []
+        for (receipt, listed) in receipts {
             let isSettled: Bool = listed.joined().allSatisfy {
                 $0.hasArrived(in: record, collectedUpTo: terms.collectedUpTo)
             }
             try link(key, to: receipt, as: listed.isEmpty ? nil : isSettled ? .settled : .open)
             requests += listed
         }
+        for effects in requests where !record.marks.isEmpty { try dismissConflicts(of: record, among: effects) }
         guard !record.isDeleted else { return }
         let corrected: UserRecord =
             requests.contains { record.isRevived(by: $0) }
-            ? record.swept(by: nodeID) : record.correctingIncrements(of: requests, terms.compaction)
+            ? record.swept(by: nodeID) : record.correctingIncrements(of: requests)
         if corrected != record { try store(correction: EncodedRow(corrected), over: stored) }
+    }
+
+    private mutating func dismissConflicts(of merged: UserRecord, among effects: [Receipt.Effect]) throws(Failure) {
+        var found: [RowKey] = []
+        for effect in effects {
+            found += try keys(startingWith: Conflict.keyPrefix(of: merged.key.collection, at: effect.stamp.time))
+        }
+        for own in found {
+            guard let (stored, row) = try latest(own), let record = row.record, let conflict = Conflict(record),
+                conflict.key == merged.key, merged.isRedundant(conflict, among: effects)
+            else { continue }
+            let next = Stamp(time: record.latestStamp.time.successor, origin: nodeID)
+            if let blank = try? record.applying(conflict.dismissal.changes, at: next, terms(for: own)) {
+                try store(correction: EncodedRow(blank), over: stored)
+            }
+        }
+    }
+}
+
+extension UserRecord {
+    /// Whether a conflict of this record only stems from the repeat of a request with these effects. The last execution
+    /// stands for all, and it is no conflict either if the write that has beaten it had seen an earlier one.
+    fileprivate func isRedundant(_ conflict: Conflict, among effects: [Receipt.Effect]) -> Bool {
+        guard let lost = effects.first(where: { $0.stamp == conflict.stamp }), let last = effects.last else {
+            return false
+        }
+        // The conflict of a counter or a set also stands for earlier writes of its side.
+        let isMerging: Bool = conflict.lost.type == .json || lost.increments.contains { $0.field == conflict.field }
+        return effects.contains { (other: Receipt.Effect) -> Bool in
+            let isSeen: Bool = marks.contains { $0.origin == other.stamp.origin && $0 >= other.stamp }
+            return other.stamp != lost.stamp && (isSeen || other.stamp == last.stamp)
+                && (!isMerging || other.mergedDigest == lost.mergedDigest)
+        }
     }
 }

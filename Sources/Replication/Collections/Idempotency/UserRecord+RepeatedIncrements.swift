@@ -12,19 +12,12 @@ extension UserRecord {
     }
 
     /// The record in which each of these requests has added its amounts once. Each request has its effects in order.
-    func correctingIncrements(of requests: [[Receipt.Effect]], _ compaction: Compaction) -> UserRecord {
+    func correctingIncrements(of requests: [[Receipt.Effect]]) -> UserRecord {
         let dropped = DroppedEntries(notes)
         let added: [Field] = requests.flatMap { (effects: [Receipt.Effect]) -> [Field] in
             Set(effects.flatMap { $0.increments.map(\.field) }).flatMap { corrections(of: $0, effects, dropped) }
         }
-        guard !added.isEmpty else { return self }
-        let corrected: UserRecord = writing([], entries: added)
-        guard corrected != self, let last = added.filter(\.isCorrection).max(by: { $0.stamp < $1.stamp }) else {
-            return self
-        }
-        // The first note lets the sweep add the corrections up.
-        return corrected.writing(
-            [], entries: corrected.seenNotes(for: [last], at: last.stamp, life: last.life, compaction))
+        return added.isEmpty ? self : writing([], entries: added)
     }
 
     /// A share with the opposite amount for each execution but the first. Every node makes the same bytes, so any node may
@@ -99,7 +92,7 @@ extension UserRecord.Field {
     }
 
     /// See `UserRecord.shareTimes`.
-    var isShareTime: Bool { value.tag == 0 && value.bytes.count == 8 && !isNote && entryKind == .offset }
+    package var isShareTime: Bool { value.tag == 0 && value.bytes.count == 8 && !isNote && entryKind == .offset }
 
     fileprivate init(shareTime time: HybridTime, of field: ArraySlice<UInt8>, writer: UInt64, stamp: Stamp, life: Stamp)
     {
