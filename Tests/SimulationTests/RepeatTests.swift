@@ -54,6 +54,8 @@ struct RepeatTests {
         var plan = Run.Plan()
         plan.options.faults = try #require(Faults.presets["repeats"])
         plan.options.without = Set([without].compactMap(\.self))
+        // Otherwise only one node may declare the collection.
+        plan.options.faults.records = 0
         plan.writesPerSecond = 1
         let isNoticed = (1...5 as ClosedRange<UInt64>).contains { seed in
             let result = Run.result(of: plan, seed: seed)

@@ -44,7 +44,7 @@ package enum Excuse: String, Sendable, CaseIterable {
         case .forgottenWrite: ("docs/history.md", "can replace a write that it has forgotten without a conflict")
         case .forgottenRenewal: ("docs/collections.md", "can make the cluster miss a renewal")
         case .noHistory: ("docs/history.md", "on all nodes, or conflicts can be missed")
-        case .partOfBatch: ("docs/api.md", "peers can keep a part of a batch if the node that took it is lost")
+        case .partOfBatch: ("docs/api.md", "Peers can keep a part of a batch if the node that took it is lost")
         }
     }
 }
