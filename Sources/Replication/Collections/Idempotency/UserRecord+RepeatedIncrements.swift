@@ -70,7 +70,10 @@ extension UserRecord {
 
     /// What a keyed increment adds to its counter, so that assignments write `shareTimes`.
     func firstShareTime(of name: ArraySlice<UInt8>, at stamp: Stamp, life: Stamp) -> [Field] {
-        hasShareTimes(of: name) ? [] : [Field(shareTime: .zero, of: name, writer: 0, stamp: stamp, life: life)]
+        // Each life has a name of its own. Else a compaction could drop an entry that has replaced that of another life.
+        let writer: UInt64 = life.time.rawValue ^ life.origin.rawValue
+        return hasShareTimes(of: name)
+            ? [] : [Field(shareTime: .zero, of: name, writer: writer, stamp: stamp, life: life)]
     }
 
     private func hasShareTimes(of name: ArraySlice<UInt8>) -> Bool {
