@@ -66,6 +66,26 @@ struct RepeatTests {
         #expect(isNoticed == (without != nil))
     }
 
+    @Test("A compacted counter takes nothing from an old copy of a concurrent create")
+    func concurrentCreates() throws {
+        func sell(_ number: UInt64, on replica: inout MemoryReplica) throws -> UserRecord {
+            let request = KeyedRequest(number: number, increments: KeyedRequest.sale.increments)
+            let wall = WallReading(milliseconds: Int64(number) * 10_000)
+            _ = replica.restart(wall, shareWriter: 100 + number)
+            _ = replica.write(request.writes, key: request.key, at: wall)
+            return try #require(replica.rows[World.till]?.record)
+        }
+        var (first, second) = (MemoryReplica(nodeID: NodeID(1)), MemoryReplica(nodeID: NodeID(2)))
+        let old = try sell(1, on: &first)
+        _ = try sell(2, on: &second)
+        let both = try sell(3, on: &second).merged(with: old)
+        let stamp = Stamp(time: HybridTime(milliseconds: 40_000), origin: NodeID(2))
+        let changes = FieldChanges([(Things.count, FieldValue(.integer(5)))])
+        let assigned = try #require(try both.applying(changes, at: stamp, WriteTerms(writer: 103)))
+        let compacted = try #require(assigned.compacted(upTo: stamp.time, .eager))
+        #expect(compacted.merged(with: old) == compacted)
+    }
+
     @Test("The digits of a counter tell how often each amount has counted")
     func digits() {
         let amounts = [0, 1, 2, RepeatLedger.digitCount - 1].map(RepeatLedger.amount(ofDigit:))

@@ -9,6 +9,8 @@ struct RepeatLedger {
     struct Part {
         /// The share or the text that each execution has written, or may have.
         fileprivate(set) var writes: [UserRecord.Field] = []
+        /// Those whose commit has succeeded. A later share of its process covers the stamp of a failed one too.
+        fileprivate(set) var committed: [UserRecord.Field] = []
         /// The stamps of those executions that have created the record.
         fileprivate(set) var creates: [Stamp] = []
         /// All executions have gone with their disks, and no node has answered with success since.
@@ -98,6 +100,9 @@ struct RepeatLedger {
             if record.presence.stamp == record.latestStamp {
                 entry.parts[record.key.text]?.creates.append(record.presence.stamp)
             }
+        }
+        if case .written(let row, _) = result.outcome, let share = entry.parts[row.key.text]?.writes.last {
+            entry.parts[row.key.text]?.committed.append(share)
         }
         if let arrival = write.arrival, !rows.isEmpty { entry.arrivals.append(arrival) }
         switch result.outcome {

@@ -66,12 +66,13 @@ extension World {
         let count: Int = RepeatLedger.count(of: increment.amount, in: record?[Things.count].count ?? 0)
         let ends: (certain: Stamp, possible: Stamp) = ledger.todos[increment.key]?.ends ?? (.least, .least)
         let living: [UserRecord.Field] = part.writes.filter { $0.life >= ends.possible }
+        let stored: [UserRecord.Field] = living.filter { part.committed.contains($0) }
         // A write whose commit has failed may have been tried over several versions.
         let assignments: [UserRecord] = (repeats.assignments[increment.key] ?? []).filter {
             $0.fields.shown(Things.count)?.value == record?.fields.shown(Things.count)?.value
         }
         let mayBeSeen: Bool = assignments.contains { part.writes.contains(where: $0.holds) }
-        let isSeen: Bool = !assignments.isEmpty && assignments.allSatisfy { living.contains(where: $0.holds) }
+        let isSeen: Bool = !assignments.isEmpty && assignments.allSatisfy { stored.contains(where: $0.holds) }
         let isDue: Bool = entry.isAcknowledged && living.count == part.writes.count && !mayBeSeen
         let (least, most): (Int, Int) = (
             isDue ? 1 : 0, isSeen || part.writes.allSatisfy { $0.life < ends.certain } ? 0 : 1
