@@ -76,6 +76,25 @@ struct RetentionTests {
         #expect(answer == .outdated)
     }
 
+    @Test("a donor notices a deleted life that only a new create ends")
+    func outlivedLife() throws {
+        var writer = Writer(3, at: 8_400)
+        writer.terms.collectedUpTo = floor.time
+        let again = try writer.create(.add(1))
+        var state = GCState()
+        state.floor = floor
+        let fence = Fence(state)
+        func isOutlived(_ row: UserRecord, sender: Floor) -> Bool {
+            fence.isOutlived(EncodedRow(row), by: EncodedRow(again), fence.trust(in: sender))
+        }
+        #expect(verdict(on: old, over: again, own: floor, sender: Floor()) == .merge)
+        #expect(isOutlived(old, sender: Floor()))
+        #expect(isOutlived(old.merged(with: new), sender: Floor()))
+        #expect(!isOutlived(old.merged(with: again), sender: Floor()))
+        #expect(!isOutlived(old, sender: floor))
+        #expect(!isOutlived(old, sender: .unknown))
+    }
+
     @Test("a renewal from before its node joined is rescued from a sweep")
     func renewalBeforeJoining() throws {
         let renewed = EncodedRow(try Writer(2, at: 50).write(FieldChanges([(UserRecord.expiryName, .null)]), to: old))

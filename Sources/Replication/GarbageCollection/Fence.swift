@@ -116,6 +116,14 @@ package struct Fence: Sendable {
         return isDoubtful ? .postpone : .merge
     }
 
+    /// Whether a row of a walk, which `judge` admits, has a life that may be deleted. Only `stored` ends that life then, so
+    /// the sender must not take the floor before it has that version.
+    package func isOutlived(_ row: EncodedRow, by stored: EncodedRow?, _ trust: Trust) -> Bool {
+        guard !trust.hasFloor, trust.lacked?.isUnknown != true, let stored, !row.header.isDeleted else { return false }
+        if row.header.presenceStamp < stored.header.presenceStamp, state.floor.covers(row.header) { return true }
+        return row.addsLife(under: state.floor, to: stored, in: row)
+    }
+
     /// The floor that this replica has met and has yet to adopt; otherwise an empty one.
     package var pendingFloor: Floor { state.floor == awaited ? Floor() : awaited }
 

@@ -5,6 +5,8 @@ package struct MergeOutcome: Hashable, Sendable {
         /// The row has changed something. `over`: the greatest stamp of the row that it replaced.
         case news(over: Stamp?)
         case known, passedOver, refused, postponed
+        /// The row is merged, but see `Fence.isOutlived`.
+        case outlived(isNews: Bool)
         /// The row is news and no delete, and the disk is nearly full.
         case lacksRoom
     }
@@ -21,6 +23,8 @@ package struct MergeOutcome: Hashable, Sendable {
     package var refused: [RowHeader] = []
     /// Rows that a later walk has to bring again: see `Fence.Verdict.postpone`.
     package var postponedCount: Int = 0
+    /// Rows whose sender needs the stored version: see `Fence.isOutlived`.
+    package var outlivedCount: Int = 0
 
     /// Creates a result, by default without rows that are ahead or were left out.
     package init(isNews: [Bool], aheadCount: Int = 0, furthestAhead: Stamp? = nil, passedOverCount: Int = 0) {
@@ -36,6 +40,9 @@ package struct MergeOutcome: Hashable, Sendable {
         case .news(let stored):
             noteNews(row.latestStamp, over: stored, at: wall)
             return isNews.append(true)
+        case .outlived(let hasChanged):
+            outlivedCount += 1
+            return isNews.append(hasChanged)
         case .refused: refused.append(row)
         case .postponed: postponedCount += 1
         case .passedOver: passedOverCount += 1

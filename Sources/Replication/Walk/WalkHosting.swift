@@ -68,6 +68,8 @@ struct WalkHosting: Sendable {
             if merge.refused.contains(where: { !$0.isDeleted }) { hasUntoldRefusals = true }
             return
         }
+        // The key was created again after the comparison, so this walk does not bring the guest that version.
+        if merge.outlivedCount > 0 { hasUntoldRefusals = true }
         for row in merge.refused {
             guard refused.bytes < Self.maxRefusedBytes else { return hasUntoldRefusals = true }
             let name = EncodedRow(naming: row)

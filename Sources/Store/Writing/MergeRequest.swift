@@ -64,6 +64,7 @@ final class MergeRequest {
             outcome.isNews += part.isNews
             outcome.refused += part.refused
             outcome.postponedCount += part.postponedCount
+            outcome.outlivedCount += part.outlivedCount
             outcome.aheadCount += part.aheadCount
             outcome.passedOverCount += part.passedOverCount
             outcome.furthestAhead = [outcome.furthestAhead, part.furthestAhead].compactMap { $0 }.max()

@@ -86,14 +86,15 @@ extension RowMerger {
             }
         }
         note(row, replacedBy: merged)
-        guard isNews else { return .known }
+        let isOutlived: Bool = fence.isOutlived(row, by: stored, trust)
+        guard isNews else { return isOutlived ? .outlived(isNews: false) : .known }
         noteMerge(of: row, over: stored, trust, at: wall)
         if let old, let stored, fence.rescues(stored, endedBy: plan.theirs, in: merged, on: nodeID, at: wall) {
             try rescue(old)
         }
         let broadcasts: Bool = plan.isWritten || merged.joinsSums(of: stored, and: plan.theirs)
         try store(merged: merged, over: old, from: header.latestStamp.origin, broadcasts: broadcasts)
-        return .news(over: stored?.header.latestStamp)
+        return isOutlived ? .outlived(isNews: true) : .news(over: stored?.header.latestStamp)
     }
 
     /// Tells fence and clock that a merge of `row` changes the stored one.

@@ -14,6 +14,7 @@ extension World {
             for (row, isNews) in zip(rows, outcome.isNews) where isNews {
                 noteStored(row.todo, on: node)
                 checkLives(of: row, on: node)
+                noteReceiptLives(of: row.key, on: node)
             }
         case (.adopt, _): noteAdoption(on: node)
         case (.collect(.select, _), _): node.roundBeganAt = now
@@ -137,6 +138,12 @@ extension World {
         violate(.resurrection, "\(node.name) takes deleted values of \(row.key.text) back")
     }
 
+    private func noteReceiptLives(of key: RowKey, on node: SimulatedNode) {
+        guard Receipt.isKey(key), let stored = node.replica.rows[key.text]?.record else { return }
+        let create = Graveyard.Create(key: key.text, stamp: stored.presence.stamp)
+        graveyard.receiptLives[create, default: []].formUnion(stored.fields.map { $0.life })
+    }
+
     private func isBuried(_ create: Graveyard.Create, on node: SimulatedNode) -> Bool {
         guard let floor = graveyard.buried[create], node.floorBeforeCommit.includes(floor) else { return false }
         return !graveyard.lostDeletes.contains(create.key) || !graveyard.isContested(create.key, create.stamp)
@@ -159,8 +166,11 @@ extension World {
         let isSwept: Bool =
             row.isDeleted && sessions.sweeps.contains(.init(key: row.key.text, stamp: row.presenceStamp))
         // A living receipt is reported as deleted, but any create that the floor has buried later covers it.
+        // The fence also refuses it for an earlier execution, which the header does not show.
+        let lives: Set<Stamp> = graveyard.receiptLives[.init(key: row.key.text, stamp: row.presenceStamp)] ?? []
         func isCovered(by floor: Floor) -> Bool {
-            Receipt.isKey(row.key) ? floor.covers(row.presenceStamp) : floor.covers(row)
+            guard Receipt.isKey(row.key) else { return floor.covers(row) }
+            return floor.covers(row.presenceStamp) || lives.contains { floor.covers($0) }
         }
         let wasAwaited =
             !node.isCopy && !isSwept
