@@ -49,9 +49,9 @@ struct CollectionBenchmark: Sendable {
             _ = try HTTPLoad(port: node.httpPort, connections: 16, expectedStatus: 201).run(
                 until: .requests(Self.smallCount), .pages)
         }
-        func increments(side: Int, round: Int) -> RequestSeries {
+        func increments(side: Int, round: Int, isOrdered: Bool = false) -> RequestSeries {
             side == 0
-                ? .keyedPageViews(count: Self.smallCount, round: round)
+                ? .keyedPageViews(count: Self.smallCount, round: round, isOrdered: isOrdered)
                 : .pageViews(count: Self.smallCount, round: round, isIncrement: true)
         }
         // Both files get the same increments, so they differ by the receipts.
@@ -73,7 +73,10 @@ struct CollectionBenchmark: Sendable {
                 requests per second. Each request has a new Idempotency-Key. The bytes are the growth of the database \
                 by \(Self.smallCount) receipts, with their indexes.
                 """)
-        table.add("increment, 64 connections", try compare(nodes, connections: 64, increments).figures)
+        for (kind, isOrdered) in [("UUIDv7", true), ("random", false)] {
+            let samples = try compare(nodes, connections: 64) { increments(side: $0, round: $1, isOrdered: isOrdered) }
+            table.add("increment, 64 connections, \(kind) keys", samples.figures)
+        }
         table.add("bytes of a receipt", [nil, nil, nil, receiptBytes, nil])
         return table
     }

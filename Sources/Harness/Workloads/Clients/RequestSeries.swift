@@ -54,10 +54,12 @@ package struct RequestSeries: Sendable {
     }
 
     /// The increments of `pageViews`, each with an `Idempotency-Key` in the form of a UUID. Each round has other keys.
-    package static func keyedPageViews(count: Int, round: Int) -> Self {
+    /// `isOrdered`: the keys are of version 7 and ascend, as those of the JavaScript client do.
+    package static func keyedPageViews(count: Int, round: Int, isOrdered: Bool) -> Self {
         let plain: Self = pageViews(count: count, round: round, isIncrement: true)
         return Self { number in
-            let key: String = "\(10_000_000 + round)-0000-4000-8000-\(100_000_000_000 + number)"
+            let middle: String = isOrdered ? "\(1_000 + number / 16 % 9_000)-7000" : "0000-4000"
+            let key: String = "\(10_000_000 + round)-\(middle)-8000-\(100_000_000_000 + number)"
             var request: [UInt8] = plain.text(number)
             let lineEnd: Int = request.firstIndex(of: UInt8(ascii: "\r")) ?? 0
             request.insert(contentsOf: "\r\nIdempotency-Key: \(key)".utf8, at: lineEnd)
