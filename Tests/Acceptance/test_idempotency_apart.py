@@ -47,22 +47,21 @@ def meet(*nodes):
     return Client(nodes[0])
 
 
-def test_sales_count_once_and_leave_few_entries(pair):
-    keys, ids = [keyed() for _ in range(40)], []
+def test_sales_count_once_and_crowd_no_record(pair):
+    keys, ids = [keyed() for _ in range(1_030)], []
     for node in pair:
         with alone(node) as client:
             answers = [client.expect(200, "POST /api/_batch", SALE, key) for key in keys]
             assert not any(map(is_replay, answers))
             ids.append({answer.json["responses"][0]["body"]["id"] for answer in answers})
     client = meet(*pair)
-    assert stock(client) == 20 and set(client.get("/api/sales").ids) == ids[0] == ids[1]
+    assert stock(client) == -1_960 and set(client.get("/api/sales").ids) == ids[0] == ids[1]
     assert client.get("/api/_conflicts").json == []
     size = "SELECT length(bytes) FROM acs_records WHERE extern_id = 'products/tea'"
-    client.expect(200, f"PATCH {TEA}", SELL)
     eventually("the corrections are added up", lambda: files.query(pair[0].database, size)[0] < 1_000)
     assert is_replay(client.expect(200, "POST /api/_batch", SALE, keys[0]))
     await_settled(pair)
-    assert [stock(Client(node)) for node in pair] == [18, 18]
+    assert [stock(Client(node)) for node in pair] == [-1_960] * 2
 
 
 def test_different_requests_with_one_key_both_count(pair):

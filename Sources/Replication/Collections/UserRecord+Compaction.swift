@@ -166,12 +166,16 @@ extension UserRecord {
         let keptCount: Int = max(1, min(compaction.keptShareCount, Compaction.maxKeptShareCount / max(all.count, 1)))
         var closed: [(share: Field, at: HybridTime)] = []
         for shares in all where shares.count > keptCount {
+            // A node from outside the replica set may bring further executions for as long as their receipts last.
+            let waits: Bool = shares[0].isCorrection && !isCrowded(under: compaction.limits)
+            let delay: Int64 = waits ? IdempotencyKey.lifeMilliseconds : 0
             let latestFirst: [Field] = shares.sorted { $0.stamp > $1.stamp }
             var at: HybridTime?
             for (later, share) in zip(latestFirst, latestFirst.dropFirst()).dropFirst(keptCount - 1) {
                 // A restamp may make the times within one millisecond equal, so such shares close together.
                 if later.stamp.time.milliseconds > share.stamp.time.milliseconds { at = later.stamp.time }
-                if let at { closed.append((share, at)) }
+                guard let at else { continue }
+                closed.append((share, HybridTime(milliseconds: at.milliseconds + delay, counter: at.counter)))
             }
         }
         return closed
