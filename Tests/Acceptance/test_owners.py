@@ -95,6 +95,7 @@ ROUTES: dict[str, tuple[object, tuple[int, int, int, int]]] = {
     "GET /admin/collections/{collection}/ids": (None, ADMIN),
     "POST /admin/collections/{collection}/undo": ({}, ADMIN),
     "POST /admin/collections/{collection}/compact": ({}, ADMIN),
+    "POST /admin/collections/{collection}/migrate": ({}, ADMIN),
     "POST /admin/collections/{collection}/drop": ({}, ADMIN),
     "GET /admin/declarations": (None, ADMIN),
     "PUT /admin/declarations": ({}, ADMIN),

@@ -71,6 +71,12 @@ struct MergingTests {
             for version in try await products.history(of: "tea").reversed() {
                 #expect(try await products.undo("tea", toVersion: version.version) == version.record)
             }
+            try await products.put(second)
+            let mixed = Product(price: 1, stock: 4, tags: ["a"])
+            #expect(try await products.undo("tea", to: versions[2].at, fields: ["price"]) == mixed)
+            #expect(try await products.undo("tea", toVersion: versions[1].version, fields: ["price"]) == second)
+            #expect(try await products.undo("tea", toVersion: versions[0].version, fields: ["price"]) == second)
+            #expect(try await failure { try await products.undo("tea", to: .now, fields: ["prize"]) }.code == .invalid)
             #expect(try await failure { _ = try await products.history(of: "none") }.code == .notFound)
             let items = try node.collection("items", of: Item.self)
             #expect(try await failure { _ = try await items.history(of: "a") }.code == .invalid)

@@ -24,7 +24,7 @@ struct RootCommand: AsyncParsableCommand {
                 name: "Data",
                 subcommands: [
                     BackupCommand.self, VerifyCommand.self, RestoreCommand.self, ExportCommand.self, ImportCommand.self,
-                    DeclareCommand.self, ApplyCommand.self, UndoCommand.self,
+                    DeclareCommand.self, ApplyCommand.self, MigrateCommand.self, UndoCommand.self,
                 ]),
             CommandGroup(
                 name: "Cluster",

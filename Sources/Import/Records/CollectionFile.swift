@@ -25,6 +25,7 @@ package struct CollectionFile {
     private let reading: FileReading
     private let layout: CollectionLayout
     private let mode: Mode
+    private let setNames: [String]
     private let rules: RecordRules
     /// Whether partial rows are left to the node, or else are faults.
     private let takesPartialRows: Bool
@@ -51,6 +52,7 @@ package struct CollectionFile {
         reading = source.reading
         layout = declaration.layout
         self.mode = mode
+        setNames = declaration.fields.filter { $0.column.kind == .set }.map(\.name)
         rules = RecordRules(declaration, clock: HeldClock())
         targets = ColumnTargets(layout, reading: reading)
         var names: FieldNames = FieldNames(list: source.collection)
@@ -131,6 +133,31 @@ package struct CollectionFile {
         return ids
     }
 
+    /// In place of `next`: throws if the source has records, but none names a field that an update could write. Reads up to
+    /// the first that does, and leaves all other faults to the import.
+    package mutating func demandField() throws {
+        let key: [String] = rules.declaration.key.map(\.name)
+        let writable: [String] = layout.fields.map(\.name).filter { !key.contains($0) }
+        guard mode != .skip, !writable.isEmpty else { return }
+        var hasRecords: Bool = false
+        do {
+            while reader.isJSON || !hasRecords, let record = try reader.next() {
+                guard !isOfAnother(record) else { continue }
+                if case .object = record[ExportedRecord.member] { return }
+                if try cells(of: record).fields.contains(where: { writable.contains($0.name) }) { return }
+                hasRecords = true
+            }
+        } catch is RecordFault {
+            return
+        }
+        // Ids alone tell --replace which records stay, and keys alone make whole records.
+        guard hasRecords, !ignored.isEmpty || mode == .update && key.isEmpty else { return }
+        let found: String = ignored.isEmpty ? "" : " The collection does not declare \(RecordFault.quoteEach(ignored))."
+        throw RecordFault(
+            "the input sets no field of \(layout.name).\(found) Name a column as one of the fields: "
+                + RecordFault.quoteEach(writable))
+    }
+
     /// In place of `next`: the id of the next row as a table has it. `nil` at the end, and for a table without ids.
     mutating func nextIDCell() throws -> String? {
         guard let record = try reader.next(), let id = try cells(of: record).id else { return nil }
@@ -168,7 +195,11 @@ package struct CollectionFile {
         try table?.restore(&key, &fields, in: record, taken: taken)
         var members: [(String, JSONValue)] = []
         for cell in fields {
-            members.append((cell.name, try cell.value ?? value(of: cell.column, as: cell.type, in: record)))
+            if cell.value == nil, cell.type == .json, setNames.contains(cell.name) {
+                members.append((cell.name, try conversion.elements(of: cell.column, in: record)))
+            } else {
+                members.append((cell.name, try cell.value ?? value(of: cell.column, as: cell.type, in: record)))
+            }
         }
         guard key != nil || !members.isEmpty || record.fields.isEmpty else {
             throw RecordFault(record, "the record has no field of the collection")
@@ -181,14 +212,17 @@ package struct CollectionFile {
         let lacksID: Bool = key.map { $0.value == .null } ?? (reading.idColumn == nil)
         let ownID: String? = keys != nil && lacksID ? nil : try id(in: key, of: record)
         if let ownID { members.append(("id", .string(ownID))) }
-        let row = JSONObject(members)
+        var row = JSONObject(members)
         record.isPartial = try isPartial(row, from: record)
+        if record.isPartial, reader.origin ?? .unknown != .unknown, row.string("created_at") != nil {
+            row.append(ExportedRecord.member, PartialRow.exportMark)
+        }
         if ownID != nil {
             try noteKey(in: row, from: record)
         } else if try !identifyByKey(row, from: record) {
             return nil
         }
-        let json: JSONValue = .object(row)
+        let json: JSONValue = .object(mode == .update ? exported.markingConversion(row, from: record) : row)
         guard ImportBatch.canSend(json, from: record) else {
             throw RecordFault(record, "the record has more than the 8 MiB or 262,144 JSON values of one request")
         }
@@ -198,7 +232,7 @@ package struct CollectionFile {
     /// Throws for a row that the node would refuse, whatever records it has.
     private func isPartial(_ row: JSONObject, from record: Record) throws(RecordFault) -> Bool {
         guard takesPartialRows else {
-            try rules.replace.check(.object(row), from: record)
+            try rules.replace.check(.object(rules.withoutLargeSets(row)), from: record)
             return false
         }
         do { return try PartialRow(row, by: rules) != nil } catch {

@@ -41,7 +41,7 @@ struct ExportedLines {
             (
                 !unshown.isEmpty,
                 "Kept values that the declaration hides: \(list(unshown)). To convert values to the declared types, "
-                    + "pass the lines through \(ExportedRecord.convertingFilter) and import them with --update."
+                    + "run: auto-cluster-sync migrate --collection \(layout.name)"
             ),
             (
                 !omitted.isEmpty,
@@ -87,6 +87,16 @@ struct ExportedLines {
             }
         }
         return revealed
+    }
+
+    /// The row of a line, with the line's `check` if that is null. The node then only converts the record's values.
+    func markingConversion(_ row: JSONObject, from record: Record) -> JSONObject {
+        guard case .object(let stored) = record[ExportedRecord.member], stored["check"] == JSONValue.null else {
+            return row
+        }
+        var marked: JSONObject = row
+        marked.append(ExportedRecord.member, ["check": .null])
+        return marked
     }
 
     /// An unchanged line for the node; an array of its parts, if it exceeds a request.

@@ -75,8 +75,11 @@ package final class RecordRules: Sendable {
         if !declaration.layout.references.isEmpty {
             repeated.append(.optional("_expand", .any.noted("Of a read with `expand`; ignored.").readOnly))
         }
+        var id: Schema = .newRecordID
+        // A key leaves no choice: only the id that it gives is taken.
+        id.isHidden = !declaration.key.isEmpty
         create =
-            .closedObject(named: "\(declaration.name).create", [.optional("id", .newRecordID)] + whole)
+            .closedObject(named: "\(declaration.name).create", [.optional("id", id)] + whole)
             .locatingMissingMembers
         replace = .closedObject(named: "\(declaration.name).replace", repeated + whole).locatingMissingMembers
         patch = .closedObject(named: "\(declaration.name).patch", repeated + changes)
@@ -190,14 +193,16 @@ package final class RecordRules: Sendable {
         var write = RecordWrite(updates ? .sync : .create, key, Self.withoutNulls(named) + times)
         (write.changes.sets, write.defaults) = (sets, defaults(besides: record))
         write.createdAtMilliseconds = Self.createdAt(in: record)
+        write.isCopy = write.createdAtMilliseconds != nil
         if expiry.isEmpty { write.timeToLive = declaration.timeToLive }
         write.uniqueKey = uniqueKey(of: write, selectsRecord: record["id"]?.recordID == nil)
         write.lacking = partial?.obstacle
         guard updates else { return write }
         let others: [RecordWrite.Value] = named.filter { value in !times.contains { $0.name == value.name } }
-        return WritePlan(
-            rules: self, draft: write, update: .imported(others, times: times), broken: partial?.broken, keepsKey: true
-        ).write
+        // The other values of such a line are those of its export, and would take later writes back.
+        let converts: Bool = record.object(ExportedRecord.member)["check"] == JSONValue.null
+        let update: WritePlan.Update = converts ? .converted(named) : .imported(others, times: times)
+        return WritePlan(rules: self, draft: write, update: update, broken: partial?.broken, keepsKey: true).write
     }
 
     /// The default of the field with this stored name.
@@ -219,6 +224,7 @@ package final class RecordRules: Sendable {
     package func restored(_ record: ExportedRecord, updates: Bool) -> RecordWrite {
         var write = RecordWrite(updates ? .sync : .create, record.key, Self.withoutNulls(record.values))
         (write.createdAtMilliseconds, write.changes.sets) = (record.createdAtMilliseconds, sets)
+        write.isCopy = true
         write.uniqueKey = uniqueKey(of: write)
         guard updates else { return write }
         let declared: [ArraySlice<UInt8>] = declaration.layout.fields.map(\.storedName)

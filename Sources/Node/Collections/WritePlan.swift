@@ -20,6 +20,10 @@ package struct WritePlan: WriteResolver {
         case replace([RecordWrite.Value], absent: [ArraySlice<UInt8>] = [])
         /// The same for a row of a file. The automatic `times` are written only with another change.
         case imported([RecordWrite.Value], times: [RecordWrite.Value] = [])
+        /// Those of a row of a file, for the fields that have a value of another type.
+        case converted([RecordWrite.Value])
+        /// Those of the draft that the record does not have already.
+        case differing
         /// Those of a JSON merge patch (RFC 7396).
         case merge(JSONObject)
     }
@@ -63,7 +67,7 @@ package struct WritePlan: WriteResolver {
         do { try rights?.restrict(&write, over: record) } catch { throw broken?.error(over: nil) ?? error }
         if let broken {
             if let error = broken.error(over: record) { throw error }
-            write.changes.values.removeAll { broken.contains($0.name) }
+            if record != nil { write.changes.values.removeAll { broken.repeats($0.name) } }
         }
         guard record != nil || write.action != .patch else { return }
         try precondition?(living)
@@ -80,6 +84,11 @@ package struct WritePlan: WriteResolver {
     private func values(over record: UserRecord) -> [RecordWrite.Value] {
         switch update {
         case .asNew: return draft.changes.values
+        case .differing: return draft.changes.values.filter { record[$0.name] != $0.value }
+        case .converted(let values):
+            return keepingHidden(values, of: record, absent: [], isImport: true).filter { value in
+                rules.declaration.layout.fields.contains { $0.storedName == value.name && $0.hides(record[value.name]) }
+            }
         case .merge(let patch): return rules.values(merging: patch, into: record)
         case .replace(let values, let absent): return keepingHidden(values, of: record, absent: absent, isImport: false)
         case .imported(let values, let times):

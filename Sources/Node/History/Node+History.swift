@@ -23,6 +23,7 @@ extension Node {
     /// The name of a replica, or its id if it is none any more.
     package func name(of node: NodeID) -> String {
         guard node != store?.nodeID else { return configuration.nodeName }
+        guard !node.isOfAmendments else { return "migrate" }
         return store?.gc.state.roster.replicas.first { $0.nodeID == node }?.name ?? "\(node)"
     }
 

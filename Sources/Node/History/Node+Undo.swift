@@ -9,6 +9,16 @@ extension Node {
     /// What an undo does to one record.
     package enum UndoChange: String, CaseIterable, Sendable { case created, updated, deleted }
 
+    /// What an undo does to some records of a collection, or would do.
+    package struct UndonePage: Sendable {
+        /// By id.
+        package var changes: [(id: String, change: UndoChange)] = []
+        /// For each counter whose increments it takes back: in how many records, and by how much their sum changes.
+        package var increments: [(field: String, recordCount: Int, change: Int64)] = []
+        /// The last id; `nil` at the end.
+        package var next: String?
+    }
+
     /// Where an undo takes a record.
     package enum UndoTarget: Sendable {
         case time(Int64)
@@ -23,49 +33,62 @@ extension Node {
     }
 
     /// The record at the target and now, and the write that takes it back; `nil`: it is gone, and stays so. Throws
-    /// `beyondHistory` if the node cannot tell.
-    package func planUndo(of key: RowKey, to target: UndoTarget, by rules: RecordRules) async throws(NodeError)
-        -> (past: PastRecord, plan: WritePlan?)
+    /// `beyondHistory` if the node cannot tell. `fields`: see `RecordRules.undoColumns`.
+    package func planUndo(of key: RowKey, to target: UndoTarget, fields: [String]?, by rules: RecordRules)
+        async throws(NodeError) -> (past: PastRecord, plan: WritePlan?)
     {
+        let columns: [CollectionLayout.Column]? = try rules.undoColumns(named: fields)
         let now: Int64 = try servingStore.wallMilliseconds
         switch target {
         case .time(let time):
             guard let past = try await past(.one(key), rules.declaration, time).first else { throw .noSuchRecord }
-            return (past, rules.undoing(past, to: time, at: now))
+            return (past, rules.undoing(past, in: columns, to: time, at: now))
         case .version(let name):
             _ = try rules.declaration.historyLimits
             guard let id = UInt64(name, radix: 16), let found = try await find(id, of: key, in: rules.declaration)
             else { throw NodeError(.beyondHistory, "this node lacks that version; try the node that has listed it") }
             let past: PastRecord = PastRecord(key: key, then: found.record, now: try await row(key)?.record)
-            let plan: WritePlan? = rules.undoing(past, to: nil, at: now)
-            guard plan != nil || past.then == nil else { throw NodeError(.beyondHistory, "that version has expired") }
+            let plan: WritePlan? = rules.undoing(past, in: columns, to: nil, at: now)
+            guard plan != nil || past.then == nil || columns != nil else {
+                throw NodeError(.beyondHistory, "that version has expired")
+            }
             return (past, plan)
         }
     }
 
-    /// Undoes the changes since that time for some records after `last`. `next` is `nil` at the end.
-    package func undo(_ rules: RecordRules, to time: Int64, after last: String?, isDryRun: Bool) async throws(NodeError)
-        -> (changes: [(id: String, change: UndoChange)], next: String?)
+    /// Undoes the changes since that time for some records after `last`.
+    package func undo(_ rules: RecordRules, to time: Int64, fields: [String]?, after last: String?, isDryRun: Bool)
+        async throws(NodeError) -> UndonePage
     {
-        let page: [PastRecord] = try await past(.changed(after: last), rules.declaration, time)
+        let columns: [CollectionLayout.Column]? = try rules.undoColumns(named: fields)
+        let page: [PastRecord] = try await past(
+            .changed(after: last), rules.declaration, time, skipsDeleted: columns != nil)
         let now: Int64 = try servingStore.wallMilliseconds
         let due: [(write: RecordWrite, change: UndoChange)] = page.compactMap { past in
-            guard var write = rules.undoing(past, to: time, at: now)?.write else { return nil }
+            guard var write = rules.undoing(past, in: columns, to: time, at: now)?.write else { return nil }
             // The present holder of the key may go only with a later page.
             write.uniqueKey = nil
-            guard let then = past.then else { return (write, .deleted) }
+            guard let then = past.then else { return columns == nil ? (write, .deleted) : nil }
             guard let present = past.now else { return (write, .created) }
-            return rules.showsSame(then, present) ? nil : (write, .updated)
+            return rules.showsSame(then, present, in: columns) ? nil : (write, .updated)
         }
         if !isDryRun {
             for case .refused in try await write(each: due.map(\.write), by: rules) { throw .undoOvertaken }
         }
-        return (due.map { ($0.write.key.id, $0.change) }, page.last?.key.id)
+        var undone = UndonePage(changes: due.map { ($0.write.key.id, $0.change) }, next: page.last?.key.id)
+        for counter in columns ?? rules.declaration.layout.fields where counter.kind == .counter {
+            let changes: [Int128] = page.compactMap { $0.incrementsTakenBack(in: counter.storedName) }
+            guard !changes.isEmpty else { continue }
+            undone.increments.append((counter.name, changes.count, Int64(clamping: changes.reduce(0, +))))
+        }
+        return undone
     }
 
-    private func past(_ selection: Store.PastSelection, _ declaration: CollectionDeclaration, _ time: Int64)
-        async throws(NodeError) -> [PastRecord]
-    {
+    /// `skipsDeleted`: the past of a record that is gone need not be known.
+    private func past(
+        _ selection: Store.PastSelection, _ declaration: CollectionDeclaration, _ time: Int64,
+        skipsDeleted: Bool = false
+    ) async throws(NodeError) -> [PastRecord] {
         let (store, limits): (Store, HistoryLimits) = (try servingStore, try declaration.historyLimits)
         // A wrong time zone must not look like an undo that had nothing to do.
         guard time <= store.wallMilliseconds + 60_000 else {
@@ -82,7 +105,9 @@ extension Node {
             let condition: String = others.isEmpty ? "" : " if the history began earlier there, or else a later time"
             throw NodeError(.beyondHistory, "\(error)\(others)\(condition)")
         }
-        guard let unknown = page.first(where: { $0.hiddenWriter != nil }) else { return page }
+        guard let unknown = page.first(where: { $0.hiddenWriter != nil && ($0.now != nil || !skipsDeleted) }) else {
+            return page
+        }
         throw NodeError(
             .beyondHistory,
             "the history of this node lacks writes to \(unknown.key.id.debugDescription), so it cannot tell the state at "
@@ -94,6 +119,15 @@ extension Node {
         let others: [Roster.Replica] = store?.gc.state.roster.replicas.filter { $0.nodeID != store?.nodeID } ?? []
         let names: [String] = others.first { $0.nodeID == writer }.map { [$0.name] } ?? others.map(\.name).sorted()
         return names.isEmpty ? "" : "; try \(names.prefix(10).joined(separator: " or "))"
+    }
+}
+
+extension PastRecord {
+    /// By how much an undo changes a counter that has had increments since; `nil`: it takes none back.
+    fileprivate func incrementsTakenBack(in name: ArraySlice<UInt8>) -> Int128? {
+        guard let then, let now, then[name].count != now[name].count, now.mayHaveIncrement(of: name, after: then)
+        else { return nil }
+        return Int128(then[name].count) - Int128(now[name].count)
     }
 }
 
@@ -113,8 +147,23 @@ extension RecordRules {
         return plan
     }
 
+    /// The fields to which an undo is confined; `nil`: it is not. Throws `invalid` unless all names are declared.
+    fileprivate func undoColumns(named names: [String]?) throws(NodeError) -> [CollectionLayout.Column]? {
+        guard let names else { return nil }
+        let declared: [String] = declaration.fields.map(\.name)
+        let unknown: String? = names.first { !declared.contains($0) }
+        guard unknown == nil, !names.isEmpty else {
+            let message: String = "expected one or more of the fields \(declared.joined(separator: ", "))"
+            throw NodeError(faults: [
+                RequestFault(message: message, location: "body.fields", value: unknown.map(JSONValue.string))
+            ])
+        }
+        return declaration.fields.map(\.column).filter { names.contains($0.name) }
+    }
+
     /// A counter without a value shows 0, and such a set is empty.
-    fileprivate func showsSame(_ left: UserRecord, _ right: UserRecord) -> Bool {
+    fileprivate func showsSame(_ left: UserRecord, _ right: UserRecord, in columns: [CollectionLayout.Column]?) -> Bool
+    {
         func values(_ record: UserRecord) -> [RecordWrite.Value] {
             record.values.filter { name, value in
                 !declaration.layout.fields.contains {
@@ -122,17 +171,33 @@ extension RecordRules {
                 }
             }
         }
+        if let columns {
+            func chosen(_ record: UserRecord) -> [RecordWrite.Value] {
+                values(record).filter { value in columns.contains { $0.storedName == value.name } }
+            }
+            return chosen(left).elementsEqual(chosen(right), by: ==)
+        }
         return left.createdAtMilliseconds == right.createdAtMilliseconds
             && values(left).elementsEqual(values(right), by: ==)
     }
 
     /// Makes the record what it was. No rule applies. A record that would have expired by `now` does not come back. If it
     /// was renewed since, it gets the declared time to live, or else keeps its present end.
-    fileprivate func undoing(_ past: PastRecord, to time: Int64?, at now: Int64) -> WritePlan? {
-        guard past.now != nil || past.then?.isAlive(at: now) == true else { return nil }
-        var plan = WritePlan(
-            rules: self,
-            draft: past.then.map { restoring($0, over: past.now, at: now) } ?? RecordWrite(.delete, past.key))
+    /// With `columns`, it only sets those, and neither creates nor deletes.
+    fileprivate func undoing(_ past: PastRecord, in columns: [CollectionLayout.Column]?, to time: Int64?, at now: Int64)
+        -> WritePlan?
+    {
+        guard past.now != nil || columns == nil && past.then?.isAlive(at: now) == true else { return nil }
+        var plan = WritePlan(rules: self, draft: RecordWrite(columns == nil ? .delete : .patch, past.key))
+        if let then = past.then, let columns {
+            plan.draft.changes.values = columns.map { ($0.storedName, then[$0.storedName]) }
+            plan.draft.changes.sets = sets
+            plan.update = .differing
+            // A part of an earlier key could be that of another record.
+            plan.keepsKey = true
+        } else if let then = past.then {
+            plan.draft = restoring(then, over: past.now, at: now)
+        }
         guard let time else { return plan }
         plan.precondition = { row in
             if let record = row?.record, past.lacksWrites(of: record, upTo: time) { throw NodeError.undoOvertaken }
@@ -166,6 +231,7 @@ extension WritePlan {
         let all: [RecordWrite.Value] = draft.changes.values
         let declared: [ArraySlice<UInt8>] = rules.declaration.layout.fields.map(\.storedName)
         draft.action = .sync
+        draft.isCopy = all.contains { $0.value.isLargeSet }
         draft.changes.values = all.filter { declared.contains($0.name) || $0.name == UserRecord.expiryName }
         update = .replace(declared.map { name in (name, all.first { $0.name == name }?.value ?? .null) })
         keepsKey = true

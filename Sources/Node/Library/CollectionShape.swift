@@ -84,7 +84,7 @@ final class CollectionShape: Sendable {
                 $0.defaultValue != nil && body[$0.name] == nil
             }
             plan.update = .replace(values, absent: absent.map(\.column.storedName))
-        case .asNew, .imported: break
+        case .asNew, .imported, .converted, .differing: break
         }
         if let version {
             plan.precondition = { [rules] in if $0.map(rules.version) != version { throw NodeError.otherVersion } }

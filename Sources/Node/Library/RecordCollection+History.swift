@@ -67,8 +67,23 @@ extension RecordCollection {
     @discardableResult
     public func undo(_ id: String, to time: Date, concern: Node.WriteConcern? = nil) async throws(NodeError) -> Record?
     {
+        try await undo(id, Self.target(at: time), nil, concern)
+    }
+
+    /// Gives only these fields the values that they had at that time. It neither deletes the record nor brings it back, and
+    /// returns `nil` if there is none now.
+    ///
+    /// Throws ``NodeError/Code/invalid`` unless `fields` has declared names, and at least one.
+    @discardableResult
+    public func undo(_ id: String, to time: Date, fields: [String], concern: Node.WriteConcern? = nil)
+        async throws(NodeError) -> Record?
+    {
+        try await undo(id, Self.target(at: time), fields, concern)
+    }
+
+    private static func target(at time: Date) -> Node.UndoTarget {
         let milliseconds: Double = (time.timeIntervalSince1970 * 1_000 + 0.001).rounded(.down)
-        return try await undo(id, .time(Int64(exactly: milliseconds) ?? (milliseconds > 0 ? .max : 0)), concern)
+        return .time(Int64(exactly: milliseconds) ?? (milliseconds > 0 ? .max : 0))
     }
 
     /// Restores a version that any node has listed, by an ordinary write. Returns `nil` if that is a delete.
@@ -78,13 +93,22 @@ extension RecordCollection {
     public func undo(_ id: String, toVersion version: String, concern: Node.WriteConcern? = nil) async throws(NodeError)
         -> Record?
     {
-        try await undo(id, .version(version), concern)
+        try await undo(id, .version(version), nil, concern)
     }
 
-    private func undo(_ id: String, _ target: Node.UndoTarget, _ concern: Node.WriteConcern?) async throws(NodeError)
-        -> Record?
+    /// Gives only these fields the values of a version, as ``undo(_:to:fields:concern:)`` does for a time.
+    @discardableResult
+    public func undo(_ id: String, toVersion version: String, fields: [String], concern: Node.WriteConcern? = nil)
+        async throws(NodeError) -> Record?
     {
-        let call = CallDescription(name: "undo", collection: shape.name, id: id, version: target.text)
+        try await undo(id, .version(version), fields, concern)
+    }
+
+    private func undo(_ id: String, _ target: Node.UndoTarget, _ fields: [String]?, _ concern: Node.WriteConcern?)
+        async throws(NodeError) -> Record?
+    {
+        var call = CallDescription(name: "undo", collection: shape.name, id: id, version: target.text)
+        if let fields { call.body.append("fields", .array(fields.map(JSONValue.string))) }
         if let replay = try await replay(of: call, concern) {
             guard let record = replay.first?.row?.record else { return nil }
             return try decode(record)
@@ -92,7 +116,7 @@ extension RecordCollection {
         _ = try await node.catchUp(on: shape.rules.declaration.name)
         let key: RowKey = try shape.rules.key(id)
         guard
-            var undo = try await node.planUndo(of: key, to: target, by: shape.rules).plan
+            var undo = try await node.planUndo(of: key, to: target, fields: fields, by: shape.rules).plan
                 ?? idempotencyKey.map({ _ in shape.rules.idleUndo(of: key) })
         else { return nil }
         undo.call = call

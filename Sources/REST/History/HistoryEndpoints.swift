@@ -26,16 +26,24 @@ struct HistoryEndpoints: Sendable {
             consistency.around(Endpoint(.dismissConflicts.open(to: writers)) { try await dismiss($0) }),
             consistency.around(ChangesEndpoint(node: node, resources: resources, lists: lists).endpoint),
             Endpoint(.undo()) { try await undoCollection($0) }, Endpoint(.compact()) { try await compact($0) },
+            MigrationEndpoint(node: node, resources: resources).endpoint,
         ]
         return common
             + kept.flatMap { resource -> [Endpoint] in
                 let operations: (list: Operation, undo: Operation) = resource.historyOperations
                 let concerns: [WriteConcern] = resource.declaration.writeConcern.map { [$0] } ?? []
                 return [
-                    consistency.around(Endpoint(operations.list) { try await versions(resource, $0) }),
                     consistency.around(
-                        Endpoint(operations.undo.withIdempotencyKey) {
-                            try await undo(resource, $0, KeyedRequest($0, of: operations.undo), consistency.keyedWrites)
+                        Endpoint(operations.list) { arguments in
+                            try await resource.withKeyAdvice(for: arguments) { try await versions(resource, arguments) }
+                        }),
+                    consistency.around(
+                        Endpoint(operations.undo.withIdempotencyKey) { arguments in
+                            try await resource.withKeyAdvice(for: arguments) {
+                                try await undo(
+                                    resource, arguments, KeyedRequest(arguments, of: operations.undo),
+                                    consistency.keyedWrites)
+                            }
                         }, concerns: concerns),
                 ]
             }
@@ -152,7 +160,8 @@ struct HistoryEndpoints: Sendable {
             try arguments.body.string("version").map(Node.UndoTarget.version) ?? .time(time(in: arguments.body))
         _ = try await node.catchUp(on: key.collection)
         let rights: Rights = try await admit(arguments.caller, to: key, of: resource)
-        let (past, undo): (PastRecord, WritePlan?) = try await node.planUndo(of: key, to: target, by: resource.rules)
+        let (past, undo): (PastRecord, WritePlan?) = try await node.planUndo(
+            of: key, to: target, fields: arguments.body.undoFields, by: resource.rules)
         if past.then == nil, past.now == nil {
             _ = try await node.versions(of: key, in: resource.declaration, before: nil, limit: 1)
         }
@@ -166,7 +175,8 @@ struct HistoryEndpoints: Sendable {
                 return .json(.ok, JSONValue.null)
             }
         }
-        let plan: RecordResource.Plan = resource.plan(undo, to: past, for: arguments.caller, rights)
+        let plan: RecordResource.Plan = resource.plan(
+            undo, to: past, for: arguments.caller, rights, views: node.declarations.views)
         try resource.checkRightsHold(rights, of: arguments.caller, on: node)
         return Consistency.Transaction(writes: [plan.write], concerns: []) { outcomes in
             guard let outcome = outcomes.first, outcome != .missing else { return .json(.ok, JSONValue.null) }
@@ -257,14 +267,19 @@ struct HistoryEndpoints: Sendable {
         let time: Int64 = try time(in: arguments.body)
         let notAsked: [String] =
             arguments.body.string("after") == nil ? try await node.catchUp(on: rules.declaration.name) : []
-        let (changes, next) = try await node.undo(
-            rules, to: time, after: arguments.body.string("after"), isDryRun: arguments.body.boolean("dry_run") == true)
+        let page: Node.UndonePage = try await node.undo(
+            rules, to: time, fields: arguments.body.undoFields, after: arguments.body.string("after"),
+            isDryRun: arguments.body.boolean("dry_run") == true)
+        let increments: [JSONValue] = page.increments.map {
+            ["field": .string($0.field), "records": .integer($0.recordCount), "change": .integer($0.change)]
+        }
         return .json(
             .ok,
             .object(ifAny: [
                 "to": .string(Timestamp.format(time)),
-                "records": .array(changes.map { ["id": .string($0.id), "change": .string($0.change.rawValue)] }),
-                "after": next.map(JSONValue.string), "not_asked": JSONValue.notAsked(notAsked),
+                "records": .array(page.changes.map { ["id": .string($0.id), "change": .string($0.change.rawValue)] }),
+                "increments": increments.isEmpty ? nil : .array(increments),
+                "after": page.next.map(JSONValue.string), "not_asked": JSONValue.notAsked(notAsked),
             ]))
     }
 
@@ -286,6 +301,11 @@ struct HistoryEndpoints: Sendable {
                 "ids": .array(ids.map(JSONValue.string)), "after": next.map(JSONValue.string), "not_asked": notAsked,
             ]))
     }
+}
+
+extension JSONObject {
+    /// The fields to which the body of an undo confines it.
+    fileprivate var undoFields: [String]? { self["fields"] == nil ? nil : strings("fields") }
 }
 
 extension Rights {

@@ -14,11 +14,18 @@ extension Schema {
             return "expected \(PastTime.expectation)"
         }
 
+    fileprivate static let undoFields: Schema = array(of: .string())
+        .noted("Confines the undo to these declared fields. It then neither deletes a record nor brings one back.")
+        .checked(documentedAs: [("minItems", 1)]) { $0 == .array([]) ? "expected at least one field" : nil }
+
     fileprivate static let undoTarget: Schema = closedObject(
         named: "Undo",
-        [.optional("to", .pastTime), .optional("version", .string().noted("From the history of any node."))]
+        [
+            .optional("to", .pastTime), .optional("version", .string().noted("From the history of any node.")),
+            .notNull("fields", .undoFields),
+        ]
     )
-    .checked(documentedAs: [("minProperties", 1), ("maxProperties", 1)]) {
+    .checked(documentedAs: [("oneOf", [["required": ["to"]], ["required": ["version"]]])]) {
         guard case .object(let body) = $0, (body.string("to") == nil) == (body.string("version") == nil) else {
             return nil
         }
@@ -116,6 +123,12 @@ extension Operation {
                 .required("id", .string()),
                 .required("change", .string(values: Node.UndoChange.allCases.map(\.rawValue))),
             ])
+        let increments: Schema = .object(
+            named: "UndoneIncrements",
+            [
+                .required("field", .string()), .required("records", .integer(1...Int64.max)),
+                .required("change", Schema.integer(.min ... .max).noted("Of the sum of these counters.")),
+            ])
         return Operation(
             id: "admin-undo", method: .post, path: "/admin/collections/\(collection)/undo",
             tag: AdminEndpoints.tag.name,
@@ -125,13 +138,19 @@ extension Operation {
             parameters: [.collection],
             body: .closedObject(
                 named: "CollectionUndo",
-                [.required("to", .pastTime), .optional("dry_run", .boolean), .optional("after", .string())]),
+                [
+                    .required("to", .pastTime), .optional("dry_run", .boolean), .optional("after", .string()),
+                    .notNull("fields", .undoFields),
+                ]),
             answer: Answer(
                 status: .ok, note: "What was written, or would be. `after` is missing at the end.",
                 schema: .object(
                     named: "CollectionUndone",
                     [
                         .required("to", .string()), .required("records", .array(of: change)),
+                        .optional(
+                            "increments",
+                            Schema.array(of: increments).noted("The counters whose increments are taken back.")),
                         .optional("after", .string()), .notAsked,
                     ])),
             errors: [.noSuchCollection, .beyondHistory], isAdmin: true

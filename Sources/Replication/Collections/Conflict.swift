@@ -138,8 +138,8 @@ extension UserRecord {
         let dropped = DroppedEntries(merged.notes)
         for (own, all) in [(fields, merged.fields), (entries, merged.entries)] {
             for field in own.shown where field.stamp != .least {
-                let stamp: Stamp = field.stamp
-                guard !winner.marks.contains(where: { $0.origin == stamp.origin && $0 >= stamp }),
+                guard let stamp = writeStamp(of: field, among: all),
+                    !winner.marks.contains(where: { $0.origin == stamp.origin && $0 >= stamp }),
                     all.shown(field.name).map({ $0.stamp.origin != stamp.origin || $0.stamp < stamp }) ?? true,
                     field.name != Self.expiryName, field.entryKind != .offset, !field.isNote, !field.isCorrection,
                     !dropped.contains(field),

@@ -57,6 +57,8 @@ package struct RecordWrite: Sendable {
     package var isInBatch: Bool = false
     /// A delete succeeds also if there is no record.
     package var acceptsMissing: Bool = false
+    /// The values are a copy of a record. Its sets may be as large as a merge can make them.
+    package var isCopy: Bool = false
     /// What the write does.
     package var action: Action
     /// What the write names.
@@ -65,6 +67,8 @@ package struct RecordWrite: Sendable {
     package var defaults: [Value] = []
     /// Registers of an earlier life, which a new record gets with their stamps. Each wins and loses as it did then.
     package var inherited: [UserRecord.Field] = []
+    /// For an update. They apply before `changes`, and no rule of expiry or size applies to such a write.
+    package var amendments: [Amendment] = []
     /// The stored name of a field without which the write may not create the record.
     package var lacking: ArraySlice<UInt8>?
     /// The `created_at` of a new record; `nil`: now.

@@ -121,6 +121,7 @@ extension RecordWriter {
     {
         guard write.action != .create else { return (.exists(living), nil) }
         guard write.action != .delete else { return (.deleted, try tombstone(of: record)) }
+        guard write.amendments.isEmpty else { return try amend(record, by: write) }
         if write.action == .compact
             || write.action == .restore && write.createdAtMilliseconds != record.createdAtMilliseconds
         {
@@ -143,7 +144,11 @@ extension RecordWriter {
         }
         guard !changes.values.isEmpty || !changes.operations.isEmpty else { return (.unchanged(living), nil) }
         let stamp: Stamp = try stamp(after: record.latestStamp.time)
-        let terms: WriteTerms = terms(for: write.key)
+        var terms: WriteTerms = terms(for: write.key)
+        if write.isCopy {
+            changes.sets += changes.largeNames
+            terms.limits = terms.limits.lifted(to: terms.limits.mergedCount)
+        }
         func compacted(upTo time: HybridTime) -> UserRecord? {
             var rule: Compaction = .eager
             rule.keptShareCount = terms.compaction.keptShareCount
@@ -166,6 +171,19 @@ extension RecordWriter {
         }
         guard let new else { return (.unchanged(living), nil) }
         if let rejection = write.sizeRejection(from: record, to: new) { return (full(rejection), nil) }
+        let row: EncodedRow = try encoded(new)
+        if write.isCopy, !terms.limits.admits(row, over: living) { return (.rejected(changes.overflow), nil) }
+        return (.updated(row), row)
+    }
+
+    private func amend(_ record: UserRecord, by write: RecordWrite) throws(Failure) -> (RecordOutcome, EncodedRow?) {
+        let stamp: Stamp = try stamp(after: record.latestStamp.time)
+        let terms: WriteTerms = terms(for: write.key)
+        var new: UserRecord = record
+        do throws(FieldRejection) {
+            for amendment in write.amendments { new = try new.amended(by: amendment, on: stamp.origin, terms) }
+            new = try new.applying(write.changes, at: stamp, terms) ?? new
+        } catch { return (.rejected(error), nil) }
         let row: EncodedRow = try encoded(new)
         return (.updated(row), row)
     }
@@ -195,9 +213,9 @@ extension RecordWriter {
         var (changes, time): (FieldChanges, Int64?) = (write.changes, write.createdAtMilliseconds)
         if write.action == .compact, let old { (changes, time) = (FieldChanges(old.values), old.createdAtMilliseconds) }
         var terms: WriteTerms = terms(for: write.key)
-        if write.action == .compact || write.action == .restore {
+        if write.action == .compact || write.action == .restore || write.isCopy && !changes.largeNames.isEmpty {
             // A set is smaller as one value, if it fits into one.
-            changes.sets = changes.values.filter { $0.value.bytes.count > FieldValue.maxBytes }.map(\.name)
+            changes.sets = changes.largeNames
             // A merge may have grown it beyond the limits of a write.
             terms.limits = terms.limits.lifted(to: terms.limits.mergedCount)
         }
@@ -225,6 +243,9 @@ extension RecordWriter {
         }
         if let rejection = write.sizeRejection(from: nil, to: new) { return (.rejected(rejection), nil) }
         let row: EncodedRow = try encoded(new)
+        if write.isCopy, row.bytes.count > FieldValue.maxBytes, !terms.limits.admits(row, over: nil) {
+            return (.rejected(changes.overflow), nil)
+        }
         return (.created(row), row)
     }
 
@@ -246,6 +267,16 @@ extension RecordWriter {
         }
         return EncodedRow(record)
     }
+}
+
+extension FieldChanges {
+    /// The fields whose values fit into no register.
+    fileprivate var largeNames: [ArraySlice<UInt8>] {
+        values.filter { $0.value.bytes.count > FieldValue.maxBytes }.map(\.name)
+    }
+
+    /// For a copy that would make the record larger than peers take it.
+    fileprivate var overflow: FieldRejection { FieldRejection(largeNames.first ?? sets.first ?? [], .tooManyEntries) }
 }
 
 extension RecordWrite {

@@ -12,7 +12,8 @@ struct UndoCommand: AsyncParsableCommand {
         "undo", "Takes a collection back to an earlier time.",
         """
         The collection must declare 'history'. Each record that has changed since becomes what it was then, by \
-        ordinary writes and deletes. Without --yes the command only prints what it would change. Another undo takes an undo \
+        ordinary writes and deletes. That takes increments back too, such as the sales from a stock. --field confines the \
+        undo to some fields of the records that exist. Without --yes the command only prints what it would change. Another undo takes an undo \
         back. A warning names the members that the node cannot ask, before anything is written.
         """, failure: "the undo is incomplete, or the node's history cannot tell that state")
 
@@ -28,6 +29,11 @@ struct UndoCommand: AsyncParsableCommand {
         name: CommandLineNames.both("to"),
         help: ArgumentHelp("A time in RFC 3339, or 10m for ten minutes ago.", valueName: "time"))
     var time: String
+    @Option(
+        name: CommandLineNames.both("field"),
+        help: ArgumentHelp(
+            "Undo only this field, and delete or bring back no record. May be repeated.", valueName: "name"))
+    var fields: [String] = []
     @Flag(name: CommandLineNames.both("yes"), help: "Carry the changes out.") var isConfirmed: Bool = false
     @OptionGroup var node: NodeOptions
     @OptionGroup var result: ResultOptions
@@ -40,7 +46,12 @@ struct UndoCommand: AsyncParsableCommand {
         var outcome: Outcome = .init(time: self.time)
         var absent = AbsentReplicas()
         try await NodeClient.with(node) { client in
-            _ = try await client.declaration(of: collection)
+            let declared: [String] = try await client.declaration(of: collection).fields.map(\.name)
+            if let unknown = fields.first(where: { !declared.contains($0) }) {
+                throw CommandFailure(
+                    "--field: \(collection) has no field \(RecordFault.quote(unknown)), only "
+                        + declared.joined(separator: ", "))
+            }
             // The node may refuse any page, so all are read before the first write.
             outcome = try await pass(to: outcome.time, isDryRun: true, &absent, client)
             if isConfirmed { outcome = try await pass(to: outcome.time, isDryRun: false, &absent, client) }
@@ -49,15 +60,21 @@ struct UndoCommand: AsyncParsableCommand {
         let kinds: [(name: String, verb: String)] = [
             ("created", "bring back"), ("updated", "change"), ("deleted", "delete"),
         ]
-        var lines: [String] = ["\(isConfirmed ? "Took" : "Would take") \(collection) back to \(time):"]
-        for (name, verb) in kinds {
+        let subject: String = fields.isEmpty ? collection : "\(fields.joined(separator: ", ")) of \(collection)"
+        var lines: [String] = ["\(isConfirmed ? "Took" : "Would take") \(subject) back to \(time):"]
+        for (name, verb) in kinds where fields.isEmpty || name == "updated" {
             let (count, ids): (Int, [String]) = changes[name] ?? (0, [])
             let named: String = ids.map(RecordFault.quote).joined(separator: ", ") + (count > ids.count ? ", …" : "")
             lines.append("  \(verb) \(count.counted("record"))\(count > 0 ? ": \(named)" : "")")
         }
+        lines += warnings(of: outcome).map { Terminal.output.paint($0, .warning) }
         if !isConfirmed, !changes.isEmpty { lines.append("Nothing is changed yet. To do it, add: --to \(time) --yes") }
         let counts: [(String, JSONValue)] = kinds.map { ($0.name, .integer(changes[$0.name]?.count ?? 0)) }
         var json: JSONObject = JSONObject([("to", .string(time)), ("dry_run", .boolean(!isConfirmed))] + counts)
+        let increments: [JSONValue] = outcome.increments.sorted { $0.key < $1.key }.map {
+            ["field": .string($0.key), "records": .integer($0.value.count), "change": .integer($0.value.change)]
+        }
+        if !increments.isEmpty { json.append("increments", .array(increments)) }
         if let names = absent.json { json.append("not_asked", names) }
         try result.show(lines: lines, .object(json))
     }
@@ -65,6 +82,21 @@ struct UndoCommand: AsyncParsableCommand {
     private struct Outcome {
         var time: String
         var changes: [String: (count: Int, ids: [String])] = [:]
+        /// By counter: the records whose increments are taken back, and the change of their sum.
+        var increments: [String: (count: Int64, change: Int128)] = [:]
+    }
+
+    private func warnings(of outcome: Outcome) -> [String] {
+        guard !outcome.increments.isEmpty else { return [] }
+        let counters: [String] = outcome.increments.sorted { $0.key < $1.key }.map { field, taken in
+            "This takes back increments of \(field) in \(taken.count.counted("record")), which changes it by "
+                + "\(taken.change > 0 ? "+" : "")\(taken.change) in all."
+        }
+        let advice: String =
+            isConfirmed
+            ? "Another undo takes this one back. --field confines an undo to some fields."
+            : "To keep the increments, name only the other fields with --field."
+        return counters + [advice]
     }
 
     /// Goes through all pages.
@@ -75,15 +107,26 @@ struct UndoCommand: AsyncParsableCommand {
         repeat {
             let body: JSONValue = .object(ifAny: [
                 "to": .string(outcome.time), "dry_run": .boolean(isDryRun), "after": after.map(JSONValue.string),
+                "fields": fields.isEmpty ? nil : .array(fields.map(JSONValue.string)),
             ])
             let answer: JSONObject
-            do { answer = try await client.call(.undo(of: collection), body) } catch  where !isDryRun {
+            do {
+                answer = try await client.call(.undo(of: collection), body)
+            } catch let refusal as NodeRefusal where refusal.description.contains("body.fields: unexpected") {
+                // An older node refuses a body with a member that it does not know.
+                throw CommandFailure("\(refusal)\n--field needs a node of version 0.8.0 or later.")
+            } catch  where !isDryRun {
                 throw CommandFailure(
                     "\(error)\nSome records may be undone. To go on, repeat the command with --to \(outcome.time)")
             }
             (outcome.time, after) = (answer.string("to") ?? outcome.time, answer.string("after"))
             absent.note(answer)
             absent.warn(Self.loss)
+            for counter in answer.objects("increments") {
+                let field: String = counter.string("field") ?? ""
+                outcome.increments[field, default: (0, 0)].count += counter.integer("records") ?? 0
+                outcome.increments[field, default: (0, 0)].change += Int128(counter.integer("change") ?? 0)
+            }
             for record in answer.objects("records") {
                 let kind: String = record.string("change") ?? ""
                 let (count, ids): (Int, [String]) = outcome.changes[kind] ?? (0, [])
