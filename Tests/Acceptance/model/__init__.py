@@ -6,6 +6,7 @@ invariants.py says what no user can do, and knows neither of the two. It alone j
 differ between the nodes.
 transfers.py has callers who may write more than they read. changes.py keeps copies through `GET /api/_changes`.
 repeats.py has requests with an `Idempotency-Key`, and reads with `Sync-Token: latest`.
+migrations.py has the command `migrate`.
 rights.py says which records a caller reaches. entries.py has the records whose ids the node chooses.
 
 A new verb is a function in writes.py, reads.py, history.py or admin.py. Its turn has a node, a caller and a key:

@@ -77,17 +77,21 @@ def note_undo(turn: Turn, key: Key, record: Record | None, is_of_user: bool = Fa
         turn.wrote(Change(values, creator=guarded, deletes=not record, by="undo"), key)
 
 
-def judge_undo(turn: Turn, key: Key, to: str, found: Record | None) -> None:
-    """The record must be that of the time `to`, by all writes that this side has."""
+def judge_undo(turn: Turn, key: Key, to: str, found: Record | None, names: list[str] | None = None) -> None:
+    """The record must be that of the time `to`, by all writes that this side has. With `names`, only these fields."""
     log, present = [write for write in turn.ideal.log(key) if write.at <= to], turn.ideal.record(key)
     require(texts(found) <= turn.ideal.kept_texts(key), f"{key} is back from a drop: {found}")
-    if not found and any(write.change.by == "drop" and write.at > to for write in turn.ideal.writes[key]):
+    is_dropped = any(write.change.by == "drop" and write.at > to for write in turn.ideal.writes[key])
+    if is_dropped and found == (present if names else None):
         return
 
     keeps_expiry = turn.has_kept_expiry(key)
 
     def result(then: Record | None) -> Record | None:
-        return undone(unexpired(then, to), present, keeps_expiry)
+        then = unexpired(then, to)
+        if names:
+            return present | {name: then[name] for name in names} if then and present else present
+        return undone(then, present, keeps_expiry)
 
     def results(writes: list[Write]) -> list[Record | None]:
         return [result(outcome.stored) for outcome in outcomes(writes, turn.world.rescued_until[key])]
@@ -183,6 +187,22 @@ def undo_collection(turn: Turn) -> None:
         judge_undo(turn, key, to, found.get(key))
         if found.get(key) or turn.ideal.record(key):
             note_undo(turn, key, found.get(key))
+
+
+@step(weight=2)
+def undo_fields(turn: Turn) -> None:
+    undo_fields_to(turn, some_time(turn), turn.chance.sample([*TEXTS, "hits", "tags"], turn.pick([1, 2])))
+
+
+def undo_fields_to(turn: Turn, to: str, names: list[str]) -> None:
+    turn.aim_at_collection()
+    options = [word for name in names for word in ["--field", name]]
+    turn.command("undo", "--collection", turn.collection, "--to", to, *options, "--yes", refusal="history")
+    found = shown(turn.host, turn.collection)
+    for key in keys_of(turn.collection):
+        judge_undo(turn, key, to, found.get(key), names)
+        if found.get(key) != turn.ideal.record(key):
+            turn.wrote(Change({name: found[key][name] for name in names}), key)
 
 
 def conflicts_on(host: Host, caller: str = "office") -> dict[tuple[str, ...], Record]:

@@ -24,6 +24,7 @@ TOKENS = {name: f"the-token-of-the-{name}" for name in ["admin", "office"]}
 TOKENS |= {name: jwt.encode(vars(user), SECRET, "HS256") for name, user in USERS.items()}
 TOKENS |= {name: jwt.encode(vars(user) | {"roles": ["manager"]}, SECRET, "HS256") for name, user in MANAGERS.items()}
 TRANSFERS = "transfers"
+PARTS = "parts"
 # The collection that the field `link` refers to.
 TARGETS = {"notes": "cards", "sessions": "notes", "cards": "sessions"}
 FIELDS = {"author": "string", "title": "string", "text": "string", "hits": "counter", "tags": "set"}
@@ -66,6 +67,11 @@ def unequal_declarations(number: int) -> Record:
     return {
         "orders": {**common, "fields": fields, "access": ACCESS["orders"], "ttl": "30d"},
         "posts": {**common, "fields": fields | {"board": "string"}, "access": ACCESS["posts"], "ttl": "never", **TEAM},
+        PARTS: {
+            "fields": {"stock": "string"} if number == 3
+            else {"stock": "counter", "unit": {"type": "string", "default": "kg"}},
+            "access": {"read": ["office"], "write": ["office"]},
+        },
         TRANSFERS: {
             "fields": {"author": "string", "board": "string", "title": "string"}, "access": ACCESS[TRANSFERS],
             "owner": "author", "history": "1d", "ttl": "never", **TEAM,

@@ -9,7 +9,18 @@ from collections.abc import Iterator
 
 import pytest
 
-from . import admin, changes, entries, history, reads, repeats, transfers, unequal, writes  # noqa: F401 (they add steps)
+from . import (  # noqa: F401 (they add steps)
+    admin,
+    changes,
+    entries,
+    history,
+    migrations,
+    reads,
+    repeats,
+    transfers,
+    unequal,
+    writes,
+)
 from .differences import Row
 from .hosts import Host
 from .invariants import Caveat

@@ -7,10 +7,12 @@ import pytest
 from harness.clients import same
 from harness.nodes import NO_ANSWER
 
+from . import transfers
 from .admin import backup, compact
 from .differences import Row
-from .history import dismiss_conflicts, history, undo_to
+from .history import dismiss_conflicts, history, undo_fields_to, undo_to
 from .hosts import Host
+from .migrations import migrate, migrate_a_part
 from .pasts import cut, evict, joined_from_outside, rejoin, restore, start, stop
 from .scenes import KEY, Scene
 from .world import patiently, rescued
@@ -235,6 +237,26 @@ def two_owners_each_undo_their_delete(scene: Scene, a: Host, b: Host, c: Host) -
 
 
 @breach
+def a_manager_saves_records_that_the_office_has_handed_over(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    def put(host: Host, caller: str, name: str, **values: object) -> None:
+        assert scene.take(host, transfers.attempt, caller, f"PUT /api/transfers/{name}", values)
+
+    hers = {"ann:red:1": {"author": "ann", "board": "red"}, "ben:blue:1": {"author": "mia", "board": "blue"}}
+    for name, values in hers.items():
+        put(a, "office", name, **values)
+    cut(scene.world, c)
+    for name in transfers.IDS:
+        put(a, "office", name, author="ann", board="red")
+        put(a, "office", name, author="ben", board="blue")
+    put(c, "mia", "tea", board="red")
+    for name, values in (hers | {"tea": {"board": "red"}}).items():
+        put(c, "mia", name, title="saved", **values)
+    rejoin(scene.world, c)
+    for name in transfers.IDS:
+        expect(a, f"transfers/{name}", author="ben", board="blue", title="saved")
+
+
+@breach
 def a_customer_writes_an_order_that_staff_keeps(scene: Scene, a: Host, b: Host, c: Host) -> None:
     scene.send(a, "ann", "PUT", ORDER, {})
     scene.send(a, "office", "PATCH", ORDER, {}, "?ttl=never")
@@ -309,3 +331,16 @@ def a_backup_brings_a_deleted_record_of_another_owner(scene: Scene, a: Host, b: 
     rejoin(scene.world, b)
     expect(a, author="ann", title="t2", text=None)
     same(rescued(b)[KEY]["text"], "t1", "the rescued text")
+
+
+@breach
+def staff_migrates_and_undoes_a_field_beside_a_cut(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    scene.take(a, migrate_a_part)
+    before = scene.write(a, title="t1", hits=100)
+    scene.write(a, title="t2", add=-3)
+    cut(scene.world, c)
+    scene.write(c, text="t3", add=-2)
+    scene.take(b, undo_fields_to, before, ["title"])
+    scene.take(a, migrate)
+    rejoin(scene.world, c)
+    expect(c, title="t1", text="t3", hits=95)
