@@ -140,7 +140,7 @@ public final class Node: Sendable {
             passes: scrubPasses, logger: logger)
         async let _ = upkeep.run()
         async let _ = backupSchedule?.run(for: self)
-        async let _ = DeclarationCheck(store: store, logger: logger).run(declarations.collections, after: nil)
+        async let _ = DeclarationCheck(store: store, logger: logger).run(atStartOf: declarations.collections)
         if let cluster = settings.cluster, let network, let keys {
             let member = MemberService(
                 settings, cluster, network: network, keys: keys, store: store, clock: clock, hooks: hooks,

@@ -24,7 +24,7 @@ struct DatabaseCatalog {
         for row in all where row[0].text == "virtual table" {
             let prefix: String = row[1].text + "_"
             let stat: [[ForeignDatabase.Value]] =
-                (try? database.all("SELECT name FROM pragma_table_info(?)", prefix + "stat")) ?? []
+                (try? database.all("SELECT name FROM temp.pragma_table_info(?)", prefix + "stat")) ?? []
             let suffixes: [String] = ShadowTables.suffixes(madeBy: row[2].text, statColumns: stat.map { $0[0].text })
             shadows.formUnion(suffixes.map { prefix + $0 })
             alike.formUnion(ShadowTables.allSuffixes.map { prefix + $0 })
@@ -75,7 +75,7 @@ struct DatabaseCatalog {
 
     private static func collection(for table: String) -> String {
         let name: String = ColumnNames.field(for: table).lowercased()
-        guard CollectionLayout.isReserved(name) else { return name }
+        guard CollectionLayout.isReserved(name) || CollectionLayout.hidesFunction(name) else { return name }
         return CollectionLayout.isReserved(name + "_2") ? "t_" + name : name + "_2"
     }
 

@@ -37,7 +37,7 @@ package struct DatabaseTable {
     /// The ids come from the primary key, unless `reading` says otherwise.
     init(_ name: String, in database: ForeignDatabase, reading: FileReading) throws {
         (self.name, self.database) = (name, database)
-        foreignColumns = try database.all(#"SELECT DISTINCT "from" FROM pragma_foreign_key_list(?)"#, name).map {
+        foreignColumns = try database.all(#"SELECT DISTINCT "from" FROM temp.pragma_foreign_key_list(?)"#, name).map {
             $0[0].text
         }
         let definition: String = "SELECT sql FROM sqlite_schema WHERE type = 'table' AND name = ?"
@@ -47,7 +47,8 @@ package struct DatabaseTable {
             SQLWords.unquoted($0.1)
         }
         let info: [[ForeignDatabase.Value]] = try database.all(
-            #"SELECT name, upper(type), "notnull", dflt_value IS NOT NULL, pk, hidden FROM pragma_table_xinfo(?)"#, name
+            #"SELECT name, upper(type), "notnull", dflt_value IS NOT NULL, pk, hidden FROM temp.pragma_table_xinfo(?)"#,
+            name
         )
         let key: [String] = info.filter { $0[4].integer > 0 }.sorted { $0[4].integer < $1[4].integer }.map {
             $0[0].text
@@ -119,9 +120,13 @@ package struct DatabaseTable {
 
     private mutating func readIndexes(key: [String]) throws {
         let limits: (count: Int, columnCount: Int) = CollectionDeclaration.indexLimits
-        for index in try database.all(#"SELECT name, "unique", origin FROM pragma_index_list(?) ORDER BY name"#, name) {
-            let all: [String] = try database.all("SELECT name FROM pragma_index_info(?) ORDER BY seqno", index[0].text)
-                .map { $0[0].text }
+        for index in try database.all(
+            #"SELECT name, "unique", origin FROM temp.pragma_index_list(?) ORDER BY name"#, name)
+        {
+            let all: [String] = try database.all(
+                "SELECT name FROM temp.pragma_index_info(?) ORDER BY seqno", index[0].text
+            )
+            .map { $0[0].text }
             let isKey: Bool = index[2].text == "pk"
             guard !isKey || key.count > 1 else { continue }
             let isPlain: Bool = all.allSatisfy { name in columns.contains { $0.name == name } }

@@ -18,10 +18,10 @@ package struct ForeignKey {
         let rows: [[ForeignDatabase.Value]] = try database.all(
             """
             SELECT k."from", t.name, c.name,
-                CASE (SELECT max(pk) FROM pragma_table_xinfo(t.name))
+                CASE (SELECT max(pk) FROM temp.pragma_table_xinfo(t.name))
                   WHEN 0 THEN lower(c.name) = 'id' WHEN 1 THEN c.pk ELSE 0 END,
                 c.type LIKE '%INT%'
-              FROM pragma_foreign_key_list(?) k CROSS JOIN sqlite_schema t CROSS JOIN pragma_table_xinfo(t.name) c
+              FROM temp.pragma_foreign_key_list(?) k CROSS JOIN sqlite_schema t CROSS JOIN temp.pragma_table_xinfo(t.name) c
               WHERE t.type = 'table' AND t.rootpage > 0 AND lower(t.name) = lower(k."table")
                 AND iif(k."to" IS NULL, c.pk = k.seq + 1, lower(c.name) = lower(k."to"))
               ORDER BY k.id DESC, k.seq

@@ -3,39 +3,48 @@ internal import ACSReplication
 internal import ACSStore
 internal import Logging
 
-/// Warns where a declaration hides or confuses stored records. A read that fails or takes too long gives no warning.
+/// Logs the harm of the declarations that a node has taken.
 struct DeclarationCheck {
     /// Derived ids are hashes, so the first records by id are a random sample.
     private static let sampleBytes: Int = 64 << 10
-    /// For each query. They read one index.
-    private static let timeLimit: Duration = .seconds(10)
 
     let store: Store
     let logger: Logger
 
-    /// `former`: the declarations before a reload; `nil` at a start. The file does not keep them.
-    func run(_ collections: [CollectionDeclaration], after former: [CollectionDeclaration]?) async {
+    /// After a reload: what the dry run of `apply` says.
+    func run(_ effects: DeclarationEffects, from former: CollectionsFile, to file: CollectionsFile) async {
         await checkHistories()
-        for new in collections {
-            let old: CollectionDeclaration? = former?.first { $0.name == new.name }
-            if old?.layout.fields != new.layout.fields { checkTypes(of: new) }
-            if !new.key.isEmpty, old?.key != new.key {
-                await checkIDs(of: new, after: old)
-                if former != nil { await checkDuplicates(in: new) }
-            }
+        do {
+            for effect in try await effects.all(from: former, to: file) { log(effect) }
+        } catch {
+            guard !Task.isCancelled else { return }
+            logger.log(.warning, "Could not check what the changed declarations do", [.reason: "\(error)"])
         }
-        guard let former else { return }
-        let search = DeclarationEffects(store: store, countsValues: false)
-        for effect in (try? await search.all(from: former, to: collections)) ?? [] { log(effect) }
+    }
+
+    /// The file does not keep the former declarations, so a start finds only what the records show.
+    func run(atStartOf collections: [CollectionDeclaration]) async {
+        await checkHistories()
+        for collection in collections {
+            if let count = store.mistypedCounts[collection.name], count > 0 {
+                var effect: DeclarationEffect = .mistyped(collection)
+                effect.count = count
+                log(effect)
+            }
+            if !collection.key.isEmpty { await checkIDs(of: collection) }
+        }
     }
 
     private func log(_ effect: DeclarationEffect) {
-        guard let count = effect.count else {
-            return logger.log(.warning, "\(effect.message)", [.collection: effect.collection, .advice: effect.advice])
+        var metadata: Logger.Metadata = [
+            LogKey.collection.rawValue: .string(effect.collection), LogKey.advice.rawValue: .string(effect.advice),
+        ]
+        if let field = effect.field { metadata[LogKey.field.rawValue] = .string(field) }
+        if let count = effect.count {
+            metadata[LogKey.count.rawValue] = .string(effect.isAtLeast ? "at least \(count)" : "\(count)")
         }
-        let shown: String = effect.isAtLeast ? "at least \(count)" : "\(count)"
-        logger.log(
-            .warning, "\(effect.message)", [.collection: effect.collection, .count: shown, .advice: effect.advice])
+        if let counted = effect.counted { metadata[LogKey.counted.rawValue] = .string(counted) }
+        logger.warning("\(effect.message)", metadata: metadata)
     }
 
     private func checkHistories() async {
@@ -50,52 +59,12 @@ struct DeclarationCheck {
         }
     }
 
-    private func checkTypes(of collection: CollectionDeclaration) {
-        if let count = store.mistypedCounts[collection.name], count > 0 { log(.mistyped(collection, count: count)) }
-    }
-
-    /// An id hashes neither the names nor the types of its key. So two keys with equally many fields can give the same id.
-    private func checkIDs(of collection: CollectionDeclaration, after old: CollectionDeclaration?) async {
+    private func checkIDs(of collection: CollectionDeclaration) async {
         // Without a key to begin after, the read would wait for all writes by SQL.
         let start = RowKey(.record, ByteString("\(collection.name)/"))
         let sample: [Item]? = try? await store.items(
             of: .collection(collection.name), after: start, maxBytes: Self.sampleBytes)
-        let hasOtherKey: Bool = (sample ?? []).contains { item in
-            guard let record = item.record, Self.looksDerived(record.key.id) else { return false }
-            guard let id = collection.derivedID(of: record) else { return true }
-            return id != record.key.id && old?.key.count == collection.key.count
-        }
-        guard hasOtherKey else { return }
-        logger.log(
-            .warning, "Stored records have the ids of another unique key, so a create can meet an unrelated record",
-            [
-                .collection: collection.name,
-                .advice: "Declare the former key and its types again, and give the new key a collection of its own",
-            ])
-    }
-
-    /// Whether the id is a UUID of version 8.
-    private static func looksDerived(_ id: String) -> Bool {
-        id.utf8.count == 36 && id.utf8.dropFirst(13).starts(with: "-8".utf8)
-    }
-
-    private func checkDuplicates(in collection: CollectionDeclaration) async {
-        let size = Totals.Term(.count, of: .id)
-        var query = RecordQuery(collection.layout)
-        for column in collection.key { query.conditions.append((column, .isNull(false))) }
-        query.totals = Totals(groups: collection.key.map { Totals.Term(group: $0, by: nil) }, aggregates: [size])
-        query.order = [(size.column, true)]
-        query.limit = 1
-        guard let page = try? await store.page(query, timeLimit: Self.timeLimit),
-            case .integer(let count)? = page.rows.first?.last, count > 1
-        else { return }
-        let fields: [String] = collection.key.map { "[\($0.name)]" }
-        let advice: String =
-            "Keep one record of each row of: SELECT group_concat(id) FROM [\(collection.name)] "
-            + "WHERE \(fields.joined(separator: " || ")) NOTNULL GROUP BY \(fields.joined(separator: ", ")) "
-            + "HAVING count(*) > 1"
-        logger.log(
-            .warning, "Stored records share a unique key, so an import refuses their export",
-            [.collection: collection.name, .advice: advice])
+        let records: [UserRecord] = (sample ?? []).compactMap(\.record)
+        if records.contains(where: { collection.hasForeignID($0, after: nil) }) { log(.foreignIDs(collection)) }
     }
 }

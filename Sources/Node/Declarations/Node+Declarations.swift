@@ -55,9 +55,10 @@ extension Node {
     func declare(_ new: Declarations, source: String?, serve: () -> Void) async throws(StoreError) {
         let store: Store = try await awaitStore()
         try await store.declare(new.collections.map(\.layout), source: source)
-        let former: [CollectionDeclaration] = keeper.ofTables.collections
+        let former: CollectionsFile = keeper.ofTables.file
         keeper.noteTables(of: new, source: source, serve: serve)
-        await DeclarationCheck(store: store, logger: logger).run(new.collections, after: former)
+        let effects = DeclarationEffects(store: store, configuration)
+        await DeclarationCheck(store: store, logger: logger).run(effects, from: former, to: new.file)
     }
 
     /// The database may still be opening, with the declarations of the start.

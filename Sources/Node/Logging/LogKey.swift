@@ -20,7 +20,9 @@ package enum LogKey: String {
     case seed
     case cause
     case count
+    case counted
     case collection
+    case field
     case plan = "query.plan"
     case created = "import.created"
     case updated = "import.updated"

@@ -83,15 +83,17 @@ package struct FieldDeclaration: Sendable, Equatable {
     /// A create that lacks the field writes this value.
     package var defaultValue: JSONValue?
     /// For a string, in Unicode scalars.
-    var minimumLength: Int?
-    var maximumLength: Int?
+    package var minimumLength: Int?
+    /// As `minimumLength`.
+    package var maximumLength: Int?
     /// For a string; empty: any value.
-    var choices: [String] = []
+    package var choices: [String] = []
     /// For an integer or a number, as JSON has them.
-    var minimum: String?
-    var maximum: String?
+    package var minimum: String?
+    /// As `minimum`.
+    package var maximum: String?
     /// For a string.
-    var format: StringFormat?
+    package var format: StringFormat?
     /// For a timestamp: each write sets it to the present time.
     package var isAutomatic: Bool = false
     /// Who may change it over the REST API; `nil`: each caller that may write the record.

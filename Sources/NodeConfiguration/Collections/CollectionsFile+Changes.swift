@@ -9,7 +9,7 @@ extension CollectionsFile {
         )
         let changed: [String] = after.flatMap { (new: CollectionDeclaration) -> [String] in
             let former: CollectionDeclaration? = before.first { $0.name == new.name }
-            let lines: [String] = former.map(new.changes) ?? ["a new \(new.layout.view == nil ? "collection" : "view")"]
+            let lines: [String] = former.map(new.changes) ?? new.introduction
             return lines.map { "\(new.name): \($0)" }
         }
         return changed
@@ -18,6 +18,17 @@ extension CollectionsFile {
 }
 
 extension CollectionDeclaration {
+    /// For a new collection or view.
+    fileprivate var introduction: [String] {
+        let holders: String = rights.map { "\($0): \($1)" }.joined(separator: "; ")
+        return [
+            "a new \(layout.view == nil ? "collection" : "view")",
+            readers.followsServer ? "is open to \(Self.clientsOfTodos)" : "gives \(holders)",
+        ]
+    }
+
+    private static let clientsOfTodos: String = "every client that may use the todos"
+
     fileprivate func changes(from old: CollectionDeclaration) -> [String] {
         let (before, after): ([(String, String)], [(String, String)]) = (old.parts, parts)
         var lines: [String] = after.compactMap { name, value in
@@ -30,17 +41,15 @@ extension CollectionDeclaration {
 
     /// The values as YAML. Each field and each verb of `access` is a part of its own.
     private var parts: [(String, String)] {
-        if let view = layout.view {
-            return [("sql", view.sql.yamlScalar)] + rights + entries.filter { $0.0 == "owner" || $0.0 == "team" }
-        }
-        return fields.map { ("the field \($0.name)", CollectionsFile.short($0).yaml) } + rights
-            + entries.filter { $0.0 != "access" }
+        let content: [(String, String)] =
+            layout.view.map { [("sql", $0.sql.yamlScalar)] }
+            ?? fields.map { ("the field \($0.name)", CollectionsFile.short($0).yaml) }
+        return content + rights + entries.filter { $0.0 != "access" && $0.0 != "view" }
     }
 
     private var rights: [(String, String)] {
         (layout.view == nil ? Verb.allCases : [.read]).map { verb in
-            let holders: String =
-                readers.followsServer ? "every client that may use the todos" : access(to: verb).json.yaml
+            let holders: String = readers.followsServer ? Self.clientsOfTodos : access(to: verb).json.yaml
             return ("the right to \(verb.rawValue)", holders)
         }
     }

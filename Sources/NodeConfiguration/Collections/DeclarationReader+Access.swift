@@ -87,7 +87,7 @@ extension DeclarationReader {
     private mutating func limits(_ all: Entry, hasOwner: Bool) -> UserLimits {
         if all.node.isAbsent { fault(all, "expected a mapping with records, record_size or writes, found nothing") }
         var limits: UserLimits = .init()
-        for entry in entries(of: all.node, at: all.path, keys: ["records", "record_size", "writes"]) {
+        for entry in entries(of: all.node, at: all.path, keys: DeclarationKey.Limit.names) {
             switch entry.name {
             case "records":
                 if !hasOwner { fault(entry, "counts the records of each owner, so expected `owner: FIELD` too") }

@@ -37,7 +37,7 @@ struct DeclarationReader {
         for entry in all.prefix(CollectionDeclaration.maximumCount) {
             let faultCount: Int = faults.count
             checkName(of: entry)
-            let parts: [Entry] = entries(of: entry.node, at: entry.path, keys: ["sql", "access", "owner", "team"])
+            let parts: [Entry] = entries(of: entry.node, at: entry.path, keys: DeclarationKey.View.names)
             guard let sql = parts.first(where: { $0.name == "sql" }) else {
                 if faults.count == faultCount { fault(entry, "expected sql, found nothing") }
                 continue
@@ -64,12 +64,7 @@ struct DeclarationReader {
     private mutating func collection(_ entry: Entry) -> CollectionDeclaration? {
         let faultCount = faults.count
         checkName(of: entry)
-        let parts = entries(
-            of: entry.node, at: entry.path,
-            keys: [
-                "fields", "indexes", "ttl", "write_concern", "history", "history_size", "access", "owner", "search",
-                "team", "key", "limits",
-            ])
+        let parts = entries(of: entry.node, at: entry.path, keys: DeclarationKey.Collection.names)
         let fields = parts.first { $0.name == "fields" }.map { self.fields($0) } ?? []
         guard faults.count == faultCount else { return nil }
         let ttl = parts.first { $0.name == "ttl" && !$0.node.isAbsent }
@@ -146,10 +141,7 @@ struct DeclarationReader {
     }
 
     private mutating func field(_ entry: Entry) -> FieldDeclaration? {
-        let keys = [
-            "type", "required", "default", "min_length", "max_length", "enum", "minimum", "maximum", "stored_as",
-            "format", "auto", "write", "references",
-        ]
+        let keys: [String] = DeclarationKey.Field.names
         let faultCount = faults.count
         let parts =
             entry.node.text == nil

@@ -79,7 +79,7 @@ extension Settings {
                 location: "\(SettingsTable.rolesKey).\($0)",
                 message: "node.http.jwt needs this name; choose another one")
         }
-        return faults + (sharesDeclarations ? [] : roleFaults) + referenceFaults
+        return faults + (sharesDeclarations ? [] : roleFaults + nameFaults) + referenceFaults
     }
 
     /// For the roles that a node with shared declarations lacks.
@@ -103,7 +103,7 @@ extension Settings {
             throw failure("expected collections, found none; to remove all, write collections: {}")
         }
         guard file.text.utf8.count <= CollectionsFile.maximumBytes else { throw tooLarge }
-        let faults: [ConfigurationFault] = with(file).referenceFaults
+        let faults: [ConfigurationFault] = with(file).nameFaults + with(file).referenceFaults
         guard faults.isEmpty else { throw ConfigurationError(faults: faults) }
         return (file, warnings(ofShared: file))
     }
@@ -135,6 +135,13 @@ extension Settings {
                         each.fault(".fields.\(field.name).write", $0)
                     }
                 }
+        }
+    }
+
+    /// The reader takes these names, since a cluster may have stored them.
+    private var nameFaults: [ConfigurationFault] {
+        collections.filter { CollectionLayout.hidesFunction($0.name) }.map {
+            $0.fault("", "SQLite needs this name for a function; choose another one")
         }
     }
 

@@ -14,9 +14,20 @@ struct DeclarationEndpoints: Sendable {
 
     var all: [Endpoint] {
         [
-            Endpoint(.showDeclarations) { _ in .json(.ok, ["yaml": .string(node.declarationsInForce)]) },
+            Endpoint(.showDeclarations) { _ in
+                let unmet: JSONValue? = await unmet
+                return .json(.ok, .object(ifAny: ["yaml": .string(node.declarationsInForce), "never_met": unmet]))
+            },
             Endpoint(.applyDeclarations) { try await apply($0.body) },
         ]
+    }
+
+    /// `nil` if the node has had the cluster's data.
+    private var unmet: JSONValue? {
+        get async {
+            let names: [String] = await node.unmetReplicas
+            return names.isEmpty ? nil : .array(names.map(JSONValue.string))
+        }
     }
 
     private func apply(_ body: JSONObject) async throws -> Response {
@@ -26,6 +37,7 @@ struct DeclarationEndpoints: Sendable {
         } catch {
             throw Problem(status: .unprocessableContent, detail: "the declarations have faults:\n\(error)")
         }
+        let unmet: JSONValue? = await unmet
         let old: CollectionsFile = node.replacedByApply
         let changes: [String] = file.changes(from: old)
         let effects: [DeclarationEffect] = try await node.effects(of: file, after: old)
@@ -43,18 +55,20 @@ struct DeclarationEndpoints: Sendable {
         }
         return .json(
             .ok,
-            [
+            .object(ifAny: [
+                "never_met": unmet,
                 "changes": .array(changes.map(JSONValue.string)), "effects": .array(effects.map(Self.json)),
                 "warnings": .array(warnings.map { .string($0.description) }),
                 "not_followed": .array(laggards.map { ["name": .string($0.name), "reason": .string($0.reason)] }),
-            ])
+            ]))
     }
 
     private static func json(_ effect: DeclarationEffect) -> JSONValue {
         .object(ifAny: [
             "collection": .string(effect.collection), "message": .string(effect.message),
             "count": effect.count.map { JSONValue.integer($0) }, "at_least": effect.isAtLeast ? .boolean(true) : nil,
-            "advice": .string(effect.advice),
+            "advice": .string(effect.advice), "kind": .string(effect.kind.rawValue),
+            "field": effect.field.map { JSONValue.string($0) }, "counted": effect.counted.map { JSONValue.string($0) },
         ])
     }
 }
@@ -66,7 +80,9 @@ extension Operation {
         summary: "Get the collections and views of this node as YAML",
         answer: Answer(
             status: .ok, note: "A document for `collections_file`.",
-            schema: .object(named: "DeclarationsInForce", [.required("yaml", .string())])), isAdmin: true)
+            schema: .object(
+                named: "DeclarationsInForce", [.required("yaml", .string()), .optional("never_met", .neverMet)])),
+        isAdmin: true)
 
     /// `PUT` of the declarations of the whole cluster.
     package static let applyDeclarations: Operation = Operation(
@@ -86,11 +102,15 @@ extension Operation {
 }
 
 extension Schema {
+    fileprivate static let neverMet: Schema = Schema.array(of: .string()).noted(
+        "Present on a node with a new database: the replicas whose data it has never had. They may have newer declarations."
+    )
+
     fileprivate static let applied: Schema = .object(
         named: "Applied",
         [
             .required("changes", .array(of: .string())), .required("effects", .array(of: effect)),
-            .required("warnings", .array(of: .string())),
+            .required("warnings", .array(of: .string())), .optional("never_met", neverMet),
             .required(
                 "not_followed",
                 .array(
@@ -102,7 +122,10 @@ extension Schema {
         [
             .required("collection", .string()), .required("message", .string()),
             .optional("count", Schema.integer(0...Int64.max).noted("The stored records or values that it concerns.")),
-            .optional("at_least", Schema.boolean.noted("The count has ended after 10 s.")),
+            .optional("at_least", Schema.boolean.noted("The count has ended before the last record.")),
             .required("advice", .string()),
+            .required("kind", .string(values: DeclarationEffect.Kind.allCases.map(\.rawValue))),
+            .optional("field", .string()),
+            .optional("counted", Schema.string().noted("What `count` counts, unless `message` says it.")),
         ])
 }

@@ -19,7 +19,7 @@ package struct BackupLabel: Hashable, Sendable {
             return nil
         }
         // Earlier releases wrote fewer columns.
-        let found: [String] = try connection.texts("SELECT name FROM pragma_table_info('acs_backup')")
+        let found: [String] = try connection.texts("SELECT name FROM temp.pragma_table_info('acs_backup')")
         let later: [String] = ["doubt", "declarations", "checksum"].map { found.contains($0) ? $0 : "NULL" }
         let row = try Statement(
             "SELECT fingerprint, made_at, \(later.joined(separator: ", ")) FROM acs_backup", on: connection)

@@ -26,7 +26,7 @@ extension Connection {
 
     /// The same for a backup of 0.4.0, unless somebody has edited the backup itself.
     func revertLateEditsOfOldBackup() throws(StoreError) {
-        let columns: [String] = try texts("SELECT name FROM pragma_table_info('acs_backup')")
+        let columns: [String] = try texts("SELECT name FROM temp.pragma_table_info('acs_backup')")
         guard columns.contains("made_at"), !columns.contains("is_settled"),
             try RecordTable.recordVersion(self) >= ReplicationMessage.livesVersion
         else { return }

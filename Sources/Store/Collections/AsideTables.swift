@@ -60,12 +60,12 @@ enum AsideTables {
     private static func copy(_ table: String, to aside: String, _ connection: borrowing Connection) throws(StoreError)
         -> String
     {
-        let columns: [String] = try connection.texts("SELECT name FROM pragma_table_info('\(table)')")
+        let columns: [String] = try connection.texts("SELECT name FROM temp.pragma_table_info('\(table)')")
         let list: String = columns.map(\.quotedForSQL).joined(separator: ", ")
         try connection.execute("CREATE TABLE IF NOT EXISTS \(aside.quotedForSQL) (\(list))")
         let missing: [String] = try connection.texts(
-            "SELECT name FROM pragma_table_info('\(table)')"
-                + " WHERE lower(name) NOT IN (SELECT lower(name) FROM pragma_table_info('\(aside)'))")
+            "SELECT name FROM temp.pragma_table_info('\(table)')"
+                + " WHERE lower(name) NOT IN (SELECT lower(name) FROM temp.pragma_table_info('\(aside)'))")
         for column in missing {
             try connection.execute("ALTER TABLE \(aside.quotedForSQL) ADD COLUMN \(column.quotedForSQL)")
         }

@@ -145,6 +145,16 @@ package struct CollectionLayout: Hashable, Sendable {
         ["sqlite_", "acs_", "idx_todos_"].contains { name.utf8.starts(with: $0.utf8) } || reservedTables.contains(name)
     }
 
+    /// Whether a table of this name hides a table-valued function from SQL: that of a view, a trigger, a tool or an older
+    /// release. No new declaration may have such a name, but a stored one may. So the store's own SQL calls these
+    /// functions with the prefix `temp.`, under which SQLite finds them too.
+    package static func hidesFunction(_ name: String) -> Bool { tableFunctions.contains(name) }
+
+    private static let tableFunctions: Set<String> = [
+        "dbstat", "json_each", "json_tree", "pragma_foreign_key_list", "pragma_index_info", "pragma_index_list",
+        "pragma_index_xinfo", "pragma_table_info", "pragma_table_list", "pragma_table_xinfo",
+    ]
+
     /// All columns, in the order of the table.
     package var columns: [Column] { view == nil ? [.id, .createdAt] + fields : fields }
 

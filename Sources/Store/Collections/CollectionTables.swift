@@ -107,7 +107,7 @@ struct CollectionTables {
     private func reader(
         ofAltered layout: CollectionLayout, declared: [CollectionLayout.Column], _ connection: borrowing Connection
     ) throws(StoreError) -> TableReader? {
-        let columns: String = "SELECT lower(name) FROM pragma_table_info('\(layout.name)')"
+        let columns: String = "SELECT lower(name) FROM temp.pragma_table_info('\(layout.name)')"
         do throws(StoreError) {
             guard try connection.text(columns + " WHERE pk = 1") == "id" else { return nil }
             return try TableReader(

@@ -56,7 +56,7 @@ extension RecordQuery.Test {
         case .has(let element):
             SQLText(
                 "iif(instr(\(column), '\\u0000'), acs_has(\(column), ?), "
-                    + "EXISTS (SELECT 1 FROM json_each(\(column)) _e WHERE _e.atom = ?))",
+                    + "EXISTS (SELECT 1 FROM temp.json_each(\(column)) _e WHERE _e.atom = ?))",
                 [.string(element), .string(element)])
         case .contains(let text): SQLText("instr(\(column), ?) > 0", [.string(text)])
         // UTF-8 has no byte 0xFF. As a range, this can use an index.

@@ -16,6 +16,7 @@ final class ViewCompiler {
     /// See `ViewQuery`.
     private(set) var plan: (copied: Set<String>, nestedScans: [String]) = ([], [])
     private(set) var origins: Set<ViewQuery.Origin> = []
+    private(set) var readColumns: [String: Set<CollectionLayout.Column>] = [:]
     /// The first thing that the authorizer has denied.
     private var denied: String?
     private let connection: Connection
@@ -34,7 +35,7 @@ final class ViewCompiler {
             for index in layout.createIndexes.sorted(by: <) { try connection.execute(index.value) }
         }
         // The first use of these makes their tables, which the authorizer would take for a write.
-        try connection.execute("SELECT 1 FROM json_each('[]'), json_tree('[]')")
+        try connection.execute("SELECT 1 FROM temp.json_each('[]'), temp.json_tree('[]')")
         acs_refuse_double_quoted_strings(connection.handle)
     }
 
@@ -187,7 +188,12 @@ final class ViewCompiler {
             // SQLite also asks for a table of a WITH clause, if no column of it is read.
             let isOfSQLite: Bool = ["sqlite_", "pragma_", "dbstat"].contains { names[0].hasPrefix($0) }
             let isOwn: Bool = names[2].isEmpty && !isOfSQLite || ["json_each", "json_tree"].contains(names[0])
-            if isOwn || collections.contains(where: { $0.name == names[0] }) { return true }
+            if let table = collections.first(where: { $0.name == names[0] }) {
+                readColumns[table.name, default: []].formUnion(
+                    table.columns.filter { $0.name.lowercased() == names[1] })
+                return true
+            }
+            if isOwn { return true }
             denied = denied ?? "a view can read only declared collections, and not \(names[0])"
         default: denied = denied ?? "expected a SELECT that reads only declared collections"
         }

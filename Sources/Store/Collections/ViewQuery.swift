@@ -37,6 +37,8 @@ package struct ViewQuery: Hashable, Sendable {
     /// The names in the SQL of the tables that SQLite reads whole for each row of another.
     package let nestedScans: [String]
     let origins: Set<Origin>
+    /// By collection, the columns that the SQL names, also by `*`.
+    package let readColumns: [String: Set<CollectionLayout.Column>]
 
     /// The stored names of the fields that this column of the view passes on, in no order.
     package func fields(of collection: String, behind column: CollectionLayout.Column) -> [ArraySlice<UInt8>] {
@@ -85,7 +87,8 @@ extension CollectionLayout {
             sql: text, retestingSQL: compiler.retesting(text),
             tables: collections.filter { compiler.tables.contains($0.name) },
             isVolatile: compiler.isVolatile, hasMovingValues: compiler.isVolatile && ViewTokens(text).hasMovingValues,
-            copied: compiler.plan.copied, nestedScans: compiler.plan.nestedScans, origins: compiler.origins)
+            copied: compiler.plan.copied, nestedScans: compiler.plan.nestedScans, origins: compiler.origins,
+            readColumns: compiler.readColumns)
         return CollectionLayout(view: name, query, columns: columns)
     }
 }

@@ -42,7 +42,8 @@ package enum DerivedKind: String, CaseIterable, Sendable {
     /// Reads all of its pages. Throws if SQLite was built without `dbstat`.
     func bytes(_ connection: borrowing Connection) throws(StoreError) -> Int64 {
         try names(connection).map { (name) throws(StoreError) in
-            try connection.integer("SELECT pgsize FROM dbstat WHERE aggregate = 1 AND name = \(name.literalForSQL)")
+            try connection.integer(
+                "SELECT pgsize FROM temp.dbstat WHERE aggregate = 1 AND name = \(name.literalForSQL)")
         }
         .reduce(0, +)
     }

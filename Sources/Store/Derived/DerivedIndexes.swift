@@ -56,7 +56,7 @@ enum DerivedIndexes: DerivedData {
             "SELECT name FROM sqlite_schema WHERE rootpage > 0 AND tbl_name = \(name)")
         for tree in trees where !indexes.contains(tree) {
             let isFaulty: String =
-                "SELECT 1 FROM dbstat WHERE name = \(tree.literalForSQL) AND pageno IN (\(pages.joined(separator: ", ")))"
+                "SELECT 1 FROM temp.dbstat WHERE name = \(tree.literalForSQL) AND pageno IN (\(pages.joined(separator: ", ")))"
             guard (try? connection.integer(isFaulty)) == 0 else { return [] }
         }
         return indexes.map { DerivedPart(kind: .indexes, name: $0, hasDamagedPages: true) }
@@ -68,9 +68,10 @@ enum DerivedIndexes: DerivedData {
     )? {
         let name: String = index.literalForSQL
         let table: String = try connection.text("SELECT tbl_name FROM sqlite_schema WHERE name = \(name)")
-        let columns: [String] = try connection.texts("SELECT name FROM pragma_index_info(\(name))")
+        let columns: [String] = try connection.texts("SELECT name FROM temp.pragma_index_info(\(name))")
         guard !table.isEmpty, !columns.contains("") else { return nil }
-        let hasRowids: Bool = try connection.integer("SELECT 1 FROM pragma_index_xinfo(\(name)) WHERE cid = -1") == 1
+        let hasRowids: Bool =
+            try connection.integer("SELECT 1 FROM temp.pragma_index_xinfo(\(name)) WHERE cid = -1") == 1
         let values: String = columns.map(\.quotedForSQL).map { ", \($0), typeof(\($0))" }.joined()
         let select: String =
             "SELECT \(IndexSums.function)(\(hasRowids ? "_rowid_" : "0")\(values)) FROM \(table.quotedForSQL)"

@@ -21,7 +21,7 @@ enum SeedSchema {
         if let fault = try encodingFault(connection) { return fault }
         let found = try connection.texts(
             "SELECT name || ' ' || upper(type) || ' ' || (\"notnull\" AND NOT pk) || ' ' || pk || ' ' || hidden"
-                + " FROM pragma_table_xinfo('todos')")
+                + " FROM temp.pragma_table_xinfo('todos')")
         guard found == columns else { return "its table todos has other columns" }
         for column in ["id", "extern_id", "todo", "completed", "created_at"] {
             var collation: UnsafePointer<CChar>?
@@ -53,12 +53,14 @@ enum SeedSchema {
     }
 
     private static func indexFault(_ connection: borrowing Connection) throws(StoreError) -> String? {
-        let list = try Statement("SELECT name, \"unique\", partial FROM pragma_index_list('todos')", on: connection)
+        let list = try Statement(
+            "SELECT name, \"unique\", partial FROM temp.pragma_index_list('todos')", on: connection)
         while try list.step() {
             let (name, isUnique, isPartial) = (list.text(0), list.integer(1) == 1, list.integer(2) == 1)
             let remedy = ": drop it"
             let parts = try Statement(
-                "SELECT name, cid, upper(coll) FROM pragma_index_xinfo(?1) WHERE key ORDER BY seqno", on: connection)
+                "SELECT name, cid, upper(coll) FROM temp.pragma_index_xinfo(?1) WHERE key ORDER BY seqno",
+                on: connection)
             try parts.bind(name, at: 1)
             var columns: [String] = []
             var hasExpression = false

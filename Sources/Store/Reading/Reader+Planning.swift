@@ -21,10 +21,10 @@ extension Reader {
         var query: RecordQuery = query
         for table in query.layout.tables {
             if sources[table.name] == nil, let stored = try connection.layout(of: table.name) {
-                let kind: String = "SELECT 1 FROM pragma_index_xinfo('\(table.name)')"
+                let kind: String = "SELECT 1 FROM temp.pragma_index_xinfo('\(table.name)')"
                 let index: String = "SELECT 1 FROM sqlite_schema WHERE name = 'acs_search:\(table.name):index'"
                 let indexed: [String] = try connection.texts(
-                    "SELECT c.name FROM pragma_index_list('\(table.name)') i, pragma_index_info(i.name) c WHERE c.cid >= 0"
+                    "SELECT c.name FROM temp.pragma_index_list('\(table.name)') i, temp.pragma_index_info(i.name) c WHERE c.cid >= 0"
                 )
                 sources[table.name] = TableSource(
                     stored: stored, hasRowids: try connection.integer(kind) == 0,
@@ -93,7 +93,7 @@ extension Reader {
             defer { first.statement.reset() }
             try first.statement.bind(match, at: 1)
             if try first.statement.step(), first.statement.integer(0) < Self.fewRows {
-                found = SQLText("SELECT value AS _id FROM json_each(?)", [.string(first.statement.text(1))])
+                found = SQLText("SELECT value AS _id FROM temp.json_each(?)", [.string(first.statement.text(1))])
             }
         } catch .corrupt, .failed {
             return nil

@@ -43,7 +43,8 @@ extension Connection {
         // Another program may also have replaced one of SQLite's functions. No index of the node has an expression.
         var ignored: [String] =
             (try? texts(
-                "SELECT s.name FROM sqlite_schema s, pragma_index_xinfo(s.name) WHERE s.type = 'index' AND cid = -2"))
+                "SELECT s.name FROM sqlite_schema s, temp.pragma_index_xinfo(s.name) WHERE s.type = 'index' AND cid = -2"
+            ))
             ?? []
         for kind in DerivedKind.allCases where kind != .keys { ignored += try kind.names(self) }
         for part in pages.parts {

@@ -24,7 +24,7 @@ enum ForeignSchema {
             dropped.append(index.description)
         }
         let hasKey: String = """
-            SELECT 1 FROM pragma_index_xinfo(s.name) c WHERE c.key AND upper(c.coll) = 'BINARY'
+            SELECT 1 FROM temp.pragma_index_xinfo(s.name) c WHERE c.key AND upper(c.coll) = 'BINARY'
               AND (c.name = 'id' OR c.name = '\(RowTables.keyColumn)' AND lower(s.tbl_name) = 'todos')
             """
         let isUnique: String = "s.sql LIKE 'CREATE UNIQUE %' AND NOT EXISTS (\(hasKey))"
@@ -122,15 +122,15 @@ enum ForeignSchema {
     private static func computedIndexes(_ connection: borrowing Connection) throws(StoreError) -> [Object] {
         try indexes(
             where: """
-                (EXISTS (SELECT 1 FROM pragma_index_list(s.tbl_name) i WHERE i.name = s.name AND i.partial)
-                OR EXISTS (SELECT 1 FROM pragma_index_xinfo(s.name) c WHERE c.key
-                  AND c.cid NOT IN (SELECT cid FROM pragma_table_xinfo(s.tbl_name) WHERE NOT hidden)))
+                (EXISTS (SELECT 1 FROM temp.pragma_index_list(s.tbl_name) i WHERE i.name = s.name AND i.partial)
+                OR EXISTS (SELECT 1 FROM temp.pragma_index_xinfo(s.name) c WHERE c.key
+                  AND c.cid NOT IN (SELECT cid FROM temp.pragma_table_xinfo(s.tbl_name) WHERE NOT hidden)))
                 """, connection)
     }
 
     /// The last one first, since it may need the others. They hold no data: SQLite adds only virtual ones to a table.
     private static func generatedColumns(_ connection: borrowing Connection) throws(StoreError) -> [String] {
-        try connection.texts("SELECT name FROM pragma_table_xinfo('todos') WHERE hidden = 2 ORDER BY cid DESC")
+        try connection.texts("SELECT name FROM temp.pragma_table_xinfo('todos') WHERE hidden = 2 ORDER BY cid DESC")
     }
 
     private static func compiles(_ sql: String, _ connection: borrowing Connection) throws(StoreError) -> Bool {

@@ -48,7 +48,7 @@ struct IndexSums {
     /// other programs, are left out, since the store does not read through them.
     func faults(_ connection: borrowing Connection) throws(StoreError) -> [String] {
         let table = space.rawValue
-        let list = try Statement("SELECT name, partial FROM pragma_index_list(?1)", on: connection)
+        let list = try Statement("SELECT name, partial FROM temp.pragma_index_list(?1)", on: connection)
         try list.bind(table, at: 1)
         var faults: [String] = []
         while try list.step() {
@@ -72,7 +72,7 @@ struct IndexSums {
     private static func columns(
         of index: String, _ connection: borrowing Connection
     ) throws(StoreError) -> [String] {
-        let info = try Statement("SELECT name FROM pragma_index_info(?1) ORDER BY seqno", on: connection)
+        let info = try Statement("SELECT name FROM temp.pragma_index_info(?1) ORDER BY seqno", on: connection)
         try info.bind(index, at: 1)
         var columns: [String] = []
         while try info.step() { columns.append(info.text(0)) }

@@ -78,7 +78,7 @@ enum ChangeLog {
         let losesValues: String = """
             SELECT 1 FROM acs_changes c LEFT JOIN todos t USING (id)
               WHERE c.extern_id NOTNULL AND c.extern_id IS NOT t.extern_id
-              AND (SELECT count(*) FROM pragma_table_info('todos')) > 5
+              AND (SELECT count(*) FROM temp.pragma_table_info('todos')) > 5
             """
         guard try connection.integer(losesValues) == 0 else { throw .busy(path: path) }
         let values: String = "id, extern_id, todo, completed, created_at"

@@ -50,7 +50,7 @@ extension Connection {
     fileprivate func has(_ table: String, _ column: String) throws(StoreError) -> Bool {
         try integer(
             """
-            SELECT 1 FROM sqlite_schema s, pragma_table_info(s.name) c
+            SELECT 1 FROM sqlite_schema s, temp.pragma_table_info(s.name) c
               WHERE s.name = '\(table)' AND s.rootpage > 0 AND c.name = '\(column)'
             """) == 1
     }

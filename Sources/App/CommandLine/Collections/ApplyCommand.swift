@@ -47,14 +47,17 @@ struct ApplyCommand: AsyncParsableCommand {
         var lines: [String] = (changes.isEmpty ? ["The file changes no declaration."] : changes).map {
             terminal.paint($0)
         }
+        if !answer.objects("effects").isEmpty { lines.append("") }
         for effect in answer.objects("effects") {
             let bound: String = effect.boolean("at_least") == true ? "at least " : ""
-            let count: String = effect.integer("count").map { " (\(bound)\($0))" } ?? ""
-            let text: String =
-                "Warning: \(effect.string("collection") ?? ""): \(effect.string("message") ?? "")\(count)."
+            let counted: String = effect.string("counted").map { "\($0): " } ?? ""
+            let count: String = effect.integer("count").map { " (\(counted)\(bound)\($0))" } ?? ""
+            let place: String = ["collection", "field"].compactMap { effect.string($0) }.joined(separator: ".")
+            let text: String = "Warning: \(place): \(effect.string("message") ?? "")\(count)."
             lines += [terminal.paint(text, .warning), terminal.paint("  \(effect.string("advice") ?? "")")]
         }
         lines += answer.strings("warnings").map { terminal.paint("Warning: \($0)", .warning) }
+        if let warning = AbsentReplicas.newerFileWarning(in: answer) { lines.append(terminal.paint(warning, .warning)) }
         let laggards: [String] = answer.objects("not_followed").map {
             terminal.paint("  \($0.string("name") ?? ""): \($0.string("reason") ?? "")")
         }

@@ -47,6 +47,9 @@ struct DeclareCommand: AsyncParsableCommand {
     func run() async throws {
         guard !asksNode else {
             let answer: JSONObject = try await NodeClient.with(node) { try await $0.call(.showDeclarations, nil) }
+            if let warning = AbsentReplicas.newerFileWarning(in: answer) {
+                TerminalProgress.warn(Terminal.errors.paint(warning, .warning))
+            }
             return try ResultOptions.write(answer.string("yaml") ?? "")
         }
         let (yaml, notes): (String, [String]) = try Self.proposal(
@@ -124,7 +127,7 @@ struct DeclareCommand: AsyncParsableCommand {
             throw ValidationError(
                 "--collection takes at most \(RowKey.maxNameBytes) of a-z, 0-9 and _, with a letter first")
         }
-        guard !CollectionLayout.isReserved(name) else {
+        guard !CollectionLayout.isReserved(name), !CollectionLayout.hidesFunction(name) else {
             throw ValidationError(
                 "a node needs the name \(name) for a table of its own; choose another with --collection")
         }

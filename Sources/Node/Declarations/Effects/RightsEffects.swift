@@ -1,0 +1,215 @@
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+internal import ACSReplication
+internal import ACSStore
+
+/// The effects of `access`, `owner`, `team`, `limits` and a field's `write`, from what each sort of caller may do.
+struct RightsEffects {
+    private typealias Verb = CollectionDeclaration.Verb
+
+    private let old: CollectionDeclaration
+    private let new: CollectionDeclaration
+    private let audience: Audience
+
+    init(from old: CollectionDeclaration, to new: CollectionDeclaration, hasServerTokens: Bool) {
+        self.old = old
+        self.new = new
+        audience = Audience(of: [old, new], hasServerTokens: hasServerTokens)
+    }
+
+    /// A changed owner or team field changes what these roles reach, so it shows here too.
+    var ofAccess: [PossibleEffect] {
+        func gains(_ verb: Verb) -> [Audience.Member] { audience.members(whoMay: verb, moreIn: new, than: old) }
+        func losses(_ verb: Verb) -> [Audience.Member] { audience.members(whoMay: verb, moreIn: old, than: new) }
+        let all: [PossibleEffect?] = [
+            effect(.widens, "More callers may read records", of: [.read], gains),
+            effect(.widens, "More callers may write records", of: Verb.writes, gains),
+            effect(.hides, "Callers lose the right to read records", of: [.read], losses),
+            effect(.refuses, "Writes will be refused, since callers lose a right", of: Verb.writes, losses),
+        ]
+        return all.compactMap(\.self)
+    }
+
+    var ofOwner: [PossibleEffect] {
+        guard let owner = new.owner else { return binding("owner", from: old.owner, to: nil) }
+        return binding("owner", from: old.owner, to: owner) + unassigned(owner, .owner(owner.storedName))
+    }
+
+    var ofTeam: [PossibleEffect] {
+        guard let team = new.team else { return binding("team", from: old.team?.column, to: nil) }
+        let isOtherClaim: Bool = old.team?.claim != team.claim
+        return binding("team", from: isOtherClaim ? nil : old.team?.column, to: team.column)
+            + unassigned(team.column, .team(team.column.storedName, claim: team.claim))
+    }
+
+    /// A named role frees a caller of the limits, so they can change with `access` alone.
+    var ofLimits: [PossibleEffect] {
+        DeclarationKey.Limit.allCases.flatMap { (key: DeclarationKey.Limit) -> [PossibleEffect] in
+            let bound: [Audience.Member] = writers { Self.isTighter(key, $1, than: $0) }
+            let freed: [Audience.Member] = writers { before, after in
+                Self.isTighter(key, before, than: nil) && !Self.isTighter(key, after, than: nil)
+            }
+            var effects: [PossibleEffect] = []
+            if !bound.isEmpty {
+                var effect: PossibleEffect = new.effect(
+                    .refuses, "Writes beyond a new limit will be refused",
+                    advice: "Check that limits.\(key.rawValue) is enough for \(audience.names(bound))")
+                if key == .recordSize, let most = new.limits?.recordBytes {
+                    effect.effect.counted = "larger stored records"
+                    effect.tally = .certain { $0.contentBytes > most ? 1 : 0 }
+                }
+                effects.append(effect)
+            }
+            // A role that gets named is meant to be free.
+            if freed.contains(where: { if case .role = $0 { false } else { true } }) {
+                effects.append(
+                    new.effect(
+                        .widens, "Strangers may write without a former limit",
+                        advice: "Without limits.\(key.rawValue), one user can fill the disks"))
+            }
+            return effects
+        }
+    }
+
+    /// The effects of a field's `write` on those who may write the record before and after.
+    func ofWriters(from before: FieldDeclaration, to after: FieldDeclaration) -> [PossibleEffect] {
+        var gains: [Audience.Member] = []
+        var losses: [Audience.Member] = []
+        for member in audience.members where audience.mayWrite(member, in: old) && audience.mayWrite(member, in: new) {
+            let had: Audience.Reach = reach(of: member, to: before, in: old)
+            let has: Audience.Reach = reach(of: member, to: after, in: new)
+            if !had.includes(has) { gains.append(member) }
+            if !has.includes(had) { losses.append(member) }
+        }
+        let all: [(DeclarationEffect.Kind, String, [Audience.Member])] = [
+            (.widens, "More callers may change a field", gains),
+            (.refuses, "Writes of a field will be refused, since callers lose a right", losses),
+        ]
+        return all.filter { !$0.2.isEmpty }.map { kind, message, members in
+            new.effect(
+                kind, field: after.name, message, advice: "Check that this is meant for \(audience.names(members))",
+                counted: "stored records", tally: .allRecords(of: new.name))
+        }
+    }
+
+    /// Whether some caller may write the record, but not always this field.
+    func isProtected(_ field: FieldDeclaration) -> Bool {
+        audience.members.contains { audience.mayWrite($0, in: new) && !reach(of: $0, to: field, in: new).isAll }
+    }
+
+    /// Those who may update a record that they may not delete.
+    var updatersWithoutDelete: String? {
+        let members: [Audience.Member] = audience.members.filter {
+            !audience.reach(of: $0, to: .delete, in: new).includes(audience.reach(of: $0, to: .update, in: new))
+        }
+        return members.isEmpty ? nil : audience.names(members)
+    }
+
+    /// A `write` that reaches all records which the member may write is no restriction.
+    private func reach(of member: Audience.Member, to field: FieldDeclaration, in declaration: CollectionDeclaration)
+        -> Audience.Reach
+    {
+        guard let writers = field.writers else { return Audience.Reach(isAll: true) }
+        let own: Audience.Reach = audience.reach(of: member, by: writers, in: declaration)
+        let isUnrestricted: Bool = [Verb.create, .update].allSatisfy {
+            own.includes(audience.reach(of: member, to: $0, in: declaration))
+        }
+        return isUnrestricted ? Audience.Reach(isAll: true) : own
+    }
+
+    private func effect(
+        _ kind: DeclarationEffect.Kind, _ message: String, of verbs: [Verb], _ members: (Verb) -> [Audience.Member]
+    ) -> PossibleEffect? {
+        var groups: [(members: [Audience.Member], verbs: [String])] = []
+        for verb in verbs {
+            let some: [Audience.Member] = members(verb)
+            if let index = groups.firstIndex(where: { $0.members == some }) {
+                groups[index].verbs.append(verb.rawValue)
+            } else if !some.isEmpty {
+                groups.append((some, [verb.rawValue]))
+            }
+        }
+        guard !groups.isEmpty else { return nil }
+        let parts: [String] = groups.map { "\(audience.names($0.members)) (\($0.verbs.joined(separator: ", ")))" }
+        return new.effect(
+            kind, message, advice: "Check that this is meant for \(parts.joined(separator: "; "))",
+            counted: "stored records", tally: .allRecords(of: new.name))
+    }
+
+    /// Owner and team also bind writers for whom `access` does not name them: their ids, and the values of these fields.
+    private func binding(_ role: String, from before: CollectionLayout.Column?, to after: CollectionLayout.Column?)
+        -> [PossibleEffect]
+    {
+        guard before?.storedName != after?.storedName else { return [] }
+        let hasBoundWriters: Bool = [old, new].contains { each in
+            audience.members.contains { member in
+                let update: Audience.Reach = audience.reach(of: member, to: .update, in: each)
+                let isConfined: Bool = [Verb.read, .create, .update].contains {
+                    !audience.reach(of: member, to: $0, in: each).scopes.isEmpty
+                }
+                let isBoundByField: Bool = each.fields.contains {
+                    ($0.column == before || $0.column == after) && $0.writers != nil
+                }
+                return audience.mayWrite(member, in: each)
+                    && (isConfined || isBoundByField || each.limits?.recordCount != nil
+                        || (!each.key.isEmpty && !update.isAll))
+            }
+        }
+        guard hasBoundWriters else { return [] }
+        var effects: [PossibleEffect] = [
+            new.effect(
+                .refuses, "Users' writes will be refused unless their ids and values fit another owner or team",
+                advice: "Check the clients that choose an id, or write the \(role) field")
+        ]
+        if let before {
+            effects.append(
+                new.effect(
+                    .widens, field: before.name, "Users may choose the value of the former owner or team field",
+                    advice: "To prevent that, give the field a write"))
+        }
+        return effects
+    }
+
+    private func unassigned(_ column: CollectionLayout.Column, _ scope: Audience.Scope) -> [PossibleEffect] {
+        func decides(in declaration: CollectionDeclaration) -> Bool {
+            [Verb.read, .update, .delete].contains {
+                audience.reach(of: .user, to: $0, in: declaration).scopes.contains(scope)
+            }
+        }
+        guard decides(in: new), !decides(in: old) else { return [] }
+        return [
+            new.effect(
+                .hides, field: column.name,
+                "Stored records have no value in the new team or owner field, which hides them from their users",
+                advice: "Go back to the former declaration, or fill the field by SQL: "
+                    + "UPDATE [\(new.name)] SET [\(column.name)] = 'NAME' WHERE [\(column.name)] ISNULL",
+                tally: .ifAny { column.content(of: $0[column.storedName]) == .null ? 1 : 0 })
+        ]
+    }
+
+    /// Those who keep a right to write, and whose limits for it before and after meet the condition.
+    private func writers(where condition: (UserLimits?, UserLimits?) -> Bool) -> [Audience.Member] {
+        audience.members.filter { member in
+            Verb.writes.contains { verb in
+                func limits(in declaration: CollectionDeclaration) -> UserLimits? {
+                    guard !declaration.readers.followsServer else { return nil }
+                    guard case .role(let name) = member else { return declaration.limits }
+                    return declaration.access(to: verb).roles.contains(name) ? nil : declaration.limits
+                }
+                let keepsRight: Bool = [old, new].allSatisfy { !audience.reach(of: member, to: verb, in: $0).isEmpty }
+                return keepsRight && condition(limits(in: old), limits(in: new))
+            }
+        }
+    }
+
+    private static func isTighter(_ key: DeclarationKey.Limit, _ first: UserLimits?, than second: UserLimits?) -> Bool {
+        switch key {
+        case .records: return (first?.recordCount ?? .max) < (second?.recordCount ?? .max)
+        case .recordSize: return (first?.recordBytes ?? .max) < (second?.recordBytes ?? .max)
+        case .writes:
+            guard let own = first?.writes else { return false }
+            guard let other = second?.writes else { return true }
+            return own.count < other.count || own.period * other.count > other.period * own.count
+        }
+    }
+}
