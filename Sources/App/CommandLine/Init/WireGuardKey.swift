@@ -11,8 +11,10 @@ struct WireGuardKey {
 
     /// A new pair.
     init() throws {
-        // X25519 clamps the scalar itself.
-        let bytes: [UInt8] = (0..<Self.byteCount).map { _ in UInt8.random(in: .min ... .max) }
+        var bytes: [UInt8] = (0..<Self.byteCount).map { _ in UInt8.random(in: .min ... .max) }
+        // Clamped as in RFC 7748 §5. The kernel keeps that form, and would take any other for a new key at each reload.
+        bytes[0] &= 248
+        bytes[31] = bytes[31] & 127 | 64
         try self.init(privateKey: Data(bytes).base64EncodedString())
     }
 
