@@ -96,6 +96,8 @@ package struct Schema: Sendable {
     private(set) var locatesMissing = false
     /// For a property in a request: a client may send back the value that it has read, but cannot change it.
     package var isReadOnly = false
+    /// For a property in a request: it is accepted, but the document does not offer it.
+    package var isHidden: Bool = false
     /// For a value in an answer.
     package var isNullable = false
     /// A further check of a value that has passed all others. It returns the message of the fault.

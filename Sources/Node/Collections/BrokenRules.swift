@@ -5,13 +5,23 @@ internal import ACSStore
 
 /// The values of one put or patch that break a rule. Rules judge what a write changes: a record may be older than a rule,
 /// and a client must be able to send it back as it has read it. So such a value passes if the record shows it already.
+/// A set that a merge has made too large also passes unless it grows.
 package struct BrokenRules: Sendable {
     private struct Value {
         let column: CollectionLayout.Column
         let value: FieldValue
         let faults: [RequestFault]
+        /// Only its size is at fault.
+        let isLargeSet: Bool
+
+        func passes(over record: UserRecord) -> Bool {
+            let stored = FieldValue(record.content(of: column))
+            return isLargeSet ? value.bytes.count <= stored.bytes.count : value == stored
+        }
     }
 
+    /// A new record may have counters beyond their bounds, where a merge can take them.
+    var restoresCounters: Bool = false
     private let values: [Value]
 
     /// `faults`: those of `RecordRules.check`. `nil` unless all are of values that a record can have. `absentIsNull`: the
@@ -33,21 +43,31 @@ package struct BrokenRules: Sendable {
             others.append(.optional(property.name, .any))
             guard !own.isEmpty else { continue }
             guard let field = rules.declaration.fields.first(where: { $0.name == property.name }),
-                let content = (given ?? (absentIsNull ? .null : nil)).flatMap(field.type.content)
+                let value = (given ?? (absentIsNull ? .null : nil)).flatMap(field.value)
             else { return nil }
-            values.append(Value(column: field.column, value: FieldValue(content), faults: own))
+            let isLarge: Bool = value.bytes.count > FieldValue.maxBytes
+            guard !isLarge || value.isLargeSet else { return nil }
+            values.append(
+                Value(column: field.column, value: value, faults: own, isLargeSet: isLarge && field.column.kind == .set)
+            )
         }
-        guard Self.faults(of: body, by: others).isEmpty, !values.isEmpty,
-            values.allSatisfy({ $0.value.bytes.count <= FieldValue.maxBytes })
-        else { return nil }
+        guard Self.faults(of: body, by: others).isEmpty, !values.isEmpty else { return nil }
         self.values = values
     }
 
-    func contains(_ storedName: ArraySlice<UInt8>) -> Bool { values.contains { $0.column.storedName == storedName } }
+    /// The stored name of a field that keeps the write from creating a record.
+    var obstacle: ArraySlice<UInt8>? { obstacles.first?.column.storedName }
 
-    /// The faults of the values that the record does not show; `nil`: it shows all.
+    private var obstacles: [Value] { values.filter { !restoresCounters || $0.column.kind != .counter } }
+
+    /// Whether the field's value passes only as the stored one, so that there is nothing to write.
+    func repeats(_ storedName: ArraySlice<UInt8>) -> Bool {
+        values.contains { $0.column.storedName == storedName && !$0.isLargeSet }
+    }
+
+    /// The faults of the values that do not pass over this record, or in a new one; `nil`: all pass.
     func error(over record: UserRecord?) -> NodeError? {
-        let new: [Value] = values.filter { (record?.content(of: $0.column)).map(FieldValue.init) != $0.value }
+        let new: [Value] = record.map { record in values.filter { !$0.passes(over: record) } } ?? obstacles
         return new.isEmpty ? nil : NodeError(faults: Array(new.flatMap(\.faults).prefix(RequestFaults.maximumCount)))
     }
 

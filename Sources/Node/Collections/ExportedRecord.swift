@@ -23,9 +23,6 @@ package struct ExportedRecord: Sendable {
 
     /// The name of the last member. No field can have it.
     package static let member: String = "_stored"
-    /// A command that sets each line's `check` to null, so that `import` converts its hidden values. jq 1.6 would round large
-    /// integers, and the log would escape double quotes.
-    package static let convertingFilter: String = "sed 's/[^:]*$/null}}/'"
 
     /// The collection and the id.
     package let key: RowKey
@@ -127,7 +124,8 @@ package struct ExportedRecord: Sendable {
         if let given = types.string(name) { type = FieldType.allCases.first { "\($0)" == given } }
         let content: FieldValue.Content? =
             if isHidden, type == .json, case .string(let text) = json { .json(text) } else { type?.content(of: json) }
-        guard let value = content.map(FieldValue.init), value.bytes.count <= FieldValue.maxBytes else { return false }
+        guard let value = content.map(FieldValue.init), value.bytes.count <= FieldValue.maxBytes || value.isLargeSet
+        else { return false }
         values.append((storedName, value))
         return true
     }

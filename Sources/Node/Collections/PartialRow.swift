@@ -6,15 +6,21 @@ internal import ACSStore
 /// A row of an import that cannot create a record, but that a patch could be. It lacks a required field, or it has values
 /// that pass only if the record has them already.
 package struct PartialRow: Sendable {
+    /// The value of `ExportedRecord.member` in a row of an exported table. Such a row may create its record although a
+    /// merge has taken a counter beyond its bounds.
+    package static let exportMark: JSONValue = "table"
+
     /// The stored name of a field that keeps the row from creating a record.
-    let obstacle: ArraySlice<UInt8>
+    let obstacle: ArraySlice<UInt8>?
     let broken: BrokenRules?
     /// The first required field that the row does not name.
     private let lacking: String?
+    private let id: String?
 
     /// `nil` for a row that can create a record. Throws for one that fits no record. Faults have locations such as
     /// `body.price`.
-    package init?(_ row: JSONObject, by rules: RecordRules) throws(NodeError) {
+    package init?(_ given: JSONObject, by rules: RecordRules) throws(NodeError) {
+        let row: JSONObject = rules.withoutLargeSets(given)
         guard !rules.isWhole(row) else { return nil }
         let fields: [FieldDeclaration] = rules.declaration.fields
         var faults = RequestFaults()
@@ -25,13 +31,13 @@ package struct PartialRow: Sendable {
         }
         guard faults.list.isEmpty else { throw NodeError(faults: faults.list) }
         rules.patch.check(.object(row), at: "body", &faults)
-        let broken: BrokenRules? = BrokenRules(faults.list, .patch, row, by: rules)
+        var broken: BrokenRules? = BrokenRules(faults.list, .patch, row, by: rules)
         guard faults.list.isEmpty || broken != nil else { throw NodeError(faults: faults.list) }
         let lacking: FieldDeclaration? = fields.first { $0.isRequired && $0.defaultValue == nil && row[$0.name] == nil }
-        guard let obstacle = lacking ?? fields.first(where: { broken?.contains($0.column.storedName) == true }) else {
-            return nil
-        }
-        self.obstacle = obstacle.column.storedName
+        guard lacking != nil || broken != nil else { return nil }
+        broken?.restoresCounters = row[ExportedRecord.member] == Self.exportMark
+        obstacle = lacking?.column.storedName ?? broken?.obstacle
+        id = row["id"]?.recordID
         self.broken = broken
         self.lacking = lacking?.name
     }
@@ -40,7 +46,28 @@ package struct PartialRow: Sendable {
     package func faults(over record: UserRecord?) -> [RequestFault] {
         let faults: [RequestFault] = broken?.error(over: record)?.requestFaults ?? []
         guard record == nil, let lacking else { return faults }
-        let message: String = "expected required property \(lacking) to be present, since the record does not exist yet"
+        let subject: String = id.map { "the record \($0.debugDescription)" } ?? "the record"
+        let message: String = "expected required property \(lacking) to be present, since \(subject) does not exist yet"
         return faults + [RequestFault(message: message, location: "body.\(lacking)")]
+    }
+}
+
+extension RecordRules {
+    /// What the rules judge of a row of a file. One with `created_at` is the copy of a record, whose sets a merge may have
+    /// made larger than a write can.
+    package func withoutLargeSets(_ row: JSONObject) -> JSONObject {
+        guard !sets.isEmpty, row.string("created_at") != nil else { return row }
+        var judged: JSONObject = row
+        for index in row.members.indices {
+            let member: JSONObject.Member = row.members[index]
+            // JSON takes at most six bytes for one of a text.
+            guard case .array(let all) = member.value,
+                all.count * 6 * (StringSet.maxElementBytes + 1) > FieldValue.maxBytes,
+                let field = declaration.fields.first(where: { $0.name == member.name }), field.column.kind == .set,
+                field.value(of: member.value)?.isLargeSet == true
+            else { continue }
+            judged.members[index].value = .array([])
+        }
+        return judged
     }
 }

@@ -99,3 +99,11 @@ package struct StringSet: Equatable, Sendable {
         return nil
     }
 }
+
+extension FieldValue {
+    /// Whether this is a set beyond the size of a value, as a merge can make it. A record holds it element by element.
+    package var isLargeSet: Bool {
+        bytes.count > Self.maxBytes
+            && StringSet.sortedElements(of: self)?.allSatisfy { $0.count <= StringSet.maxElementBytes } == true
+    }
+}
