@@ -1,7 +1,12 @@
-/// The reason why a file cannot be read on. The records before the fault are sound.
+/// The reason why a file cannot be imported further. The records before the fault are sound.
 package struct RecordFault: Error, Equatable, CustomStringConvertible {
     /// The place and the cause, for people.
     package let description: String
+    /// The line and the number of the one record that is at fault. `nil`: the records after the fault cannot be read.
+    private(set) var place: (line: Int, number: Int)?
+
+    /// Equal faults read the same.
+    package static func == (left: Self, right: Self) -> Bool { left.description == right.description }
 
     /// A fault of the whole file.
     package init(_ cause: String) { description = cause }
@@ -12,6 +17,7 @@ package struct RecordFault: Error, Equatable, CustomStringConvertible {
     init(_ record: Record, field: String? = nil, _ cause: String) {
         description =
             record.place + (field.map { ", \(Self.escape($0.unicodeScalars.prefix(80)))" } ?? "") + ": " + cause
+        place = (record.line, record.number ?? 0)
     }
 
     /// Text of a file for a message: in quotes, cut to 80 characters, and with escapes for what is invisible or what a

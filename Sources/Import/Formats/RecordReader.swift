@@ -77,13 +77,13 @@ struct RecordReader {
         }
     }
 
-    /// `nil` at the end. Throws a `RecordFault`, or the error of the source; do not read on after that.
+    /// `nil` at the end. Throws a `RecordFault`, or the error of the source; read on only after a fault with a `place`.
     mutating func next() throws -> Record? {
         let next: Record?
         switch format {
         case .table(var table):
+            defer { format = .table(table) }
             next = try table.next()
-            format = .table(table)
         case .json(var json):
             defer { format = .json(json) }
             next = try json.next()

@@ -146,7 +146,7 @@ struct TableReader {
                     "double quotes around it" + (dialect.hasQuotes ? "" : ", which --no-quotes rules out")
                 let count = isShifted ? row.cells.count : cells.count
                 throw RecordFault(
-                    line: line,
+                    Record(fields: [], line: line),
                     "the row has \(count) fields, but the header has \(columns.count). A text that contains "
                         + "\(RecordFault.quote(String(Unicode.Scalar(separator)))) needs \(quotes)"
                         + (mayBeHeader ? Self.headerAdvice(surplus: count - columns.count) : ""))

@@ -52,8 +52,8 @@ struct ColumnTargets {
         for column in names.add(new) {
             let field: CollectionLayout.Column? = field(for: column)
             if let field, let other = headings.updateValue(column.heading, forKey: field.name) {
-                throw RecordFault(
-                    record, "\(RecordFault.quote(other)) and \(RecordFault.quote(column.heading)) are the same field")
+                let both: String = "\(RecordFault.quote(other)) and \(RecordFault.quote(column.heading))"
+                throw RecordFault("\(record.place): \(both) are the same field")
             }
             if field == nil, !column.isID, ignored.count < Self.maxIgnoredCount { ignored.append(column.heading) }
             targets[column.heading] = Target(isID: column.isID, field: field.map { ($0.name, $0.type) })

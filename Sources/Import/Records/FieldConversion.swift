@@ -30,7 +30,7 @@ struct FieldConversion {
     /// `nil`: the text is no JSON that a field can hold.
     static func json(in text: String) -> JSONValue? {
         try? JSONParser.parse(
-            text.utf8, maximumValueCount: FieldValue.maxBytes, maximumDepth: JSONParser.maximumDepth - 1)
+            text.utf8, maximumValueCount: RecordLimits.standard.mergedCount, maximumDepth: JSONParser.maximumDepth - 1)
     }
 
     /// Whether the text is a date with its year last.
@@ -82,10 +82,24 @@ struct FieldConversion {
             return .number("\(number)")
         case (.timestamp, _): return .string(try time(column, in: record))
         case (.json, .string(let text)) where isTable:
-            guard let value = Self.json(in: text) else { throw fault("JSON") }
+            guard let value = Self.json(in: text) else { throw fault(#"JSON, such as {"size":5} or "text""#) }
             return value
         default: return column.value
         }
+    }
+
+    /// The same for a field that is a set.
+    func elements(of column: Record.Field, in record: Record) throws(RecordFault) -> JSONValue {
+        guard case .string(let text) = column.value else { return column.value }
+        if isTable, let value = Self.json(in: text) {
+            if case .array = value { return value }
+            if case .object = value { return value }
+            if value == .null { return value }
+        }
+        let inFile: String = isTable ? #". A CSV file has that cell as "[""red"",""green""]""# : ""
+        throw RecordFault(
+            record, field: column.name,
+            #"expected a set as a JSON array, such as ["red","green"], found \#(RecordFault.quote(text))\#(inFile)"#)
     }
 
     private mutating func time(_ column: Record.Field, in record: Record) throws(RecordFault) -> String {

@@ -48,6 +48,17 @@ struct ImportBatch: Sendable {
         return (range.lowerBound + offset, RecordFault(places[range.lowerBound + offset], fault))
     }
 
+    /// All such rows, after a dry run. Only the first few have a fault to show.
+    func faults(in range: Range<Int>, listedBy refusal: NodeRefusal) -> [(index: Int, fault: RecordFault?)] {
+        refusal.faultyRecords.compactMap { (entry: JSONObject) -> (index: Int, fault: RecordFault?)? in
+            guard let offset = entry.integer("index"), (0..<Int64(range.count)).contains(offset) else { return nil }
+            let index: Int = range.lowerBound + Int(offset)
+            guard let message = entry.string("message") else { return (index, nil) }
+            let fault = RequestFault(message: message, location: entry.string("location") ?? "", value: entry["value"])
+            return (index, RecordFault(places[index], fault))
+        }
+    }
+
     /// An object with these rows in the array `name`. `rest`: further members, each after a comma.
     func body(_ range: Range<Int>, as name: String, rest: String) -> ByteBuffer {
         var body: ByteBuffer = ByteBuffer(string: #"{"\#(name)":["#)

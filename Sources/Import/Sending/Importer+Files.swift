@@ -3,7 +3,7 @@ internal import ACSCommands
 internal import ACSStore
 internal import NIOCore
 
-/// The functions stop at the first fault. Those that send a file name their guesses on the standard error.
+/// The functions stop at the first fault, except in a dry run. Those that send a file name their guesses on the standard error.
 extension Importer {
     /// Sends all todos of a file.
     package func sendTodos(of input: InputFile, reading: FileReading) async throws {
@@ -47,7 +47,11 @@ extension Importer {
             missing.note(next.json, from: next.source)
             return next
         }
-        guard deletesOthers else { return }
+        guard deletesOthers else {
+            // That is the export of an empty collection, but also what a failed download leaves.
+            if records.count == 0, source.table == nil { TerminalProgress.warn("The input has no records.") }
+            return
+        }
         // A failed command leaves an empty file, but no empty table.
         guard records.ids.count > 0 || source.table != nil else {
             throw RecordFault("the input has no records, and --replace would delete all")

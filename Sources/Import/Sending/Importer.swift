@@ -20,6 +20,8 @@ package final class Importer {
         /// In a dry run: for each of `changes`, the first ids.
         fileprivate var ids: [[String]] = [[], [], []]
         fileprivate var hasAnswer: Bool = false
+        /// In a dry run. The counts above end at the first of them, as an import would.
+        fileprivate var faulty = FaultyRows()
     }
 
     /// Where the rows go.
@@ -129,7 +131,7 @@ package final class Importer {
     }
 
     /// Counts a row that the caller has kept back.
-    func countSkipped() { target.tally.update { $0.skipped += 1 } }
+    func countSkipped() { target.tally.update { $0.skipped += $0.faulty.count == 0 ? 1 : 0 } }
 
     /// Lets the node log the import. After a failure of the node or the network, it does so by itself a little later.
     package func finish(after error: (any Error)? = nil) async {
@@ -137,16 +139,34 @@ package final class Importer {
         _ = try? await target.call(target.body(0..<0, of: ImportBatch(), updates: false), isLast: true)
     }
 
-    /// Stops at the first fault, after it has sent the rows before. `deletes`: the rows are the ids of records to delete.
+    /// Stops at the first fault, after it has sent the rows before. A dry run reads on, and throws all faults at the end.
+    /// `deletes`: the rows are the ids of records to delete.
     func run(deletes: Bool = false, _ next: () throws -> (json: JSONValue, source: Record)?) async throws {
         defer { progress.clear() }
+        var end: (any Error)?
+        do { try await sendRows(deletes: deletes, next) } catch { end = error }
+        if let error = tally.faulty.error(endingIn: end) { throw error }
+    }
+
+    private func sendRows(deletes: Bool, _ next: () throws -> (json: JSONValue, source: Record)?) async throws {
         var (batch, size): (ImportBatch, ImportRequestSize) = (ImportBatch(), tally.size)
         var fault: (any Error)?
-        func read() -> (json: JSONValue, source: Record)? {
-            do { return try next() } catch { fault = error }
-            return nil
-        }
-        while let (row, source) = read() {
+        while true {
+            let read: (json: JSONValue, source: Record)?
+            do { read = try next() } catch let own as RecordFault where target.isDryRun && own.place != nil {
+                // The rows before the first fault still count.
+                if tally.faulty.count == 0 {
+                    if !batch.indices.isEmpty { try await begin(batch.indices, of: batch, deletes: deletes) }
+                    try await finishRequests(leaving: 0)
+                    batch = ImportBatch()
+                }
+                target.tally.update { $0.faulty.add(own) }
+                continue
+            } catch {
+                fault = error
+                break
+            }
+            guard let (row, source) = read else { break }
             if case .array(let parts) = row {
                 try await finishRequests(leaving: 0)
                 try await send(parts: parts, from: source)
@@ -186,6 +206,7 @@ package final class Importer {
             )
         }
         target.tally.update { tally in
+            guard tally.faulty.count == 0 else { return }
             tally.created += isCreated ? 1 : 0
             tally.updated += !isCreated && isUpdated ? 1 : 0
             tally.skipped += isCreated || isUpdated ? 0 : 1
@@ -214,6 +235,16 @@ package final class Importer {
         let start: ContinuousClock.Instant = .now
         let answer: JSONObject
         do { answer = try await target.call(body) } catch let refusal as NodeRefusal {
+            let listed: [(index: Int, fault: RecordFault?)] = batch.faults(in: range, listedBy: refusal)
+            if target.isDryRun, let first = listed.first {
+                if target.tally.value.faulty.count == 0, first.index > range.lowerBound {
+                    try await send(range.lowerBound..<first.index, of: batch, to: target, deletes: deletes)
+                }
+                target.tally.update { tally in
+                    for row in listed { tally.faulty.add(row.fault) }
+                }
+                return
+            }
             if let (index, fault) = batch.fault(in: range, namedBy: refusal) {
                 let before: Range<Int> = range.lowerBound..<index
                 if !before.isEmpty { try await send(before, of: batch, to: target, deletes: deletes) }
@@ -234,12 +265,13 @@ package final class Importer {
             throw CommandFailure("the node's answer does not tell how many rows it has written")
         }
         target.tally.update { tally in
+            tally.size.noteAnswer(toBytes: body.readableBytes, after: .now - start, advice: answer.integer("max_bytes"))
+            guard tally.faulty.count == 0 else { return }
             tally.created += counts[0]
             tally.updated += counts[1]
             tally.deleted += counts[2]
             tally.skipped += deletes ? 0 : range.count - counts[0] - counts[1]
             tally.ids = zip(tally.ids, changes).map { Array(($0 + answer.strings($1 + "_ids")).prefix(10)) }
-            tally.size.noteAnswer(toBytes: body.readableBytes, after: .now - start, advice: answer.integer("max_bytes"))
         }
     }
 }

@@ -171,7 +171,7 @@ struct SavedTable {
             if cell.type == .timestamp { return isSameTime(cell, as: old) }
             if case .boolean(let truth) = old { return FieldBoolean.read(cell.column.value) == truth }
             if cell.type == .number, case .number(let number) = old { return Double(cell.text) == Double(number) }
-            return cell.type == .json && (try? JSONValue(parsing: cell.text.utf8)) == old
+            return cell.type == .json && FieldConversion.json(in: cell.text) == old
         }
     }
 

@@ -64,7 +64,11 @@ final class ImportEndpoints: Sendable {
             } else if !rules.declaration.layout.counters.isEmpty {
                 notAsked = try await catchUp(on: rules.declaration.name, for: arguments)
             }
-            for (index, row) in partial { try await check(row, of: writes[index], at: index, rules) }
+            if isDryRun {
+                try await checkAll(writes, partial, rules)
+            } else {
+                for (index, row) in partial { try await check(row, of: writes[index], at: index, rules) }
+            }
             if !rules.declaration.layout.counters.isEmpty, arguments.body.boolean("force") != true,
                 try node.mayLackIncrements(notAsked: notAsked)
             {
@@ -112,6 +116,38 @@ final class ImportEndpoints: Sendable {
         guard record == nil || write.action == .sync else { return }
         let faults: [RequestFault] = row.faults(over: record)
         guard faults.isEmpty else { throw Self.error(faults, ofRecord: index) }
+    }
+
+    /// For a dry run. Throws the problem of the first row that the stored records refuse, with a list of all such rows.
+    private func checkAll(_ writes: [RecordWrite], _ partial: [(index: Int, row: PartialRow)], _ rules: RecordRules)
+        async throws
+    {
+        var rest: ArraySlice<(index: Int, row: PartialRow)> = partial[...]
+        var first: Problem?
+        var listed: [JSONValue] = []
+        for (index, write) in writes.enumerated() {
+            let problem: Problem
+            do {
+                if rest.first?.index == index { try await check(rest.removeFirst().row, of: write, at: index, rules) }
+                if !rules.declaration.key.isEmpty { _ = try await write.foreseen(by: rules, on: node) }
+                continue
+            } catch let error as NodeError where error.code == .invalid {
+                problem = Problem(error)
+            } catch let conflict as Problem {
+                problem = conflict
+            }
+            first = first ?? problem
+            var entry = JSONObject([("index", JSONValue.integer(index))])
+            if listed.count < Self.exampleCount {
+                let fault: RequestFault? = problem.faults.first
+                entry.append("message", .string(fault?.message ?? problem.detail))
+                entry.append("location", .string("body" + (fault?.location.drop { $0 != "]" }.dropFirst() ?? "")))
+                if fault?.value == JSONValue.null { entry.append("value", .null) }
+            }
+            listed.append(.object(entry))
+        }
+        first?.members.append(Operation.faultyRecordsMember, .array(listed))
+        if let first { throw first }
     }
 
     /// `faults` have the locations that they would have in a body of their own.

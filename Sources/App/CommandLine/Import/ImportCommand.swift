@@ -14,7 +14,8 @@ struct ImportCommand: AsyncParsableCommand {
         "import", "Creates records or todos from CSV, TSV, JSON, JSON lines or an SQLite database.",
         """
         With --collection, each column goes into the declared field of its name, and an empty cell is null. A record \
-        whose id or unique key exists is skipped. With --update, a row for such a record needs only the fields that change. \
+        whose id or unique key exists is skipped. With --update, a row for such a record needs only the fields that change, \
+        and a file that sets no field is refused. \
         An unchanged line of 'export' comes back as it was, whatever the declaration is now. \
         An SQLite database needs no --collection: each table goes into the collection that 'declare' has proposed for it.
 
@@ -35,7 +36,7 @@ struct ImportCommand: AsyncParsableCommand {
     var updates = false
     @Flag(name: CommandLineNames.both("replace"), help: "Like --update; then delete the records that the file lacks.")
     var replaces = false
-    @Flag(name: CommandLineNames.both("dry-run"), help: "Only tell what would be created, changed and deleted.")
+    @Flag(name: CommandLineNames.both("dry-run"), help: "Only tell what would change, and count the faulty rows.")
     var isDryRun: Bool = false
     @Flag(
         name: CommandLineNames.both("yes"),
@@ -88,12 +89,18 @@ struct ImportCommand: AsyncParsableCommand {
             }
             var warned: [AbsentReplicas] = []
             for (source, declaration) in zip(sources, declarations) {
-                try await checkKeys(of: source, declaration, client)
+                try await check(source, declaration, client)
                 warned.append(try await announceDeletes(of: source, declaration, absent, client))
             }
+            var failures: [String] = []
             for (index, source) in sources.enumerated() {
-                try await importRecords(from: source, declarations[index], warned[index], client)
+                do {
+                    try await importRecords(from: source, declarations[index], warned[index], client)
+                } catch let failure as CommandFailure where isDryRun {
+                    failures.append("\(failure)")
+                }
             }
+            if !failures.isEmpty { throw CommandFailure(failures.joined(separator: "\n")) }
         }
     }
 
@@ -126,12 +133,17 @@ struct ImportCommand: AsyncParsableCommand {
         try show(importer)
     }
 
-    /// Reads the whole source for a collection with a `key`, and throws at any fault.
-    private func checkKeys(of source: RecordSource, _ declaration: CollectionDeclaration, _ client: NodeClient)
+    /// Throws for an update that sets no field. Before it writes to a collection with a `key`, throws at any fault.
+    private func check(_ source: RecordSource, _ declaration: CollectionDeclaration, _ client: NodeClient)
         async throws
     {
-        guard !declaration.key.isEmpty else { return }
         do {
+            if mode != .skip {
+                var start = try CollectionFile(
+                    source.fitted(to: declaration), into: declaration, mode: mode, isLast: false)
+                try start.demandField()
+            }
+            guard !declaration.key.isEmpty, !isDryRun else { return }
             var records: CollectionFile = try await collectionFile(source, into: declaration, client, isLast: false)
             try await makeImporter(into: declaration, isDryRun: true, client).check(&records)
         } catch {
@@ -157,7 +169,9 @@ struct ImportCommand: AsyncParsableCommand {
             setsCounters = records.namesCounters
         } catch {
             await importer.finish(after: error)
-            throw CommandFailure("\(source.locate("\(error)"))\n\(importer.failureSummary)")
+            // With a key, `check` would keep all of the source out.
+            let outcome: String = isDryRun && !declaration.key.isEmpty ? "Nothing is changed." : importer.failureSummary
+            throw CommandFailure("\(source.locate("\(error)"))\n\(outcome)")
         }
         await importer.finish()
         var absent: AbsentReplicas = known

@@ -164,11 +164,14 @@ struct NodeClient: ImportDestination {
     private func check(_ response: inout HTTPClient.Response, of operation: Operation) async throws {
         let status = response.head.status.code
         guard status == operation.answer.status.code || status == 201 && operation.method == .put else {
-            let problem: (detail: String, fault: RequestFault?)? = await Self.problem(in: &response)
+            let body: JSONObject =
+                if case .object(let object)? = await Self.value(in: &response) { object } else { JSONObject() }
+            let problem: (detail: String, fault: RequestFault?)? = Self.problem(in: body)
             let detail: String = problem?.detail ?? response.head.status.reasonPhrase
             let hint = status == 401 ? "; see --token-file" + advice : ""
             throw NodeRefusal(
-                status: status, description: "\(url) answered \(status): \(detail)\(hint)", fault: problem?.fault)
+                status: status, description: "\(url) answered \(status): \(detail)\(hint)", fault: problem?.fault,
+                faultyRecords: body.objects(Operation.faultyRecordsMember))
         }
         let type = operation.answer.mediaType ?? "application/json"
         guard status == 204 || response.head.headers.first(name: "Content-Type")?.hasPrefix(type) == true else {
@@ -188,11 +191,8 @@ struct NodeClient: ImportDestination {
     }
 
     /// The detail of a problem, and its first fault.
-    private static func problem(in response: inout HTTPClient.Response) async -> (detail: String, fault: RequestFault?)?
-    {
-        guard case .object(let problem) = await value(in: &response), let detail = problem.string("detail") else {
-            return nil
-        }
+    private static func problem(in problem: JSONObject) -> (detail: String, fault: RequestFault?)? {
+        guard let detail = problem.string("detail") else { return nil }
         guard let first = problem.objects("errors").first else { return (detail, nil) }
         let (location, message): (String?, String?) = (first.string("location"), first.string("message"))
         return (
