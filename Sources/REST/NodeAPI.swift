@@ -86,9 +86,11 @@ package struct NodeAPI: Sendable {
                 CollectionEndpoints(node: node, basePath: basePath).all + [DropEndpoint(node: node).endpoint]
             api.endpoints = api.endpoints.map(AdminGuard(declarations.collections).around)
             (api.tags, api.roles) = (records.tags + api.tags + [AdminEndpoints.tag], tokens.roles)
+            let isShared: Bool = node.configuration.sharesDeclarations
             api.notFound = { [all = declarations.collections + declarations.views] path, caller in
-                Problem.unknownCollection(at: path, for: caller, among: all)
+                Problem.unknownCollection(at: path, for: caller, among: all, isShared: isShared)
             }
+            api.example = { [examples = RequestExamples(declarations.collections)] in examples.example(of: $0) }
             if parts.isEmbedded {
                 api.endpoints.removeAll(where: \.operation.isAdmin)
             } else {

@@ -60,6 +60,8 @@ package struct API: Sendable {
     package var now: @Sendable () -> Int64 = { .max }
     /// Members that problems of this API may have besides those of RFC 9457.
     package var problemMembers: [Schema.Property] = []
+    /// The request that the document proposes for an operation.
+    package var example: @Sendable (Operation) -> RequestExample = { RequestExample(of: $0) }
 
     /// See the properties.
     package init(

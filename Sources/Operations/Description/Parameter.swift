@@ -17,6 +17,7 @@ extension Operation {
         let place: Place
         let schema: Schema
         let note: String
+        let isRequired: Bool
         /// The place that faults mention, such as `query.limit`.
         package let location: String
         /// The name as a header field; `nil` for other places.
@@ -25,7 +26,9 @@ extension Operation {
         /// - Parameters:
         ///   - schema: of an integer, a boolean or a string.
         ///   - note: one sentence for the document.
-        package init(_ name: String, in place: Place, _ schema: Schema, _ note: String) {
+        ///   - isRequired: for the document. The endpoint has to refuse a request without the parameter.
+        package init(_ name: String, in place: Place, _ schema: Schema, _ note: String, isRequired: Bool = false) {
+            self.isRequired = isRequired || place == .path
             self.name = name
             self.place = place
             self.schema = schema

@@ -89,27 +89,29 @@ struct OpenAPIDocument: Sendable {
                 object.append("security", [[Self.tokenScheme: []]])
             }
             let parameters: [Operation.Parameter] = operation.parameters + operation.freeParameters()
-            if !parameters.isEmpty { object.append("parameters", .array(parameters.map { describe($0) })) }
-            if let body = operation.body {
+            let example: RequestExample = api.example(operation)
+            if !parameters.isEmpty {
                 object.append(
-                    "requestBody",
-                    [
-                        "required": true,
-                        "content": [
-                            "application/json": ["schema": schemas.reference(to: body), "example": body.sample]
-                        ],
-                    ])
+                    "parameters", .array(parameters.map { describe($0, example: example.parameters[$0.name]) }))
+            }
+            if let body = operation.body {
+                // The extension is for the reference page.
+                let content: JSONValue = .object(ifAny: [
+                    "schema": schemas.reference(to: body), "example": example.body, "x-jwt-example": example.jwtBody,
+                ])
+                object.append("requestBody", ["required": true, "content": ["application/json": content]])
             }
             object.append("responses", .object(responses(of: operation)))
             return .object(object)
         }
 
-        private mutating func describe(_ parameter: Operation.Parameter) -> JSONValue {
+        private mutating func describe(_ parameter: Operation.Parameter, example: JSONValue?) -> JSONValue {
             var object = JSONObject()
             object.append("name", .string(parameter.name))
             object.append("in", .string(parameter.place.rawValue))
             object.append("description", .string(parameter.note))
-            if parameter.place == .path { object.append("required", true) }
+            if parameter.isRequired { object.append("required", true) }
+            if let example { object.append("example", example) }
             object.append("schema", schemas.reference(to: parameter.schema))
             return .object(object)
         }

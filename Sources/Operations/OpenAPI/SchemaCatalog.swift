@@ -28,7 +28,7 @@ struct SchemaCatalog {
         case .object(let properties):
             object.append("type", "object")
             var described = JSONObject()
-            for property in properties {
+            for property in properties where !property.schema.isHidden {
                 let isNullable = schema.isClosed && property.takesNull
                 described.append(
                     property.name,
@@ -90,10 +90,11 @@ extension Schema {
         if let example { return example }
         switch kind {
         case .object(let properties):
-            return .object(JSONObject(properties.filter { !$0.schema.isReadOnly }.map { ($0.name, $0.schema.sample) }))
+            let offered: [Property] = properties.filter { !$0.schema.isReadOnly && !$0.schema.isHidden }
+            return .object(JSONObject(offered.map { ($0.name, $0.schema.sample) }))
         case .array(let element): return [element.sample]
         case .string(let text): return .string(text.values.first ?? "")
-        case .integer(let range): return .number(String(range.lowerBound))
+        case .integer(let range): return .integer(min(max(0, range.lowerBound), range.upperBound))
         case .number: return 0
         case .boolean: return false
         case .either(let other, let object): return other.sample == .null ? object.sample : other.sample

@@ -45,7 +45,7 @@ extension Operation {
             summary: "Remove a collection's records, history and conflicts from all nodes",
             note: "Each request deletes some records. Repeat it with the `after` of its answer. No undo takes it back. "
                 + "With `dry_run`, one request counts all records.",
-            parameters: [.init("collection", in: .path, .string().example("drafts"), "A collection, declared or not.")],
+            parameters: [.init("collection", in: .path, .string(), "A collection, declared or not.")],
             body: .closedObject(named: "Drop", [.optional("dry_run", .boolean), .optional("after", .string())]),
             answer: Answer(
                 status: .ok, note: "What was deleted, or would be. `after` is missing at the end.",

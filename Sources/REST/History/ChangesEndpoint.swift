@@ -75,9 +75,10 @@ extension Operation {
         summary: "List the records that have changed on this node since a cursor",
         note:
             "For a collection with `history`, of which the caller may read all records. An id may come twice, and none "
-            + "is missed. After a 410, forget your copy, and begin anew without `after`.",
+            + "is missed. After a 410, forget your copy, and begin anew without `after`. A node with a new database "
+            + "answers 503 instead, until it has the cluster's data.",
         parameters: [
-            .init("collection", in: .query, .string().example("products"), "The collection. It must be given."),
+            .init("collection", in: .query, .string(), "A collection with `history`.", isRequired: true),
             .init(
                 "after", in: .query, .string(),
                 "The `cursor` of this node's last answer. Without it, the changes begin with all records."),

@@ -200,13 +200,14 @@ function examplesOf(root, holder) {
         .map(([name, example]) => ({ name: example.summary ?? name, value: example.value }));
     if (named.length || holder.schema === undefined) return named;
     const value = exampleOf(root, holder.schema);
-    return value === undefined ? [] : [{ name: "Example", value }];
+    return value === undefined ? [] : [{ name: "Example", value, isMadeUp: true }];
 }
 
 /** Media types with their schemas and examples. JSON comes first. */
 function contentOf(root, content) {
     return Object.entries(content ?? {})
-        .map(([type, media]) => ({ type, schema: media.schema, examples: examplesOf(root, media) }))
+        .map(([type, media]) => (
+            { type, schema: media.schema, examples: examplesOf(root, media), jwtExample: media["x-jwt-example"] }))
         .sort((one, other) => /json/.test(other.type) - /json/.test(one.type));
 }
 

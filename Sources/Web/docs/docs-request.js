@@ -13,6 +13,24 @@ export function keyOf(parameter) {
     return `${parameter.place} ${parameter.name}`;
 }
 
+/**
+ * What the form of an operation proposes: `values` by the keys of the required parameters, and `body`. Where the
+ * document has no example, only the reader knows a value that works.
+ *
+ * `created` has the paths of what the reader has created, the latest last. An operation on such a thing gets its id.
+ */
+export function proposalOf(operation, token = "", created = []) {
+    const values = new Map(operation.parameters.filter((one) => one.isRequired && one.example !== undefined)
+        .map((one) => [keyOf(one), String(one.example)]));
+    const [, start, name] = /^([^{]*)\{([^}]*)\}/.exec(operation.path) ?? [];
+    const path = start && created.findLast((one) => one.slice(0, one.lastIndexOf("/") + 1) === start);
+    if (path) values.set(keyOf({ place: "path", name }), decodeURIComponent(path.slice(start.length)));
+    const content = operation.body?.content[0];
+    const isJWT = /^eyJ[\w-]*\.[\w-]+\.[\w-]+$/.test(token);
+    const body = (isJWT ? content?.jwtExample : undefined) ?? content?.examples.find((one) => !one.isMadeUp)?.value;
+    return { values, body };
+}
+
 function percentEncoded(text, key) {
     try {
         return encodeURIComponent(text);

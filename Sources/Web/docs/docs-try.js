@@ -3,15 +3,17 @@
 import { button, make } from "../frame/page.js";
 import { docsTokens } from "./docs-lock.js";
 import { flatten, listOf } from "./docs-model.js";
-import { RequestFault, curlCommand, keyOf, makeRequest } from "./docs-request.js";
+import { RequestFault, curlCommand, keyOf, makeRequest, proposalOf } from "./docs-request.js";
 import { exampleText } from "./docs-view.js";
 import { AnswerView, readBody } from "./docs-answer.js";
 
-/** The values that all forms of the page share. The event `change` reports a new token or entity tag. */
+/** The values that all forms of the page share. The event `change` reports each new one. */
 export class Session extends EventTarget {
     token = docsTokens.get("docs") ?? docsTokens.get("role") ?? docsTokens.get("node") ?? "";
     /** From the last answer that had an entity tag: `{ tag, source }`. */
     entityTag = undefined;
+    /** The paths of the last 100 things that the forms have created. */
+    created = [];
 
     constructor(root) {
         super();
@@ -55,6 +57,8 @@ export class TryPanel {
         this.operation = operation;
         this.session = session;
         this.controls = new Map();
+        /** The text that the page has last put into each control. */
+        this.proposed = new Map();
         this.curl = make("pre", { class: "code", tabindex: "0", role: "region", "aria-label": "curl command" });
         this.fault = make("p", { class: "fault", role: "alert" });
         this.sendButton = make("button", { class: "primary", type: "submit" }, "Send");
@@ -75,8 +79,8 @@ export class TryPanel {
         parameters, this.bodyField(), this.tokenLine(),
         make("div", { class: "buttons" }, this.sendButton, this.cancelButton, this.copyButton),
         this.fault, this.curl);
-        session.addEventListener("change", () => this.update());
-        this.update();
+        session.addEventListener("change", () => this.propose());
+        this.propose();
         this.element = make("div", { class: "try" }, make("h4", {}, "Try it"), this.form, this.answer.element);
     }
 
@@ -96,7 +100,6 @@ export class TryPanel {
             });
         }
         if (parameter.isRequired) control.setAttribute("aria-required", "true");
-        if (parameter.isRequired && parameter.example !== undefined) control.value = String(parameter.example);
         this.controls.set(keyOf(parameter), control);
         return make("div", { class: "field" },
             make("label", { for: id }, parameter.name, " ", make("span", { class: "place" }, parameter.place),
@@ -126,8 +129,8 @@ export class TryPanel {
         const id = `${this.operation.id}-body`;
         const examples = content.examples.map((example) => exampleText(example.value));
         this.body = make("textarea", { id, spellcheck: "false", autocapitalize: "off" });
-        this.body.value = examples[0] ?? "";
-        this.body.rows = Math.min(Math.max(this.body.value.split("\n").length, 3), 16);
+        this.body.placeholder = examples[0] ?? "";
+        this.body.rows = Math.min(Math.max(this.body.placeholder.split("\n").length, 3), 16);
         this.bodyType = content.type;
         const choice = examples.length > 1 && make("select", {
             "aria-label": "Example", oninput: (event) => { this.body.value = examples[event.target.selectedIndex]; },
@@ -140,6 +143,18 @@ export class TryPanel {
         if (!this.operation.takesToken) return undefined;
         this.tokenState = make("a", { href: "#page-token" });
         return make("p", { class: "note" }, this.tokenState);
+    }
+
+    /** Fills the controls that the reader has not changed. */
+    propose() {
+        const { values, body } = proposalOf(this.operation, this.session.token, this.session.created);
+        const texts = [...values].map(([key, text]) => [this.controls.get(key), text]);
+        if (this.body && body !== undefined) texts.push([this.body, exampleText(body)]);
+        for (const [control, text] of texts) {
+            if (control.value === (this.proposed.get(control) ?? "")) control.value = text;
+            this.proposed.set(control, text);
+        }
+        this.update();
     }
 
     /** The request for the current values of the form. Throws a `RequestFault` if a value is wrong. */
@@ -204,6 +219,11 @@ export class TryPanel {
             if (takesToken && session.token) fields.set("Authorization", `Bearer ${session.token}`);
             const response = await fetch(url, { method, headers: fields, body, signal, cache: "no-store" });
             answer.showHead(response);
+            const place = response.status === 201 && response.headers.get("Location");
+            if (place) {
+                const path = (location.origin + place).slice(session.base.length);
+                session.set({ created: [...session.created.slice(-99), path] });
+            }
             const tag = response.headers.get("ETag");
             if (tag) session.set({ entityTag: { tag, source: `${method} ${url.slice(session.base.length)}` } });
             await readBody(response, (text, byteCount) => answer.showBody(text, byteCount));
