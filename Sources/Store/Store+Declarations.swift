@@ -1,10 +1,3 @@
-package import ACSReplication
-
-extension RowKey {
-    /// The record with the declarations of the whole cluster. No collection can have its name, so no client reaches it.
-    package static let sharedDeclarations: RowKey = RowKey(.record, ByteString("acs_declarations/cluster"))
-}
-
 /// Declarations that change while the store is open.
 extension Store {
     /// Makes the tables those of these collections. Large ones are prepared in short transactions, and then all change at

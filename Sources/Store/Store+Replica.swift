@@ -62,7 +62,7 @@ extension Store {
         case .adopt(let cluster):
             try await adopt(cluster)
             return .adopted
-        case .topSums: return .topSums(rows.shared.topSums)
+        case .topSums where !rows.mayHaveLeadingRow: return .topSums(rows.shared.topSums)
         case .bucketSums(let tops): return .bucketSums(rows.bucketSums(tops: tops))
         case .page(let after, let maxBytes):
             return try await readers.read(.walk) { (reader) throws(StoreError) in
@@ -70,7 +70,7 @@ extension Store {
                 let start: ContinuousClock.Instant = .now
                 return .page(try reader.page(after: after, maxBytes: maxBytes) { (.now - start) / .seconds(1) })
             }
-        case .digests, .compare, .rows, .rest:
+        case .topSums, .digests, .compare, .rows, .rest:
             return try await readers.read(.walk) { [rows] (reader) throws(StoreError) in
                 try rows.answer(question, reader)
             }

@@ -12,6 +12,8 @@ package struct TopSums: Hashable, Sendable {
     package let ticket: Fence.Ticket
     /// The last key of the bulk load that is under way; `nil`: none is.
     package let resumeKey: RowKey?
+    /// `nil`: the store has no such row. It may be of a later moment than the sums.
+    package var leadingRow: LeadingRow?
 
     /// Creates the top of a tree. All parts must be of one moment.
     package init(

@@ -24,12 +24,15 @@ struct SortBuffer: Sendable {
     private var byteCount: Int = 0
     private var memoryBytes: Int = 0
     private var takenBytes: Int = 0
+    private var hasLeadingRow: Bool = false
 
     init(pageBytes: Int, maxMemoryBytes: Int) { (self.pageBytes, self.maxMemoryBytes) = (pageBytes, maxMemoryBytes) }
 
     var isEmpty: Bool { pages.isEmpty }
-    /// The first page of rows waits for nothing.
-    var isFull: Bool { takenBytes <= pageBytes || byteCount > takenBytes || memoryBytes > maxMemoryBytes }
+    /// The first page of rows waits for nothing, and neither does a later part of the `LeadingRow`.
+    var isFull: Bool {
+        takenBytes <= pageBytes || hasLeadingRow || byteCount > takenBytes || memoryBytes > maxMemoryBytes
+    }
     /// Whether `take` has a further slice of its batch.
     var hasSorted: Bool { !sorted.isEmpty }
 
@@ -45,6 +48,7 @@ struct SortBuffer: Sendable {
             byteCount += row.bytes.count
         }
         pages.append((bytes, places))
+        hasLeadingRow = rows.first?.key == .sharedDeclarations
         // The sort copies the places, and needs scratch space.
         memoryBytes += bytes.count + 3 * places.count * MemoryLayout<Place>.stride
     }

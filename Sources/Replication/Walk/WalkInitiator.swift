@@ -56,6 +56,8 @@ package struct WalkInitiator: Walk {
     private var mayResume: Bool
     private var pages: PageBuffer
     private var gathered: SortBuffer
+    /// Until the first digests are sent.
+    private var leadingRow: LeadingRow?
     private var visit: WalkVisit
     private var outcome = WalkOutcome()
 
@@ -189,6 +191,7 @@ package struct WalkInitiator: Walk {
         let isEmpty: Bool = top.summary.count == 0
         let resumeKey: RowKey? = mayResume && !isEmpty ? top.resumeKey : nil
         state = resumeKey == nil ? .calling(isEmpty: isEmpty) : .resuming
+        leadingRow = top.leadingRow
         let (terms, messages) = visit.open(top)
         let open = WalkMessage.Open(
             highestVersion: visit.errand.version, node: node, cluster: top.cluster,
@@ -265,7 +268,8 @@ package struct WalkInitiator: Walk {
             unsent.removeFirst()
         }
         state = .batchSent
-        return WalkTurn(sending: [WalkMessage.digests(batch).encoded()], then: .receive)
+        let leading: [[UInt8]]? = leadingRow.take().flatMap { differing.contains($0.bucket) ? $0.messages : nil }
+        return WalkTurn(sending: (leading ?? []) + [WalkMessage.digests(batch).encoded()], then: .receive)
     }
 
     private mutating func loadWanted(_ wants: ArraySlice<BucketWant>) -> WalkTurn {

@@ -46,7 +46,8 @@ package import Transport
 /// rows in key order, then `done`. Otherwise the donor sends the sums of every top that differs, and an empty `sums`
 /// message. Then rounds follow until the initiator finishes: digests from the initiator, rows and one `wants` message
 /// from the donor, the wanted rows from the initiator, and an empty `rows` message. A side that looks through many
-/// equal rows sends empty `rows` messages, so that the other one sees it work.
+/// equal rows sends empty `rows` messages, so that the other one sees it work. Each side may send the `LeadingRow` unasked:
+/// the donor before its first rows, and the initiator before its first digests.
 ///
 /// A push is no walk. It brings changes that are too large for a broadcast, and its sender waits for `done`.
 package enum WalkMessage: Hashable, Sendable {

@@ -43,6 +43,8 @@ package struct WalkResponder: Walk {
     private var hasAgreed = false
     private var hasResumed: Bool = false
     private var gathered: SortBuffer
+    /// If the initiator may lack it, and until the first rows are sent.
+    private var leadingRow: LeadingRow?
     private var hosting = WalkHosting()
     private var outcome = WalkOutcome()
 
@@ -120,6 +122,7 @@ package struct WalkResponder: Walk {
                 state = .waiting
                 return WalkTurn(sending: [WalkMessage.gc(top.gc).encoded()], then: .receive)
             }
+            leadingRow = top.leadingRow
             if let key = open.resumeKey {
                 guard !hasResumed else { throw .malformed }
                 (state, hasResumed) = (.paging(isResuming: true), true)
@@ -137,9 +140,10 @@ package struct WalkResponder: Walk {
         case (.paging(let isResuming), .page(let page)):
             outcome.sentCount += page.count
             if page.hasSkipped { outcome.hasSkipped = true }
-            let messages = page.messages
+            let pages: [[UInt8]] = page.messages
+            let messages: [[UInt8]] = takeLeadingRow() + pages
             // The walk keeps its place among the served ones until a long page is sent.
-            guard !page.isLast || messages.count > 1, let last = page.lastKey else {
+            guard !page.isLast || pages.count > 1, let last = page.lastKey else {
                 if isResuming { state = .waiting }
                 var turn = isResuming ? WalkTurn(sending: [WalkMessage.rows([]).encoded()], then: .receive) : done()
                 turn.messages = messages + turn.messages
@@ -209,8 +213,11 @@ package struct WalkResponder: Walk {
             return WalkTurn(then: .ask(.page(after: nil, maxBytes: limit.readAheadBytes)))
         }
         let tops = zip(open.topSums, top.sums).enumerated().filter { $1.0 != $1.1 }.map { UInt8($0.offset) }
+        if let row = leadingRow, !tops.contains(UInt8(row.bucket >> 8)) { leadingRow = nil }
         return nextSums(tops)
     }
+
+    private mutating func takeLeadingRow() -> [[UInt8]] { leadingRow.take()?.messages ?? [] }
 
     private mutating func compare(_ theirs: ArraySlice<BucketDigests>) -> WalkTurn {
         state = .comparing(theirs)
@@ -221,7 +228,7 @@ package struct WalkResponder: Walk {
     private mutating func send(_ batch: RowBatch, _ theirs: ArraySlice<BucketDigests>) -> WalkTurn {
         outcome.sentCount += batch.rows.count
         if batch.hasSkipped { outcome.hasSkipped = true }
-        let messages = WalkMessage.rowMessages(batch.rows)
+        let messages = takeLeadingRow() + WalkMessage.rowMessages(batch.rows)
         guard batch.rest.isEmpty, theirs.isEmpty else {
             var turn = batch.rest.isEmpty ? compare(theirs) : WalkTurn(then: .ask(.rest(batch.rest, limit)))
             state = .comparing(theirs)

@@ -8,11 +8,23 @@ struct IndexedRows: Sendable {
         shared.read { index, _ in tops.map { index.tree.bucketSums(top: $0) } }
     }
 
+    /// If not, `topSums` needs no reader.
+    var mayHaveLeadingRow: Bool {
+        shared.read { index, cluster in !index.references(bucket: LeadingRow.want(by: cluster.hasher).bucket).isEmpty }
+    }
+
     /// For the questions that change nothing.
     func answer(_ question: WalkQuestion, _ reader: Reader) throws(StoreError) -> WalkAnswer {
         switch question {
         case .merge, .bulkLoad, .adopt, .collect: preconditionFailure("a change was asked of a reader")
-        case .topSums: return .topSums(shared.topSums)
+        case .topSums:
+            var top: TopSums = shared.topSums
+            let want: BucketWant = LeadingRow.want(by: top.cluster.hasher)
+            let (buckets, hasher) = buckets([want.bucket], WalkLimit())
+            top.leadingRow = try reader.rows([want], buckets, WalkLimit(), hasher).rows.first.map {
+                LeadingRow($0, for: want)
+            }
+            return .topSums(top)
         case .bucketSums(let tops): return .bucketSums(bucketSums(tops: tops))
         case .digests(let numbers, let limit):
             let (buckets, hasher) = buckets(numbers, limit)

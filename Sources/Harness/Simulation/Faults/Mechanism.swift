@@ -78,6 +78,8 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case loneLoad
     /// A walk gathers the rows that it gets, and merges them in the order of their keys.
     case sortedMerges
+    /// A walk brings the shared declarations before any other row, with `StoreKind.memory`.
+    case leadingRow
     /// With the profile `wan`, a node sends no heartbeat for changes that it has merely received, if all nodes hear all.
     case quietReceivers
     /// A node probes less and waits longer while it meets the members of a large cluster.

@@ -24,7 +24,12 @@ extension MemoryReplica {
 
     /// The sums below the root, and the identity whose key they were made with.
     package var topSums: TopSums {
-        TopSums(summary: tree.summary, sums: tree.topSums, cluster: cluster, fence: fence, resumeKey: resumeKey)
+        var top = TopSums(
+            summary: tree.summary, sums: tree.topSums, cluster: cluster, fence: fence, resumeKey: resumeKey)
+        if let row = self[.sharedDeclarations], !without.contains(.leadingRow) {
+            top.leadingRow = LeadingRow(row, for: LeadingRow.want(by: hasher))
+        }
+        return top
     }
 
     /// The 256 sums of the buckets below each of these tops.
