@@ -6,9 +6,11 @@ package import ACSStore
 extension Node {
     /// The size of a page for a caller that names none.
     package static let defaultChangeCount: Int = 500
+    private static let maxNameCount: Int = 20
 
     /// Throws `invalid` for a collection without history, a garbled cursor or a limit out of range, and `beyondHistory` if the
-    /// reader has to begin anew.
+    /// reader has to begin anew. A node with `unmetReplicas` throws `unavailable` instead for the cursor of another database,
+    /// since the reader's copy may have more than it has.
     package func changes(in declaration: CollectionDeclaration, after text: String?, limit: Int)
         async throws(NodeError) -> ChangePage
     {
@@ -30,7 +32,16 @@ extension Node {
         } catch { throw NodeError(error) }
         switch result {
         case .success(let page): return page
-        case .failure(let loss): throw NodeError(.beyondHistory, "\(loss.cause); begin anew without a cursor")
+        case .failure(let loss):
+            if case .otherNode = loss, case let unmet = await unmetReplicas, !unmet.isEmpty {
+                let more: String = unmet.count > Self.maxNameCount ? " and others" : ""
+                throw NodeError(
+                    .unavailable,
+                    "\(loss.cause), and this node has never had the data of "
+                        + "\(unmet.prefix(Self.maxNameCount).joined(separator: ", "))\(more); keep your copy until "
+                        + "they have come or are evicted")
+            }
+            throw NodeError(.beyondHistory, "\(loss.cause); begin anew without a cursor")
         }
     }
 }

@@ -1,5 +1,5 @@
-internal import ACSReplication
-internal import Transport
+package import ACSReplication
+package import Transport
 
 /// An empty database of a founded cluster, which names the cluster's members. Each member starts with an adopted copy.
 ///
@@ -35,8 +35,8 @@ package struct FirstDatabase {
         configuration.place = ClusterPlace(name: clusterName, leads: "")
         configuration.newCluster = { [identity] _ in identity }
         let roster = Roster(
-            members: members.map { Roster.Replica(nodeID: placeholder(for: $0), name: $0) },
-            founder: placeholder(for: ""))
+            members: members.map { Roster.Replica(nodeID: Self.placeholder(for: $0, in: identity), name: $0) },
+            founder: Self.placeholder(for: "", in: identity))
         let connection = try Connection(path: path, mode: .readWrite)
         try connection.transaction { () throws(StoreError) in
             _ = try Schema.migrate(connection, path: path, newNodeID: configuration.newNodeID)
@@ -47,7 +47,7 @@ package struct FirstDatabase {
     }
 
     /// The same in every file of this cluster, so that a later file does not bring a retired placeholder back.
-    private func placeholder(for name: String) -> NodeID {
+    package static func placeholder(for name: String, in identity: ClusterIdentity) -> NodeID {
         let hash: UInt128 = SipHash(key0: identity.key0, key1: identity.key1).hash(Array("member \(name)".utf8))
         return NodeID(UInt64(truncatingIfNeeded: hash) | 1)
     }

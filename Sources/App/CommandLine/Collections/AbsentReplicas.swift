@@ -33,6 +33,14 @@ struct AbsentReplicas {
     /// Takes the names that an import has gathered.
     mutating func note(_ others: NotAsked) { notAsked.add(others.names) }
 
+    /// For an answer about the declarations; `nil` unless its node has never had the cluster's data.
+    static func newerFileWarning(in answer: JSONObject) -> String? {
+        let names: [String] = answer.strings("never_met")
+        guard !names.isEmpty else { return nil }
+        return "Warning: this node has never had the data of \(names.joined(separator: ", ")). A newer file may exist "
+            + "there, which an apply here would replace. Unless the cluster is new, wait until this node is synced."
+    }
+
     /// Writes the names that no earlier warning has had to the standard error. `effect` is a sentence.
     mutating func warn(_ effect: String) {
         let new: [String] = notAsked.names.subtracting(named).sorted()
