@@ -15,7 +15,7 @@ package protocol ProcessStop: Sendable {
 /// The node as its listeners see it: with the signals that stop its process.
 package final class NodeParts: Sendable {
     /// The parts of a reload, which succeed or fail separately.
-    package enum ReloadStep: Sendable, CaseIterable { case credentials, declarations, sharedDeclarations }
+    package enum ReloadStep: Sendable, CaseIterable { case credentials, declarations, ignoredEdit, sharedDeclarations }
 
     /// All reads and writes go through it.
     package let node: Node

@@ -14,6 +14,7 @@ final class DeclarationReload: Sendable {
     /// Makes the server answer by the node's declarations.
     private let publish: @Sendable () -> Void
     private let roles: LockedBox<[String: Settings.TokenSource]>
+    private let own: LockedBox<OwnDeclarations>
 
     init(
         _ node: Node, tokens: HTTPTokens, read: @escaping @Sendable () throws -> Settings,
@@ -21,7 +22,12 @@ final class DeclarationReload: Sendable {
     ) {
         (self.node, self.tokens, self.read, self.publish) = (node, tokens, read, publish)
         roles = LockedBox(node.configuration.http.roles)
+        own = LockedBox(OwnDeclarations(digest: Declarations(node.configuration).digest))
     }
+
+    /// The fault of a reload that has found an edit of declarations which the node ignores. It ends when the files are as
+    /// before, or when `apply` brings the same declarations.
+    var ignoredEdit: [String] { own.value.hasIgnoredEdit ? [OwnDeclarations.ignoredEditFault] : [] }
 
     /// Call this before the node runs. `request` asks for a call of `follow`.
     func onSharedDeclarations(_ request: @escaping @Sendable () -> Void) {
@@ -48,6 +54,7 @@ final class DeclarationReload: Sendable {
             node.logger.info("Applying changed declarations")
             node.logger.noteWarnings(of: settings)
             try await node.declare(Declarations(settings), serve: serve)
+            own.value = OwnDeclarations(digest: node.declarations.digest)
             node.logger.log(.info, "Reloaded", [.reloaded: "collections, views, roles"])
         }
     }
@@ -55,6 +62,7 @@ final class DeclarationReload: Sendable {
     /// The same for the shared declarations.
     func follow() async -> [String] {
         await logging("Could not follow the shared declarations: the previous tables stay, with no withdrawn right") {
+            noteSharedDeclarations()
             let hasWork: Bool = node.hasToFollow
             if hasWork { node.logger.info("Applying the shared declarations") }
             try await node.followSharedDeclarations(serve: publish)
@@ -66,6 +74,11 @@ final class DeclarationReload: Sendable {
             }
             node.logger.log(.info, "Reloaded", [.reloaded: "shared collections, views"])
         }
+    }
+
+    private func noteSharedDeclarations() {
+        let file: CollectionsFile = node.replacedByApply
+        own.update { $0.note(inForce: (file.collections + file.views).digest) }
     }
 
     private func logging(_ failure: Logger.Message, _ body: () async throws -> Void) async -> [String] {
@@ -96,8 +109,12 @@ final class DeclarationReload: Sendable {
             node.logger.warning("cluster.declarations or cluster.profile has changed; that needs a restart")
         }
         let own = Declarations(settings)
-        if isShared, own != Declarations(node.configuration), own != node.declarations {
-            node.logger.warning("The node follows the shared declarations, and ignores its changed ones: use 'apply'")
+        if isShared {
+            self.own.update { $0.note(inFiles: own.digest) }
+            noteSharedDeclarations()
+            for fault in ignoredEdit {
+                node.logger.log(.error, "Could not reload collections and views", [.reason: fault])
+            }
         }
         guard !isShared && own != node.declarations || settings.http.roles != roles.value else {
             if let warning = settings.collectionsFileWarning {

@@ -66,9 +66,13 @@ struct ReloadService: Service {
     private func reloadDeclarations() async {
         if isSignalled.exchange(false) {
             parts.noteReload(of: .declarations, faults: await declarations.run())
-            if !isSignalled.value { await verdict?.write(parts.reloadFaults(of: [.credentials, .declarations])) }
+            parts.noteReload(of: .ignoredEdit, faults: declarations.ignoredEdit)
+            if !isSignalled.value {
+                await verdict?.write(parts.reloadFaults(of: [.credentials, .declarations, .ignoredEdit]))
+            }
         }
         parts.noteReload(of: .sharedDeclarations, faults: await declarations.follow())
+        parts.noteReload(of: .ignoredEdit, faults: declarations.ignoredEdit)
     }
 
     private func retryFollowing() async throws {

@@ -135,6 +135,9 @@ extension Schema {
                         "The declared collections. Those that `access` closes appear only if the node has API tokens, for an admin token, or at `node.http.admin`."
                     )),
                 .optional(
+                    "shared_declarations",
+                    boolean.noted("Present if the node follows the declarations of `apply`.").example(true)),
+                .optional(
                     "waiting_edits",
                     integer(0...Int64.max).noted("About how many writes by SQL wait to be taken over. Missing if none.")
                         .example(0)),

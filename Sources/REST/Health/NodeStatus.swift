@@ -61,6 +61,8 @@ struct NodeStatus: Sendable, Equatable {
     var recordCount = 0
     /// See `Store.mistypedCounts`.
     var mistypedCounts: [String: Int] = [:]
+    /// See `Settings.sharesDeclarations`.
+    var sharesDeclarations: Bool = false
     /// See `Store.undeclaredCollections`.
     var undeclared: [String] = []
     /// See `Store.asideTables`.
@@ -107,6 +109,7 @@ extension NodeStatus {
             "todo_count": todoCount.map(JSONValue.integer),
             "record_count": recordCount > 0 ? .integer(recordCount) : nil,
             "collections": declared,
+            "shared_declarations": sharesDeclarations ? .boolean(true) : nil,
             "waiting_edits": waitingEdits,
             "mistyped": mistyped.isEmpty ? nil : .object(JSONObject(mistyped)),
             "undeclared": undeclared.isEmpty ? nil : .array(undeclared.map(JSONValue.string)),

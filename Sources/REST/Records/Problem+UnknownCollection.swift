@@ -7,8 +7,10 @@ extension Problem {
     private static let maximumListedNames: Int = 20
 
     /// See `API.notFound`. The answer depends only on the collections and views that `GET /api` shows this caller.
-    static func unknownCollection(at path: [String], for caller: Caller, among all: [CollectionDeclaration]) -> Problem?
-    {
+    /// `isShared`: see `Settings.sharesDeclarations`.
+    static func unknownCollection(
+        at path: [String], for caller: Caller, among all: [CollectionDeclaration], isShared: Bool
+    ) -> Problem? {
         guard path.count >= 2, ["api", "events"].contains(path[0]) else { return nil }
         let readable: [CollectionDeclaration] = all.filter { Rights(caller, $0).read != .nothing }
         if let found = readable.first(where: { $0.name == path[1] }) {
@@ -20,9 +22,11 @@ extension Problem {
         }
         let names: String = readable.prefix(maximumListedNames).map(\.name).joined(separator: ", ")
         let others: String = names.isEmpty ? "" : ", only \(names)\(readable.count > maximumListedNames ? ", …" : "")"
+        let advice: String =
+            isShared
+            ? "declare one for all nodes with 'auto-cluster-sync apply'"
+            : "after you declare one, send the node SIGHUP, or restart it"
         return Problem(
-            status: .notFound,
-            detail: "this node declares no such collection that you may read\(others); "
-                + "after you declare one, send the node SIGHUP, or restart it")
+            status: .notFound, detail: "this node declares no such collection that you may read\(others); \(advice)")
     }
 }

@@ -22,11 +22,20 @@ function schemaSection(title, entries) {
         make("dl", {}, shown.map(([name, value]) => [make("dt", {}, name), make("dd", {}, value)])));
 }
 
-export function showSchema(collection) {
+/** `info` is missing if the reader may not see the cluster. */
+function advice(info) {
+    if (!info) return "An operator can change it.";
+    return info.shared_declarations
+        ? "To change it on all nodes, edit the output of “auto-cluster-sync declare --url”, and “apply” that file."
+        : "To change it, edit the configuration of each node and reload it.";
+}
+
+export function showSchema(collection, info) {
     const { name, fields, isView, access, owner, team, key, indexes, search, ttl, history, limits = {} } = collection;
     const verbs = isView ? ["read"] : ["read", "create", "update", "delete"];
     const time = (value) => (typeof value === "number" ? durationText(value) : value);
     patch(byID("schema-title"), `Schema of ${name}`);
+    patch(byID("schema-advice"), advice(info));
     patch(byID("schema-parts"),
         schemaSection("Fields", Object.entries(fields).map(([field, rule]) => [field, ruleNodes(rule)])),
         schemaSection("Access", [

@@ -68,7 +68,7 @@ export class RecordTable {
         node.on("records", () => this.list.loader.refresh());
         node.on("health", () => this.#retry());
         byID("record-new").addEventListener("click", () => this.#create());
-        byID("schema-open").addEventListener("click", () => showSchema(this.collection));
+        byID("schema-open").addEventListener("click", () => showSchema(this.collection, node.health.info));
         byID("schema-close").addEventListener("click", () => byID("schema").close());
         byID("history-open").addEventListener("click", () => this.history.open(this.requests));
         byID("csv").addEventListener("click", () => this.#download());

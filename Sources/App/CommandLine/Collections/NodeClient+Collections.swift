@@ -21,16 +21,31 @@ extension NodeClient {
             throw CommandFailure(
                 "\(refusal)\nCollections need a node of version 0.3.0 or later. Is the URL that of one?")
         }
-        return try collections.map { try Self.declaration(of: $0, among: all) }
+        var found: [CollectionDeclaration] = []
+        for collection in collections { found.append(try await declaration(of: collection, among: all)) }
+        return found
     }
 
-    private static func declaration(of collection: String, among all: [JSONObject]) throws -> CollectionDeclaration {
+    /// How this node gets a new collection.
+    private var adviceOnDeclaring: String {
+        get async {
+            let shared: String = "Declare one for all nodes with 'auto-cluster-sync apply'."
+            let local: String = "After you declare one, send the node SIGHUP, or restart it."
+            guard let info = try? await call(.healthInfo(transport: nil), nil) else {
+                return "\(shared) A node with cluster.declarations: local takes one from its own files, at SIGHUP."
+            }
+            return info.boolean("shared_declarations") == true ? shared : local
+        }
+    }
+
+    private func declaration(of collection: String, among all: [JSONObject]) async throws -> CollectionDeclaration {
         guard let found = all.first(where: { $0.string("name") == collection }) else {
             let names = all.compactMap { $0.string("name") }.joined(separator: ", ")
+            let advice: String = await adviceOnDeclaring
             throw CommandFailure(
                 "the node declares no collection \(RecordFault.quote(collection))"
                     + (names.isEmpty ? "; 'auto-cluster-sync declare' proposes one" : ", only \(names)")
-                    + "\nAfter you declare one, send the node SIGHUP, or restart it.")
+                    + "\n\(advice)")
         }
         guard found["fields"] != nil else {
             throw CommandFailure(
