@@ -36,7 +36,7 @@ test: build-tests
 	scripts/run-tests lint acceptance swift regressions
 
 test-extended: install-for-extended build-tests
-	scripts/run-tests extended quarter
+	scripts/run-tests extended quarter $(if $(QUARTER),--quarter $(QUARTER))
 
 test-exhaustive: install-for-exhaustive build-tests
 	scripts/run-tests exhaustive campaigns measured

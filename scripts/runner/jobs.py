@@ -4,12 +4,13 @@ import collections
 import dataclasses
 import enum
 import itertools
-import math
 import re
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
 from pathlib import Path
+
+from .quarters import quarter_of
 
 PYTEST: str = ".build/checkers/bin/pytest"
 ACCEPTANCE: str = "Tests/Acceptance"
@@ -147,14 +148,8 @@ def campaigns(build: Path) -> Iterator[Job]:
     yield from (simulation(build, line) for line in simulator_lines(build, "campaigns.txt"))
 
 
-def quarter(build: Path) -> Iterator[Job]:
-    for line in simulator_lines(build, "campaigns.txt"):
-        if line.startswith("mutations"):
-            # A scene may need all of its seeds to miss its mechanism.
-            yield simulation(build, f"{line} --stride 4")
-        elif not line.startswith("shops"):
-            fewer = re.sub(r"(?<=--seeds 1\.\.)\d+", lambda last: str(math.ceil(int(last[0]) / 4)), line)
-            yield simulation(build, fewer)
+def quarter(build: Path, number: int) -> Iterator[Job]:
+    return (simulation(build, line) for line in quarter_of(simulator_lines(build, "campaigns.txt"), number))
 
 
 def extended(build: Path) -> Iterator[Job]:
@@ -187,7 +182,6 @@ GROUPS: dict[str, Callable[[Path], Iterator[Job]]] = {
     "swift": swift,
     "regressions": regressions,
     "extended": extended,
-    "quarter": quarter,
     "measured": measured,
     "exhaustive": exhaustive,
     "campaigns": campaigns,

@@ -14,14 +14,16 @@ struct SimulateMutationsCommand: AsyncParsableCommand {
 
     @Option(help: "Seeds for each mechanism, such as 1..10.") var seeds = "1..10"
     @Option(help: ArgumentHelp("Runs only every nth scene.", visibility: .private)) var stride: Int = 1
+    @Option(help: ArgumentHelp("The index of the first scene.", visibility: .private)) var offset: Int = 0
 
     func validate() throws {
         guard stride >= 1 else { throw ValidationError("--stride must be at least 1") }
+        guard (0..<stride).contains(offset) else { throw ValidationError("--offset must be 0 to \(stride - 1)") }
     }
 
     func run() async throws {
         let range = try SimulateRunCommand.range(seeds)
-        let scenes = MutationCheck.scenes.enumerated().filter { $0.offset.isMultiple(of: stride) }.map(\.element)
+        let scenes = MutationCheck.scenes.enumerated().filter { $0.offset % stride == offset }.map(\.element)
         let findings = try await Blocking.run {
             let progress = TerminalProgress()
             defer { progress.clear() }
