@@ -278,7 +278,7 @@ struct HistoryEndpoints: Sendable {
             .object(ifAny: [
                 "to": .string(Timestamp.format(time)),
                 "records": .array(page.changes.map { ["id": .string($0.id), "change": .string($0.change.rawValue)] }),
-                "increments": increments.isEmpty ? nil : .array(increments),
+                "increments": .array(increments),
                 "after": page.next.map(JSONValue.string), "not_asked": JSONValue.notAsked(notAsked),
             ]))
     }

@@ -148,7 +148,7 @@ extension Operation {
                     named: "CollectionUndone",
                     [
                         .required("to", .string()), .required("records", .array(of: change)),
-                        .optional(
+                        .required(
                             "increments",
                             Schema.array(of: increments).noted("The counters whose increments are taken back.")),
                         .optional("after", .string()), .notAsked,

@@ -45,8 +45,11 @@ struct UndoCommand: AsyncParsableCommand {
     func run() async throws {
         var outcome: Outcome = .init(time: self.time)
         var absent = AbsentReplicas()
+        var hasCounters: Bool = false
         try await NodeClient.with(node) { client in
-            let declared: [String] = try await client.declaration(of: collection).fields.map(\.name)
+            let declaration: CollectionDeclaration = try await client.declaration(of: collection)
+            let declared: [String] = declaration.fields.map(\.name)
+            hasCounters = declaration.fields.contains { $0.typeName == "counter" }
             if let unknown = fields.first(where: { !declared.contains($0) }) {
                 throw CommandFailure(
                     "--field: \(collection) has no field \(RecordFault.quote(unknown)), only "
@@ -67,7 +70,7 @@ struct UndoCommand: AsyncParsableCommand {
             let named: String = ids.map(RecordFault.quote).joined(separator: ", ") + (count > ids.count ? ", …" : "")
             lines.append("  \(verb) \(count.counted("record"))\(count > 0 ? ": \(named)" : "")")
         }
-        lines += warnings(of: outcome).map { Terminal.output.paint($0, .warning) }
+        lines += warnings(of: outcome, hasCounters: hasCounters).map { Terminal.output.paint($0, .warning) }
         if !isConfirmed, !changes.isEmpty { lines.append("Nothing is changed yet. To do it, add: --to \(time) --yes") }
         let counts: [(String, JSONValue)] = kinds.map { ($0.name, .integer(changes[$0.name]?.count ?? 0)) }
         var json: JSONObject = JSONObject([("to", .string(time)), ("dry_run", .boolean(!isConfirmed))] + counts)
@@ -84,9 +87,16 @@ struct UndoCommand: AsyncParsableCommand {
         var changes: [String: (count: Int, ids: [String])] = [:]
         /// By counter: the records whose increments are taken back, and the change of their sum.
         var increments: [String: (count: Int64, change: Int128)] = [:]
+        /// Releases up to 0.7.0 do not.
+        var countsIncrements: Bool = true
     }
 
-    private func warnings(of outcome: Outcome) -> [String] {
+    private func warnings(of outcome: Outcome, hasCounters: Bool) -> [String] {
+        if !outcome.countsIncrements, hasCounters, outcome.changes["updated"] != nil {
+            return [
+                "This takes back all increments since then. A node of version 0.8.0 counts them, and takes --field."
+            ]
+        }
         guard !outcome.increments.isEmpty else { return [] }
         let counters: [String] = outcome.increments.sorted { $0.key < $1.key }.map { field, taken in
             "This takes back increments of \(field) in \(taken.count.counted("record")), which changes it by "
@@ -122,6 +132,7 @@ struct UndoCommand: AsyncParsableCommand {
             (outcome.time, after) = (answer.string("to") ?? outcome.time, answer.string("after"))
             absent.note(answer)
             absent.warn(Self.loss)
+            if answer["increments"] == nil { outcome.countsIncrements = false }
             for counter in answer.objects("increments") {
                 let field: String = counter.string("field") ?? ""
                 outcome.increments[field, default: (0, 0)].count += counter.integer("records") ?? 0
