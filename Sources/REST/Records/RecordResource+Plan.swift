@@ -46,9 +46,7 @@ extension RecordResource {
         guard request.faults.isEmpty || broken != nil else { throw .invalid(RequestFaults(list: request.faults)) }
         if rights.isUnbound { return Plan(try write(request, request.body, despite: broken), rights) }
         var judge: WriteGuard = try writeGuard(for: request, caller, rights)
-        if !views.isEmpty, !rights.read.isSuperset(of: rights.update) {
-            judge.viewFilters = views.compactMap { ReadFilter(Rights(caller, $0).read, of: $0, over: declaration.name) }
-        }
+        judge.viewFilters = ReadFilter.ofViews(views, over: declaration.name, for: caller, rights)
         let creation: Creation? =
             request.action.verbs.contains(.create)
             ? Creation(request, by: caller, rights, declaration) : nil
@@ -77,7 +75,10 @@ extension RecordResource {
     }
 
     /// An operator's undo restores the whole version. Any other is a put of its declared fields, or a delete.
-    func plan(_ undo: WritePlan, to past: PastRecord, for caller: Caller, _ rights: Rights) -> Plan {
+    func plan(
+        _ undo: WritePlan, to past: PastRecord, for caller: Caller, _ rights: Rights,
+        views: [CollectionDeclaration]
+    ) -> Plan {
         if rights.isComplete, caller.claim == nil || isStaff(caller, to: .update) { return Plan(undo, rights) }
         let refusal: Problem = .forbidden("the caller lacks the right to what this undo does")
         var judge = WriteGuard(rights: rights, rules: rules, withoutRecord: refusal, outOfReach: refusal)
@@ -88,8 +89,9 @@ extension RecordResource {
         put.narrowToDeclaredFields()
         // As new values, owner and team would undo a concurrent handover. As defaults, they would lose to the create of a
         // former owner.
-        let own: [ArraySlice<UInt8>] = [rights.membership.ownerName, rights.membership.teamName].compactMap(\.self)
-        put.draft.inherited = own.compactMap { name in version.fields.first { $0.name == name } }
+        var own: [ArraySlice<UInt8>] = [rights.membership.ownerName, rights.membership.teamName].compactMap(\.self)
+        own += ReadFilter.ofViews(views, over: declaration.name, for: caller, rights).flatMap(\.names)
+        put.draft.inherited = version.fields.filter { own.contains($0.name) }
         judge.judgeCreate(by: put.draft, of: ownership, supplied: own)
         return bind(
             put, by: judge, verbs: [past.now == nil ? .create : .update],

@@ -1,4 +1,5 @@
 internal import ACSNodeConfiguration
+internal import ACSOperations
 internal import ACSReplication
 internal import ACSStore
 
@@ -19,6 +20,17 @@ struct ReadFilter {
         }
         if tests.isEmpty { return nil }
     }
+
+    /// Those of the views that show the caller a part of a collection. None if it reads the whole collection anyway.
+    static func ofViews(_ views: [CollectionDeclaration], over collection: String, for caller: Caller, _ rights: Rights)
+        -> [ReadFilter]
+    {
+        guard caller.claim != nil, rights.read != .all else { return [] }
+        return views.compactMap { ReadFilter(Rights(caller, $0).read, of: $0, over: collection) }
+    }
+
+    /// The stored names of the fields that decide what the reader sees.
+    var names: [ArraySlice<UInt8>] { tests.map { $0.name } }
 
     /// The fields that the write gives a value of the reader's. Each may show another row of a view.
     func fields(claimedBy write: RecordWrite, over record: UserRecord?) -> [ArraySlice<UInt8>] {

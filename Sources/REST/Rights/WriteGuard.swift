@@ -57,17 +57,21 @@ struct WriteGuard: WriteRights {
         // Written again, a field that is not the caller's would undo a concurrent change.
         let left: [Rights.Column] = fixed + rules.declaration.layout.fields.filter { kept.contains($0.name) }
         write.changes.values.removeAll { value in left.contains { $0.storedName == value.name } }
-        if !rights.read.contains(ownership),
-            filters.contains(where: { !$0.fields(claimedBy: write, over: record).isEmpty })
-        {
-            throw Problem.widerReach
+        for filter in filters {
+            guard rights.read.contains(ownership) || filter.fields(claimedBy: write, over: record).isEmpty else {
+                throw Problem.widerReach
+            }
+            // The record may have been handed over on another node. A repeated owner or team would take it back.
+            write.changes.values.removeAll { filter.names.contains($0.name) && $0.value == record[$0.name] }
         }
         restrictExpiry(&write, of: record, mayDelete: rights.delete.contains(ownership))
     }
 
-    /// All ways in which a record can come to show to the caller.
+    /// All ways in which an update can show a record to the caller. A confined one writes neither owner nor team.
     private var filters: [ReadFilter] {
-        viewFilters + [ReadFilter(rights.read, of: rules.declaration, over: rules.declaration.name)].compactMap(\.self)
+        guard !rights.update.isConfined else { return viewFilters }
+        return viewFilters
+            + [ReadFilter(rights.read, of: rules.declaration, over: rules.declaration.name)].compactMap(\.self)
     }
 
     /// An earlier end is a delete, and a later one than the declared would evade the limits.

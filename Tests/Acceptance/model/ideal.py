@@ -5,7 +5,7 @@ import dataclasses
 from harness.clients import Record
 
 from .invariants import Request
-from .records import EMPTY, KEYS, UNEQUAL_KEYS, Key, keys_of, texts, unexpired
+from .records import EMPTY, KEYS, TRANSFER_KEYS, UNEQUAL_KEYS, Key, keys_of, texts, unexpired
 from .rights import reaches
 
 # A caller and an `Idempotency-Key`.
@@ -85,7 +85,8 @@ class Ideal:
         }
         # For the invariants: the requests that have reached the node, and what it has last shown of UNEQUAL_KEYS.
         self.requests: dict[Key, frozenset[Request]] = {
-            key: frozenset().union(*(source.requests[key] for source in sources)) for key in KEYS + UNEQUAL_KEYS
+            key: frozenset().union(*(source.requests[key] for source in sources))
+            for key in KEYS + UNEQUAL_KEYS + TRANSFER_KEYS
         }
         self.observed: dict[Key, Record | None] = dict(sources[0].observed) if sources else {}
         # The key, field, time and origin of each dismissed conflict.

@@ -12,7 +12,7 @@ import re
 from harness.clients import Record
 
 from .records import Key, collection_of, texts, unexpired
-from .rights import GUARDED, OWNERSHIP, USERS, reaches
+from .rights import GUARDED, MANAGERS, OWNERSHIP, USERS, reaches
 
 
 class Breach(Exception):
@@ -114,10 +114,32 @@ def judge_reach(caller: str, key: Key, before: Record | None, after: Record | No
     forbid(before and can and not could, f"{caller} has brought {key} into reach: from {before} to {after}")
 
 
+def judge_handover(key: Key, before: Record, after: Record, known: set[Request], arrived: set[Request]) -> None:
+    """A node with the `known` requests showed `before`. No stale save of a manager takes the record back to them.
+
+    A save is stale if it repeats the owner or the team that its node shows, or creates a record that was handed over.
+    """
+    is_one_life = all(one.after for one in known)
+    for caller, manager in MANAGERS.items():
+        if reaches(caller, "read", collection_of(key), before):
+            continue
+        for name in [name for name in OWNERSHIP if after[name] in [manager.sub, *manager.groups]]:
+            handovers = [one for one in known if is_one_life and one.before and one.before[name] != one.after[name]]
+            is_handed_over = any(one.after[name] == before[name] for one in handovers)
+            givers = [one for one in arrived if one.after[name] == after[name]]
+            stale = [
+                one for one in givers if one.caller in MANAGERS
+                and (one.before[name] == after[name] if one.before else is_handed_over and one.caller == caller)
+            ]
+            forbid(givers == stale, f"a stale save has taken {name} of {key} back from {before[name]} to {after[name]}")
+
+
 class Audit:
     def __init__(self, caveats: collections.Counter[Caveat]) -> None:
         self.caveats = caveats
         self.requests: list[Request] = []
+        # What a node with these requests shows of a record of `transfers`.
+        self.transfers: dict[frozenset[Request], Record | None] = {}
 
     def judge_request(self, request: Request) -> None:
         """What a request has done on its own side of a cut. No caveat applies."""
@@ -174,6 +196,15 @@ class Audit:
             renewals = [one for one in arrived if one.after and end_of(one.after) != end_of(one.before or {})]
             forbid(not renewals, f"{blame} moved the end of {key} from {before['expires_at']} to {after['expires_at']}")
             self.caveats[Caveat.LATER_EXPIRY] += 1
+
+    def judge_transfer(self, key: Key, found: Record | None, sides: list[frozenset[Request]], is_rescued: bool) -> None:
+        """Nodes with these requests have merged. After a delete or a rescue they may show another record of that id."""
+        merged = frozenset().union(*sides)
+        for known in sides if found and not is_rescued else []:
+            if (before := self.transfers.get(known)) and all(one.after for one in merged - known):
+                judge_handover(key, before, found, {*known}, {*merged - known})
+        if merged:
+            self.transfers[merged] = found
 
     def count_ends(self, before: Record, after: Record | None, known: frozenset[Request], ends: list[Request]) -> None:
         """`judge_request` has found each of these deletes and expiries rightful by what its own node showed."""

@@ -10,13 +10,14 @@ from harness.nodes import await_equal
 
 from .admin import redeclare
 from .hosts import TRANSFERS, Host
-from .invariants import forbid, judge_reach
+from .invariants import Request, forbid, judge_reach
+from .records import TRANSFER_KEYS, Key
 from .rights import MANAGERS, OWNERS, TEAMS
 from .steps import Refused, Turn, step
 from .unequal import STATUSES, versions
 from .world import read
 
-IDS = ["ann:red:1", "ben:blue:1", "tea"]
+IDS = [key.partition("/")[2] for key in TRANSFER_KEYS]
 
 
 def listed(turn: Turn) -> dict[str, Record]:
@@ -40,9 +41,19 @@ def attempt(turn: Turn, caller: str, request: str, body: Record | None = None) -
         forbid(listed(turn) != before, f"a refused request has changed {TRANSFERS} from {before} to {listed(turn)}")
         return False
     await_equal(turn.world.side(turn.host))
-    for name, after in listed(turn).items():
-        judge_reach(caller, f"{TRANSFERS}/{name}", before.get(name), after)
+    after = listed(turn)
+    for name, key in zip(IDS, TRANSFER_KEYS, strict=True):
+        judge_reach(caller, key, before.get(name), after.get(name))
+        if before.get(name) != after.get(name):
+            note(turn, key, before.get(name), after.get(name))
     return True
+
+
+def note(turn: Turn, key: Key, before: Record | None, after: Record | None) -> None:
+    """For the next merge."""
+    requests = turn.host.ideal.requests
+    requests[key] |= {Request(next(turn.world.numbers), turn.caller, key, before, after, set(), False, requests[key])}
+    turn.world.audit.transfers[requests[key]] = after
 
 
 def attempt_any(turn: Turn) -> bool:

@@ -15,11 +15,11 @@ from harness.clients import Answer, Record, same
 from harness.nodes import PATIENCE_SECONDS, Failure, await_equal, await_settled, require
 
 from .differences import Row
-from .hosts import ENTRIES, ENTRY, NUMBERS, WORK, Host
+from .hosts import ENTRIES, ENTRY, NUMBERS, TRANSFERS, WORK, Host
 from .ideal import Change, Ideal, Receipt, Write
 from .invariants import Audit, Caveat, Request
 from .merging import Outcome, outcomes
-from .records import KEYS, UNEQUAL_KEYS, Key, by_key, collection_of, now, unexpired
+from .records import KEYS, TRANSFER_KEYS, UNEQUAL_KEYS, Key, by_key, collection_of, now, unexpired
 from .rights import reaches
 
 COLLECTIONS = list(dict.fromkeys(map(collection_of, KEYS)))
@@ -240,6 +240,10 @@ class World:
             self.note(key, merged.observed.get(key))
         for key in KEYS + UNEQUAL_KEYS:
             self.audit_merge(key, hosts, merged, (found | merged.observed).get(key))
+        transfers = shown(hosts[0], TRANSFERS)
+        for key in TRANSFER_KEYS:
+            sides = [host.ideal.requests[key] for host in hosts]
+            self.audit.judge_transfer(key, transfers.get(key), sides, bool(self.rescued_until[key]))
         for key in KEYS:
             if any(host.ideal.writes[key] != merged.writes[key] for host in hosts):
                 merged.stored[key] = self.explain(key, merged.log(key), found.get(key), unexpired).stored
