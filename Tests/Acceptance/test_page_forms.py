@@ -100,4 +100,10 @@ def test_a_reference_holds_an_id_or_a_key(stage: Stage, kind: str, by: str) -> N
         expect("the filter finds a name", lambda: page.shown("[role=option] bdi"), ["Nina"])
         page.press("Enter")
         expect("and its albums", lambda: page.shown(IDS), ["b"])
+        if kind == "string":
+            node.ask("PUT", "/api/albums/c", {"artist": nina["code" if by == "id" else "id"]})
+            page.click(LINKS)
+            page.expect("the link opens the record", "#page-record-title", "Nina")
+            page.click("#page-record-referrers a")
+            expect("its albums have either spelling", lambda: sorted(page.shown(IDS)), ["b", "c"])
         page.check_quiet()

@@ -1,12 +1,28 @@
 package import ACSAPIValues
 package import ACSNodeConfiguration
 package import ACSReplication
-internal import ACSStore
+package import ACSStore
 internal import CACSSodium
 internal import Foundation
 
 /// The ids of a collection with a `key`.
 extension CollectionDeclaration {
+    /// The field of a key that has only one. Its value can name a record.
+    package var soleKey: CollectionLayout.Column? { key.count == 1 ? key[0] : nil }
+
+    /// The value of `soleKey` that a text stands for.
+    func keyValue(of text: String) -> FieldValue.Content? {
+        soleKey.flatMap { $0.type.content(of: $0.type.json(ofText: text)) }
+    }
+
+    /// The id of a new record whose `soleKey` is this text; `nil`: no key can be that.
+    package func derivedID(ofKey text: String) -> String? {
+        keyValue(of: text).flatMap { value in derivedID { _ in FieldValue(value) } }
+    }
+
+    /// Whether the id is a UUID of version 8.
+    package static func looksDerived(_ id: String) -> Bool { UUID(uuidString: id).map { $0.uuid.6 >> 4 == 8 } ?? false }
+
     /// The id of a new record with this body; `nil` without a key, and if a field of the key has no valid value.
     package func derivedID(of body: JSONObject) -> String? {
         derivedID { field in (body[field.name] ?? field.defaultValue).flatMap(field.value) ?? .null }

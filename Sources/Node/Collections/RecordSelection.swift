@@ -32,7 +32,7 @@ package struct RecordSelection: Sendable {
     /// For messages and documents.
     package static let operators = "eq, ne, lt, lte, gt, gte, in, contains, starts_with, null, has"
 
-    /// Complete after `finish` and `Node.completeCursor`.
+    /// Complete after `finish`, `Node.completeCursor` and `Node.completeReferences`.
     package private(set) var query: RecordQuery
     /// The record that a long cursor names.
     private(set) var cursorRecord: (id: String, hash: String)?
@@ -40,6 +40,10 @@ package struct RecordSelection: Sendable {
     private let columns: [Column]
     /// See `confine`.
     private var confinement: [RecordQuery.Condition]?
+    /// The caller's own conditions, if the collection has references.
+    private var asked: [RecordQuery.Condition] = []
+    /// What `add(_:of:)` has added to each named value, in the order of the conditions.
+    package private(set) var addedSpellings: [[String]] = []
     private var faults: RequestFaults = RequestFaults()
 
     /// All records, by id.
@@ -85,6 +89,10 @@ package struct RecordSelection: Sendable {
             let values: [FieldValue.Content] = texts.map { $0.content(as: .string) }
             return (column, values.count == 1 ? .compare(.equal, values[0]) : .oneOf(values))
         }
+        confine(by: tests)
+    }
+
+    private mutating func confine(by tests: [RecordQuery.Condition]) {
         confinement = tests
         query.confinement = tests
         if tests.count > 1 {
@@ -200,6 +208,11 @@ package struct RecordSelection: Sendable {
         guard let test else { return }
         // Two ids may spell the same time.
         let isExact: Bool = column == query.layout.key && ["eq", "ne", "in"].contains(operation)
+        keep(column, column.isTyped ? test.byValue : Self.untyped(test, readsTimes: !isExact))
+    }
+
+    private mutating func keep(_ column: Column, _ test: RecordQuery.Test) {
+        if !layout.references.isEmpty { asked.append((column, test)) }
         // One team of several can use its index for the order too.
         if case .compare(.equal, let value) = test, column.isTyped,
             confinement?.contains(where: { $0.column == column && $0.test.isMet(by: value) }) == true
@@ -210,7 +223,55 @@ package struct RecordSelection: Sendable {
                 query.conditions.removeAll { $0.column == column && $0.test.isMet(by: value) }
             }
         }
-        query.conditions.append((column, column.isTyped ? test.byValue : Self.untyped(test, readsTimes: !isExact)))
+        query.conditions.append((column, test))
+    }
+
+    /// The values that `eq`, `ne` and `in` compare a reference with.
+    package func namedValues(of column: CollectionLayout.Column) -> [FieldValue.Content] {
+        asked.filter { $0.column == column }.flatMap { condition -> [FieldValue.Content] in
+            switch condition.test {
+            case .compare(.equal, let value), .compare(.notEqual, let value): [value]
+            case .oneOf(let values): values
+            default: []
+            }
+        }
+    }
+
+    /// Lets each of the `namedValues` stand for these further texts too.
+    mutating func add(_ spellings: [FieldValue: [String]], of reference: CollectionLayout.Column) throws(NodeError) {
+        func all(_ value: FieldValue.Content) -> [FieldValue.Content] {
+            let others: [FieldValue.Content] = (spellings[FieldValue(value)] ?? []).compactMap { text in
+                guard reference.type == .integer else { return .string(text) }
+                return Int64(text).flatMap { String($0) == text ? .integer($0) : nil }
+            }
+            return [value] + others
+        }
+        addedSpellings += namedValues(of: reference).map { spellings[FieldValue($0)] ?? [] }
+        // An equality may have taken the place of the confinement, which no spelling may widen. So all is built anew.
+        let conditions: [RecordQuery.Condition] = asked
+        asked = []
+        query.conditions = []
+        if let confinement { confine(by: confinement) }
+        for (column, test) in conditions {
+            switch test {
+            case .compare(.equal, let value) where column == reference && all(value).count > 1:
+                keep(column, .oneOf(all(value)))
+            case .oneOf(let values) where column == reference: keep(column, .oneOf(values.flatMap(all)))
+            case .compare(.notEqual, let value) where column == reference:
+                for each in all(value) { keep(column, .compare(.notEqual, each)) }
+            default: keep(column, test)
+            }
+        }
+        checkValueCount(note: ", with both spellings of each reference")
+        guard faults.list.isEmpty else { throw NodeError(faults: faults.list) }
+    }
+
+    private mutating func checkValueCount(note: String = "") {
+        let count: Int = (query.conditions + query.alternatives + query.confinement).reduce(0) {
+            $0 + $1.test.listedCount
+        }
+        guard count > Self.maximumValueCount else { return }
+        faults.add("expected at most \(Self.maximumValueCount) values for in" + note, at: "query", nil)
     }
 
     /// A text of the query may mean a text, a number or a time in a computed column.
@@ -251,12 +312,7 @@ package struct RecordSelection: Sendable {
         if query.conditions.count > Self.maximumConditionCount {
             faults.add("expected at most \(Self.maximumConditionCount) conditions", at: "query", nil)
         }
-        let valueCount: Int = (query.conditions + query.alternatives + query.confinement).reduce(0) {
-            $0 + $1.test.listedCount
-        }
-        if valueCount > Self.maximumValueCount {
-            faults.add("expected at most \(Self.maximumValueCount) values for in", at: "query", nil)
-        }
+        checkValueCount()
         for case (let column, .contains) in query.conditions where isLive && column.type == .number {
             refuse("\(column.name):contains", "does not apply to a number in a live query")
         }

@@ -69,6 +69,7 @@ extension RecordCollection {
         sortedBy order: [Node.SortKey] = [], limit: Int = 1_000, offset: Int = 0, as type: Row.Type = Row.self
     ) async throws(NodeError) -> [Row] {
         try await node.rows(
-            of: shape.selection(conditions, order: order, limit: limit, offset: offset, totals: (totals, groups)))
+            of: completed(
+                shape.selection(conditions, order: order, limit: limit, offset: offset, totals: (totals, groups))))
     }
 }

@@ -50,7 +50,11 @@ extension RecordCollection {
             private mutating func nextChange() async throws(NodeError) -> Change? {
                 let collection: RecordCollection = source.collection
                 if filter == nil {
-                    filter = RecordFilter(try collection.shape.selection(source.conditions, isLive: true))
+                    let selection: RecordSelection = try collection.shape.selection(source.conditions, isLive: true)
+                    if collection.references(in: selection).contains(where: \.hasTwoSpellings) {
+                        try await source.node.waitUntilReady()
+                    }
+                    filter = RecordFilter(try await collection.completed(selection))
                 }
                 while let filter, !Task.isCancelled {
                     if snapshot != nil {

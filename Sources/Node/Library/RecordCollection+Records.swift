@@ -13,7 +13,8 @@ extension RecordCollection {
             public mutating func next() async throws(NodeError) -> Record? {
                 let collection: RecordCollection = list.collection
                 if pages == nil {
-                    var query: RecordQuery = try collection.shape.selection(list.conditions, order: list.order).query
+                    let selection: RecordSelection = try collection.shape.selection(list.conditions, order: list.order)
+                    var query: RecordQuery = try await collection.completed(selection).query
                     query.maxBytes = 1 << 20
                     pages = PagedRows(query)
                 }

@@ -73,7 +73,7 @@ public struct RecordCollection<Record: Codable & Sendable>: Sendable {
 
     /// The number of records that meet all conditions.
     public func count(where conditions: [Node.Condition] = []) async throws(NodeError) -> Int {
-        try await node.count(shape.selection(conditions).query)
+        try await node.count(completed(shape.selection(conditions)).query)
     }
 
     /// Up to `limit` records that meet all conditions, at most 1,000. The default order is that of the ids.
@@ -93,7 +93,7 @@ public struct RecordCollection<Record: Codable & Sendable>: Sendable {
     }
 
     private func page(of chosen: RecordSelection) async throws(NodeError) -> Page {
-        var selection: RecordSelection = chosen
+        var selection: RecordSelection = try await completed(chosen)
         try await node.completeCursor(of: &selection)
         var query: RecordQuery = selection.query
         query.maxBytes = RecordSelection.maximumPageBytes
@@ -115,6 +115,24 @@ public struct RecordCollection<Record: Codable & Sendable>: Sendable {
     ///   - withSnapshot: begins with ``Change/reset``, so that you can keep an exact copy.
     public func changes(where conditions: [Node.Condition] = [], withSnapshot: Bool = false) -> Changes {
         Changes(self, conditions: conditions, withSnapshot: withSnapshot)
+    }
+
+    /// The references in which the selection names records.
+    func references(in selection: RecordSelection) -> [Reference] {
+        let source: CollectionDeclaration = shape.rules.declaration
+        return source.fields.compactMap { field -> Reference? in
+            guard let name = field.references, !selection.namedValues(of: field.column).isEmpty,
+                let target = node.declarations.collections.first(where: { $0.name == name })
+            else { return nil }
+            return Reference(field.column, of: source, to: target, readable: RecordSelection(target.layout))
+        }
+    }
+
+    /// See `Node.completeReferences`.
+    func completed(_ chosen: RecordSelection) async throws(NodeError) -> RecordSelection {
+        var selection: RecordSelection = chosen
+        try await node.completeReferences(references(in: chosen), of: &selection)
+        return selection
     }
 
     func decode(_ values: [FieldValue.Content]) throws(NodeError) -> Record {

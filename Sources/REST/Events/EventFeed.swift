@@ -56,8 +56,9 @@ final class EventFeed: Sendable {
     }
 
     func endpoint(of resource: RecordResource, _ node: Node) -> Endpoint {
-        Endpoint(resource.liveOperation) { [records] in
-            try records.response(to: $0, view: LiveQuery($0, resource, node).view)
+        Endpoint(resource.liveOperation) { [records, resources] arguments in
+            let query: LiveQuery = try await LiveQuery(arguments, resource, among: resources.value, node)
+            return try records.response(to: arguments, view: query.view)
         }
     }
 

@@ -11,6 +11,8 @@ internal import NIOCore
 /// The records that one reader of `/events/{collection}` follows.
 final class LiveQuery: Sendable {
     private let resource: RecordResource
+    /// The collections whose records the conditions name.
+    private let named: [RecordResource]
     private let node: Node
     private let caller: ListCaller
     private let filter: RecordFilter
@@ -22,9 +24,14 @@ final class LiveQuery: Sendable {
     private let places: (owner: Int?, team: Int?)
 
     /// Throws `invalid` with all faults of the query.
-    init(_ arguments: Arguments, _ resource: RecordResource, _ node: Node) throws(NodeError) {
+    init(_ arguments: Arguments, _ resource: RecordResource, among all: [String: RecordResource], _ node: Node)
+        async throws
+    {
         let declaration: CollectionDeclaration = resource.declaration
-        let list: RecordList = try .init(arguments, declaration, isLive: true)
+        var list: RecordList = try .init(arguments, declaration, isLive: true)
+        let targets: [Expansion.Target] = list.namedTargets(of: declaration, among: all, for: arguments.caller)
+        try await list.complete(targets, from: node, arguments)
+        named = targets.filter(\.reference.hasTwoSpellings).map(\.resource)
         filter = RecordFilter(list.selection)
         (self.resource, self.node, wantsSnapshot) = (resource, node, arguments.boolean("snapshot") == true)
         var caller: ListCaller = ListCaller(arguments)
@@ -37,8 +44,9 @@ final class LiveQuery: Sendable {
         let texts: [String] =
             ["\(UInt(bitPattern: ObjectIdentifier(resource)))"]
             + arguments.query.filter { $0.name != "snapshot" }.flatMap { [$0.name, $0.value] }
-        // No text of UTF-8 has this byte.
-        key = reach.bytes + texts.flatMap { Array($0.utf8) + [0xff] }
+        // No text of UTF-8 has these bytes.
+        func bytes(_ texts: [String]) -> [UInt8] { texts.flatMap { Array($0.utf8) + [0xff] } + [0xfe] }
+        key = list.rights.read.bytes + ([texts] + list.selection.addedSpellings).flatMap(bytes)
     }
 
     var view: EventView<ChangeEvent> {
@@ -49,7 +57,7 @@ final class LiveQuery: Sendable {
             let rest = LockedBox(RecordParts(self.filter.snapshot))
             return { try await self.caller.run { try await self.nextPart(of: rest) } }
         }
-        view.hasEnded = { [resource] in resource.isReplaced.isSet }
+        view.hasEnded = { [resource, named] in resource.isReplaced.isSet || named.contains { $0.isReplaced.isSet } }
         guard reach != .all else { return view }
         view.ownData = { event in
             guard self.isGivenAway(event) else { return nil }

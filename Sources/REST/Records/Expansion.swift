@@ -10,11 +10,25 @@ internal import NIOCore
 struct Expansion: Sendable {
     /// A reference, and what the caller may read of its collection.
     struct Target {
-        let column: CollectionLayout.Column
         let resource: RecordResource
         let rights: Rights
-        /// Whether an owner field refers to a collection with one record for each owner.
-        let joinsOwners: Bool
+        let reference: Reference
+
+        /// `nil`: the field of `source` refers to none of `all`.
+        init?(
+            _ field: FieldDeclaration, of source: CollectionDeclaration, among all: [String: RecordResource],
+            for caller: Caller
+        ) {
+            guard let resource = field.references.flatMap({ all[$0] }) else { return nil }
+            let rights: Rights = Rights(caller, resource.declaration)
+            self.resource = resource
+            self.rights = rights
+            reference = Reference(
+                field.column, of: source, to: resource.declaration,
+                readable: rights.read == .nothing ? nil : RecordSelection(resource.declaration, rights))
+        }
+
+        var column: CollectionLayout.Column { reference.column }
     }
 
     /// The records that some rows refer to.
@@ -52,16 +66,12 @@ struct Expansion: Sendable {
     {
         for name in text?.split(separator: ",") ?? [] where !targets.contains(where: { $0.column.name == name }) {
             guard let field = resource.declaration.fields.first(where: { $0.name == name }),
-                let target = field.references.flatMap({ all[$0] })
+                let target = Target(field, of: resource.declaration, among: all, for: caller)
             else { throw Self.invalid("expected a field that is declared with references", .string(String(name))) }
             guard targets.count < Self.maximumFieldCount else {
                 throw Self.invalid("expected at most \(Self.maximumFieldCount) fields")
             }
-            let isProfile: Bool = target.declaration.owner.map { target.declaration.key == [$0] } ?? false
-            targets.append(
-                Target(
-                    column: field.column, resource: target, rights: Rights(caller, target.declaration),
-                    joinsOwners: isProfile && field.column == resource.declaration.owner))
+            targets.append(target)
         }
     }
 
@@ -74,7 +84,7 @@ struct Expansion: Sendable {
         var records = Records()
         var bytes: Int = 0
         for target in targets {
-            var found = ReferencedRecords(references(target.column), in: target)
+            var found = ReferencedRecords(references(target.column), of: target.reference)
             var keys: RecordQuery.Page?
             if let query = found.queryOfKeys { keys = try await memory.read { [query] in try await node.page(query) } }
             var next: RecordQuery? = found.query(with: keys)

@@ -70,6 +70,27 @@ struct RecordList: Sendable {
         try selection.finish(cursor: isLive ? nil : options[.cursor], isLive: isLive)
     }
 
+    /// The references whose conditions need `complete`. The answer then depends on their collections too.
+    func namedTargets(of declaration: CollectionDeclaration, among all: [String: RecordResource], for caller: Caller)
+        -> [Expansion.Target]
+    {
+        guard !declaration.layout.references.isEmpty else { return [] }
+        return declaration.fields.compactMap { field -> Expansion.Target? in
+            guard field.references != nil, !selection.namedValues(of: field.column).isEmpty else { return nil }
+            return Expansion.Target(field, of: declaration, among: all, for: caller)
+        }
+    }
+
+    /// See `Node.completeReferences`.
+    mutating func complete(_ targets: [Expansion.Target], from node: Node, _ arguments: Arguments) async throws {
+        guard targets.contains(where: \.reference.hasTwoSpellings) else { return }
+        selection = try await ListCaller(arguments).run { [selection] in
+            var completed: RecordSelection = selection
+            try await node.completeReferences(targets.map(\.reference), of: &completed)
+            return completed
+        }
+    }
+
     /// `_start`, `_end` and `_order` are the words of json-server, which front ends such as react-admin send.
     private static func translated(_ query: [(name: String, value: String)]) -> [(name: String, value: String)] {
         guard query.contains(where: { $0.name == "_end" || $0.name == "_order" }) else { return query }

@@ -22,10 +22,14 @@ struct RecordReads: Sendable {
         var list: RecordList = try .init(arguments, resource.declaration)
         try await node.completeCursor(of: &list.selection)
         let expansion: Expansion = try .init(list.expanded, of: resource, among: resources, for: arguments.caller)
-        let sources: [Source] = [(resource, list.rights)] + expansion.targets.map { ($0.resource, $0.rights) }
+        let named: [Expansion.Target] = list.namedTargets(
+            of: resource.declaration, among: resources, for: arguments.caller)
+        let targets: [Expansion.Target] = expansion.targets + named.filter(\.reference.hasTwoSpellings)
+        let sources: [Source] = [(resource, list.rights)] + targets.map { ($0.resource, $0.rights) }
         let tag: EntityTag = try tag(of: sources, suffix: list.wantsCSV ? "-csv" : "")
         var headers: HTTPFields = .json(tag)
         if let answer = try Preconditions(arguments).answer(for: tag, headers) { return answer }
+        try await list.complete(named, from: node, arguments)
         var query: RecordQuery = list.selection.query
         if list.wantsCount, let name = HTTPField.Name("X-Total-Count") {
             let count: Int = try await ListCaller(arguments).run { [query] in try await node.count(query) }
@@ -100,8 +104,10 @@ struct RecordReads: Sendable {
         let ofAll: EntityTag? =
             expansion.targets.isEmpty
             ? nil : try tag(of: [(resource, rights)] + expansion.targets.map { ($0.resource, $0.rights) })
-        guard let row = try await node.row(resource.rules.key(arguments.text("id") ?? "")), rights.mayRead(row)
-        else { throw Problem.noSuchRecord }
+        let id: String = arguments.text("id") ?? ""
+        guard let row = try await node.row(resource.rules.key(id)), rights.mayRead(row) else {
+            throw resource.withKeyAdvice(.noSuchRecord, for: id)
+        }
         let tag: EntityTag = ofAll ?? resource.tag(of: row)
         if let answer = try Preconditions(arguments).answer(for: tag, .json(tag)) { return answer }
         var text: ByteBuffer = resource.text(row)

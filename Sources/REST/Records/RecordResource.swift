@@ -61,9 +61,10 @@ final class RecordResource: Sendable {
         case .updated(let row), .unchanged(let row): return Answer(status: .ok, row: row, isHidden: isHidden(row))
         case .deleted: return Answer(status: .noContent)
         case .replayed(let replay): return answer(to: replay, plan.rights)
-        case .missing: throw .noSuchRecord
+        case .missing: throw withKeyAdvice(.noSuchRecord, for: plan.write.key.id)
         case .refused(let refusal):
-            throw refusal.error as? Problem ?? (refusal.error as? NodeError).map { Problem($0) } ?? .unexpected
+            let problem: Problem? = refusal.error as? Problem ?? (refusal.error as? NodeError).map { Problem($0) }
+            throw withKeyAdvice(problem ?? .unexpected, for: plan.write.key.id)
         case .rejected(let rejection):
             var problem: Problem = .init(rules.error(for: rejection))
             if case .overQuota = rejection.cause { problem.status = .forbidden }
