@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterator
 import pytest
 from harness.clients import cluster
 from harness.importing import command, has
-from harness.nodes import PATIENCE_SECONDS, Node, await_settled, eventually, executable
+from harness.nodes import PATIENCE_SECONDS, Node, await_settled, eventually, executable, run
 from test_owners import moment
 
 COLLECTIONS = {
@@ -129,3 +129,16 @@ def test_an_export_names_a_replica_that_is_down() -> None:
         eventually("the depot is missed", lambda: office.info()["collection"]["held_up_by"])
         assert command(office, *words)[0] == lines
         has(command(office, *words)[1], f"could not ask {depot.name}. The export lacks")
+
+
+@pytest.mark.parametrize("options", [[], ["--json"]], ids=["text", "json"])
+def test_evict_warns_of_unsent_writes_and_leave_still_saves_them(sites: tuple[Node, Node, str], options: list) -> None:
+    office, depot, _ = sites
+    words = [executable(), "evict", depot.name, "--force", "--url", office.url, *options]
+    result = subprocess.run(words, capture_output=True, text=True, timeout=PATIENCE_SECONDS, check=True)
+    assert "unsent writes" in result.stderr and "may be lost" in result.stderr and "'leave'" in result.stderr
+    assert office.ask("GET", TEA)["stock"] == 100
+    depot.start()
+    depot.await_synced()
+    run(executable(), "leave", "--url", depot.url)
+    assert office.ask("GET", TEA)["stock"] == 95

@@ -102,6 +102,27 @@ def check() -> None:
     assert ask("north-1", "POST /todos", {"extern_id": "offline", "todo": "Sell tea."})[0] == 201
     eventually("the other till has the sale", lambda: ask("north-2", "GET /todos/by-extern-id/offline")[0] == 200)
     assert ask(HUB, "GET /todos/by-extern-id/offline")[0] == 404
+    internet.set_link("north", is_up=True)
+    close_a_shop(internet)
+
+
+def close_a_shop(internet: Internet) -> None:
+    """By the manual, as soon as the shop's link is back. A function of the shell stands in for ssh."""
+    internet.set_link("south", is_up=False)
+    sales = [f"unsent-{number}" for number in range(7)]
+    for sale in sales:
+        assert ask("south", "POST /todos", {"extern_id": sale, "todo": "Sell tea."})[0] == 201
+    internet.set_link("south", is_up=True)
+    leave, lock_out = blocks("sites.md", "Closing a shop")
+    script = f'cd {HOMES}; ssh() {{ cat | ip netns exec "$@"; }}\n{leave}'
+    eventually("the till has left", lambda: "has handed its data over" in run("bash", "-ec", script, statuses=(0, 1)))
+    run("bash", "-ec", f"cd {HOMES}\n{lock_out.splitlines()[0]}")
+    # This is the part of `install` that concerns the tunnel.
+    on(HUB, "wg syncconf wg0 <(wg-quick strip ./wg0.conf)")
+    assert len(on(HUB, "wg show wg0 peers").split()) == 2
+    for sale in sales:
+        eventually(f"the office has {sale}", lambda sale=sale: ask(HUB, f"GET /todos/by-extern-id/{sale}")[0] == 200)
+    eventually("the till is gone", lambda: "south" not in ask(HUB, "GET /health/info")[1]["collection"]["roster"])
 
 
 def test_shops_behind_nat_and_a_hub_form_a_cluster_from_their_folders() -> None:

@@ -47,7 +47,8 @@ extension Operation {
     package static let evict = Operation(
         id: "admin-evict", method: .post, path: "/admin/evict", tag: AdminEndpoints.tag.name, summary: "Evict a member",
         note:
-            "The cluster no longer waits for the member, and no longer looks for it. If it comes back, it catches up before it serves.",
+            "The cluster no longer waits for the member, and no longer looks for it. If it comes back, it catches up before it serves. "
+            + "Otherwise its unsent writes are lost, so use `/admin/leave` on a node that still runs.",
         body: .eviction,
         answer: Answer(status: .ok, note: "The eviction is on the disk, and spreads.", schema: .roster),
         errors: NodeError.ofEviction.map { Problem($0) } + [

@@ -1,7 +1,10 @@
 internal import ACSAPIValues
+internal import ACSImport
 internal import ACSOperations
 internal import ACSREST
 internal import ArgumentParser
+internal import Glibc
+internal import NIOCore
 
 /// Takes a member that is down out of the roster.
 struct EvictCommand: AsyncParsableCommand {
@@ -10,6 +13,9 @@ struct EvictCommand: AsyncParsableCommand {
         """
         The whole cluster stops waiting for the member, and forgets old deletes without it. The member may still come back \
         with its database. It then catches up before it serves: deleted data stays deleted, and its own new data is kept.
+
+        If it never comes back, the writes that it has not sent yet are lost. So remove a node that still runs with 'leave', \
+        which hands them over first.
         """, failure: "no member was evicted")
 
     private static let secrets: String = """
@@ -24,8 +30,19 @@ struct EvictCommand: AsyncParsableCommand {
 
     func run() async throws {
         let body: JSONValue = ["name": .string(name), "force": .boolean(force)]
+        warnOfUnsentWrites()
         let answer = try await NodeClient.with(node) { try await $0.call(.evict, body) }
         let members: String = answer.strings("roster").joined(separator: ", ")
         try result.show("Evicted \(name). Members: \(members)\n\(Self.secrets)", .object(answer))
+    }
+
+    /// Writes to the standard error, so also with `--json`. A failure to do so changes no result.
+    private func warnOfUnsentWrites() {
+        let text: String = """
+            Warning: the unsent writes of an evicted node may be lost. They arrive only if it comes back with its database.
+            If you can still reach the node, run 'leave' on it before you discard it: that hands them over.
+            """
+        let lines: String = Terminal.errors.paint(lines: text, .warning) + "\n"
+        try? ByteBuffer(string: lines).write(to: STDERR_FILENO, named: "the standard error")
     }
 }
