@@ -214,7 +214,7 @@ package struct CollectionFile {
         if let ownID { members.append(("id", .string(ownID))) }
         var row = JSONObject(members)
         record.isPartial = try isPartial(row, from: record)
-        if record.isPartial, reader.origin ?? .unknown != .unknown, row.string("created_at") != nil {
+        if record.isPartial, reader.origin == .export, row.string("created_at") != nil {
             row.append(ExportedRecord.member, PartialRow.exportMark)
         }
         if ownID != nil {
