@@ -9,6 +9,9 @@ internal import HTTPTypes
 /// The requests that the OpenAPI document proposes, made from the node's declarations. All operations of a collection concern
 /// one record. An admin operation is proposed as a dry run, if it has one.
 struct RequestExamples: Sendable {
+    /// For an undo. The history of a new collection reaches no further back.
+    private static let recentTime: JSONValue = "1ms"
+
     private let collections: [CollectionDeclaration]
 
     init(_ collections: [CollectionDeclaration]) { self.collections = collections }
@@ -44,7 +47,7 @@ struct RequestExamples: Sendable {
         let record = RecordExample(collection, among: collections)
         example.parameters["id"] = .string(record.id)
         if operation.path.hasSuffix("}/undo") {
-            example.body = ["to": "10m"]
+            example.body = ["to": Self.recentTime]
         } else if operation.method == .patch {
             example.body = .object(record.patch)
         } else {
@@ -87,6 +90,7 @@ struct RequestExamples: Sendable {
         if operation.id == Operation.importRecords().id, let collection {
             body.append("records", .array([.object(RecordExample(collection, among: collections).create)]))
         }
+        if operation.id == Operation.undo().id { body = JSONObject([("to", Self.recentTime)]) }
         body.append("dry_run", true)
         example.body = .object(body)
     }

@@ -5,6 +5,7 @@
 """
 import json, os, subprocess
 
+import jwt
 import pytest
 from harness.browser import PATIENCE_SECONDS, Tab, element, eventually
 from harness.checks import MARKUP, check, check_looks, check_names, check_quiet
@@ -238,6 +239,29 @@ def test_a_write_has_an_idempotency_key_only_if_the_reader_types_one(stage):
         reader.fill(create, "header-Idempotency-Key", "typed")
         replays += [reader.send(create)[1].get("idempotent-replayed") for _ in range(2)]
         assert (replays, len(node.ask("GET", "/api/notes"))) == ([None, None, None, "true"], 3)
+
+
+def test_the_forms_work_as_they_are_filled_and_follow_the_token_and_a_create(stage, tmp_path):
+    secret = tmp_path / "jwt-secret"
+    secret.write_text("s" * 48)
+    likes = {
+        "fields": {"user": "string", "article": "string", "stars": {"type": "integer", "minimum": 3}},
+        "key": ["user", "article"], "owner": "user", "access": {"read": ["owner"], "write": ["owner"]},
+    }
+    claims = {"iss": "https://login.example", "aud": "shop", "sub": "ann", "exp": 2**32}
+    login = {"issuer": claims["iss"], "audience": claims["aud"], "secret_file": str(secret)}
+    with declared(stage, {"likes": likes}, jwt=login).running() as node:
+        reader = Walk(stage, node.url)
+        reader.tab.size(1440, 1000)
+        reader.tab.open(f"{node.url}/docs")
+        reader.fill("patch-likes-record", "body", '{"stars": 5}')
+        reader.tab.fill("#page-token", jwt.encode(claims, secret.read_text()))
+        answers = [reader.send(f"{verb}-likes-record") for verb in ["create", "get", "put", "patch"]]
+        stage.picture(reader.tab, "proposed")
+        assert [status[:3] for status, _, _ in answers] == ["201", "200", "200", "200"]
+        assert [json.loads(body)["stars"] for _, _, body in answers] == [3, 3, 3, 5]
+        assert reader.send("delete-likes-record")[0].startswith("204")
+        assert reader.tab.run("document.getElementById('admin-evict-body').value") == ""
 
 
 def test_a_request_that_fails_is_explained(reader):
