@@ -1,19 +1,23 @@
 """The manual's examples of environment variables."""
 
+import json
 import pathlib
 
+import pytest
 from harness.manual import blocks
 from harness.nodes import Node
 
 
-def test_variables_are_replaced_in_settings_and_stay_literal_in_declarations(tmp_path: pathlib.Path) -> None:
-    node = Node(tmp_path, "shop")
-    node.environment = {"NAME": "replaced"}
-    node.settings["node"]["name"] = "${NAME}"
-    (tmp_path / "collections.yaml").write_text(blocks("configuration.md", "Environment variables")[1])
-    node.settings["collections_file"] = str(tmp_path / "collections.yaml")
-    node.settings["collections"] = {"own": {"fields": {"text": {"type": "string", "default": "${NAME} $${"}}}}
-    with node.running():
-        assert node.info()["node_name"] == "replaced"
-        assert node.ask("POST", "/api/letters", {})["greeting"] == "Dear ${NAME}"
-        assert node.ask("POST", "/api/own", {})["text"] == "${NAME} $${"
+@pytest.mark.parametrize("has_own_file", [False, True])
+def test_variables_are_replaced_in_settings_but_not_in_declarations(has_own_file: bool, tmp_path: pathlib.Path) -> None:
+    text = blocks("configuration.md", "Environment variables")[1] + '      sign: {type: string, default: "$${"}\n'
+    with Node(tmp_path, "shop") as node:
+        node.environment = {"NAME": "replaced"}
+        node.settings["node"]["name"] = "${NAME}"
+        if has_own_file:
+            (tmp_path / "collections.yaml").write_text(text)
+            text = f"collections_file: {tmp_path / 'collections.yaml'}\n"
+        node.start(text=text + "".join(f"{key}: {json.dumps(value)}\n" for key, value in node.settings.items()))
+        node.await_state("ready", path="/health/ready")
+        letter = node.ask("POST", "/api/letters", {})
+        assert (node.info()["node_name"], letter["greeting"], letter["sign"]) == ("replaced", "Dear ${NAME}", "$${")
