@@ -477,8 +477,10 @@ package actor NodeDriver {
     private func converse(_ id: ExchangeID, over exchange: any Exchange) async {
         var end: ExchangeError?
         if let steps = links[id]?.steps {
+            var memory = BatchMemory()
             do throws(ExchangeError) {
                 while let step = await steps.next(limit: 1)?.first {
+                    memory.note(step)
                     guard try await follow(step, id, over: exchange) else { break }
                 }
             } catch { end = error }
