@@ -28,7 +28,8 @@ def absolute(text: str) -> pathlib.Path:
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     add = parser.getgroup("acceptance").addoption
-    add("--seed", type=int, default=1, help="test_queries.py, test_model.py, test_trial.py: the seed of their choices")
+    add("--seed", type=int, default=1, help="tests with random choices, such as test_model.py: their seed")
+    add("--pairs", type=int, default=2_000, help="test_effects.py: the pairs of declarations in its long run")
     add("--model-minutes", type=float, default=0, help="test_model.py: the least time for each transport")
     add("--chinook", type=absolute, metavar="FOLDER", help="test_queries.py: the folder of ChinookData.json[.gz]")
     add("--database", type=absolute, metavar="FILE", help="test_init.py: the SQLite database that goes to three hosts")

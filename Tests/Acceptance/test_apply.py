@@ -394,30 +394,24 @@ def test_a_change_says_what_it_does_and_its_advice_works(nodes):
         "pages: removed",
     )
     effects = json.loads(apply(node, new, "--json"))["effects"]
-    found = [
-        (
-            re.findall("history|another type|owner|default|removed", each["message"])[0],
-            each.get("count"),
-        )
-        for each in effects
-    ]
-    assert found == [
-        ("history", None),
-        ("another type", 2),
-        ("removed", 2),
-        ("owner", 3),
-        *[("default", 3)] * 5,
-        ("removed", 1),
+    assert [(each["kind"], each.get("field"), each.get("count")) for each in effects] == [
+        ("hides", None, 2),
+        ("hides", "gone", 2),
+        ("refuses", "gone", 2),
+        ("refuses", "size", None),
+        *[("mismatch", name, 3) for name in fields],
+        ("loses", None, None),
+        ("hides", None, 1),
+        ("refuses", None, None),
     ]
     apply(node, new, "--yes")
-    del effects[2]
     eventually(
         "the log has each effect",
         lambda: all(each["message"] in node.log.read_text() for each in effects),
     )
-    for effect in effects[3:8]:
-        files.execute(node.database, effect["advice"].split(": ", 1)[1])
-    files.await_taken_over(node)
+    [advice] = {each["advice"].split(": ", 1)[1] for each in [effects[0], *effects[4:9]]}
+    operate(node, *advice.split()[1:], "--yes")
+    assert node.ask("GET", "/api/sales/a")["size"] == "1"
     record = node.ask("GET", "/api/sales/c")
     assert {kind: record[f"a_{kind}"] for kind in defaults} == defaults
 

@@ -47,14 +47,14 @@ def test_values_of_a_former_type_are_converted():
         node.ask("PUT", "/api/items/b", {"brand": "hidden"})
         check_a_start_repeats_the_advice(node)
         line = re.sub(r"auto-cluster-sync (\w+)", rf"{shlex.quote(executable())} \1 --url {node.url}", text)
-        run("sh", "-c", line.split(": ", 1)[1])
+        run("sh", "-c", line.split(": ", 1)[1] + " --yes")
         converted = ["a", str(2**62 + 1), 1.5, "false", '{"a":1}', 3]
         assert values(node, "items") == [converted, ["b", "hidden", None, None, None, 0]]
         assert change(node, "items", fields=new | {"gone": "json"}) == []
         assert node.ask("GET", "/api/items/a")["gone"] == 4
 
 
-def test_the_filter_that_an_import_advises_converts():
+def test_the_command_that_an_import_advises_converts():
     with cluster(1, {"collections": {"items": {"fields": {"maker": "integer"}}}}) as [node]:
         node.ask("PUT", "/api/items/a", {"maker": 7})
         exports = [command(node, "export", "--collection", "items")[0]]
@@ -63,8 +63,7 @@ def test_the_filter_that_an_import_advises_converts():
         for export in exports:
             notes = command(node, "import", "--collection", "items", "--update", text=export)[1]
             assert values(node, "items") == [["a", None]]
-            lines = run("sh", "-c", re.findall("through (.*')", notes)[0], text=export)
-            command(node, "import", "--collection", "items", "--update", text=lines)
+            command(node, *re.findall("run: auto-cluster-sync (.*)", notes)[0].split(), "--yes")
             assert values(node, "items") == [["a", "7"]]
 
 
