@@ -10,6 +10,7 @@ import pytest
 from harness.clients import Client, Record, cluster
 from harness.importing import command, has, node_with
 from harness.nodes import Node, await_settled
+from test_owners import moment
 
 FIELDS = {"title": "string", "members": "set", "stock": {"type": "counter", "minimum": 0}}
 LISTS = {"fields": FIELDS, "history": "1h"}
@@ -136,3 +137,12 @@ def test_only_the_copy_of_a_record_may_have_more_than_a_write_can() -> None:
         too_many = {"id": "huge", "created_at": time, "members": [str(number) for number in range(262_145)]}
         command(node, *words, text=json.dumps(too_many), status=1)
         Client(node).expect(404, "GET /api/lists/huge")
+
+
+def test_an_undo_of_one_field_restores_a_large_set(merged: pathlib.Path) -> None:
+    with cluster(1, {"collections": {"lists": LISTS}}) as [node]:
+        load(node, merged / "jsonl")
+        then = moment()
+        node.ask("PATCH", PATH, {"members": ["a"], "title": "new"})
+        command(node, "undo", "--collection", "lists", "--to", then, "--field", "members", "--yes")
+        assert (len(shown(node)["members"]), shown(node)["title"]) == (2_400, "new")

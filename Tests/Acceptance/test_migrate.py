@@ -72,6 +72,7 @@ CONVERSIONS = [
     ("boolean", True, "integer", 1), ("json", 7, "integer", 7), ("string", "1e-3", "number", 0.001),
     ("string", "1,5", "number", None), ("string", "nan", "number", None), ("string", "1e999", "number", None),
     ("integer", 2**62 + 1, "number", None), ("string", "1" * 30, "number", None),
+    ("string", "1e-400", "number", None), ("string", "9007199254740993.5", "number", None),
     ("string", "Yes", "boolean", True), ("integer", 0, "boolean", False), ("integer", 2, "boolean", None),
     ("string", "2026-01-02T04:00:00+01:00", "timestamp", "2026-01-02T03:00:00.000Z"),
     ("string", "01/02/2026", "timestamp", None), ("integer", 1_700_000_000, "timestamp", None),
@@ -152,6 +153,36 @@ def test_lives_are_extended_and_never_shortened(ttl):
         ends = [end_of(node, name) for name in ["plain", "long", "lasting"]]
         assert ends == ([pytest.approx(plain - 3_600 + 365 * DAY, abs=6), long, None] if ttl == "365d" else [None] * 3)
         Client(node).expect(404, "GET /api/items/past")
+
+
+@pytest.mark.parametrize("ttl", ["365d", "never", None])
+def test_an_undo_shortens_no_migrated_life_in_silence(ttl):
+    fields = {"price": "integer"}
+    with items(fields, ttl="1h") as [node]:
+        for name in "ab":
+            node.ask("PUT", f"/api/items/{name}", {"price": 1})
+        then = moment()
+        declare([node], fields, **{"ttl": ttl} if ttl else {})
+        node.ask("PATCH", "/api/items/a", {"price": 2})
+        migrate(node, "--yes")
+        output = command(node, "undo", "--collection", "items", "--to", then, "--yes")[0]
+        count = migrate(node)["extended"]
+        if ttl:
+            assert count > 0
+            has(output, f"This gives {count} record", "migrate --collection items")
+        else:
+            assert count == 0 and "earlier end" not in output
+            has(output, "change 1 record: 'a'")
+
+
+def test_a_conversion_can_keep_the_ends_that_writes_have_chosen():
+    with items({"price": "integer"}, ttl="never") as [node]:
+        node.ask("PUT", "/api/items/voucher?ttl=10m", {"price": 1})
+        end = end_of(node, "voucher")
+        declare([node], {"price": "string"}, ttl="never")
+        has(command(node, "migrate", "--collection", "items")[0], "--keep-expiries")
+        assert results(migrate(node, "--keep-expiries", "--yes")) == {("price", "converted"): ["voucher"]}
+        assert end_of(node, "voucher") == end
 
 
 def test_an_end_that_was_chosen_for_users_stays_while_it_shows():

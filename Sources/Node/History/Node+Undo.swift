@@ -15,6 +15,8 @@ extension Node {
         package var changes: [(id: String, change: UndoChange)] = []
         /// For each counter whose increments it takes back: in how many records, and by how much their sum changes.
         package var increments: [(field: String, recordCount: Int, change: Int64)] = []
+        /// The records that get an earlier end back, which a migration would extend.
+        package var shortenedCount: Int = 0
         /// The last id; `nil` at the end.
         package var next: String?
     }
@@ -76,6 +78,10 @@ extension Node {
             for case .refused in try await write(each: due.map(\.write), by: rules) { throw .undoOvertaken }
         }
         var undone = UndonePage(changes: due.map { ($0.write.key.id, $0.change) }, next: page.last?.key.id)
+        if columns == nil, rules.declaration.timeToLive != nil {
+            let migration = RecordMigration(to: rules.declaration, at: now)
+            undone.shortenedCount = page.count { $0.shortensLife(at: now) && $0.then.map(migration.extends) == true }
+        }
         for counter in columns ?? rules.declaration.layout.fields where counter.kind == .counter {
             let changes: [Int128] = page.compactMap { $0.incrementsTakenBack(in: counter.storedName) }
             guard !changes.isEmpty else { continue }
@@ -123,6 +129,11 @@ extension Node {
 }
 
 extension PastRecord {
+    fileprivate func shortensLife(at time: Int64) -> Bool {
+        guard let end = then?.expiresAtMilliseconds, end > time, let now else { return false }
+        return end < now.expiresAtMilliseconds ?? .max
+    }
+
     /// By how much an undo changes a counter that has had increments since; `nil`: it takes none back.
     fileprivate func incrementsTakenBack(in name: ArraySlice<UInt8>) -> Int128? {
         guard let then, let now, then[name].count != now[name].count, now.mayHaveIncrement(of: name, after: then)
@@ -166,7 +177,8 @@ extension RecordRules {
     {
         func values(_ record: UserRecord) -> [RecordWrite.Value] {
             record.values.filter { name, value in
-                !declaration.layout.fields.contains {
+                guard name != UserRecord.expiryName || declaration.timeToLive != nil else { return false }
+                return !declaration.layout.fields.contains {
                     $0.storedName == name && FieldValue($0.content(of: .null)) == value
                 }
             }
@@ -182,7 +194,8 @@ extension RecordRules {
     }
 
     /// Makes the record what it was. No rule applies. A record that would have expired by `now` does not come back. If it
-    /// was renewed since, it gets the declared time to live, or else keeps its present end.
+    /// was renewed since, it gets the declared time to live, or else keeps its present end. Without a declared `ttl` it
+    /// always keeps that, since nobody would see an earlier one.
     /// With `columns`, it only sets those, and neither creates nor deletes.
     fileprivate func undoing(_ past: PastRecord, in columns: [CollectionLayout.Column]?, to time: Int64?, at now: Int64)
         -> WritePlan?
@@ -192,6 +205,7 @@ extension RecordRules {
         if let then = past.then, let columns {
             plan.draft.changes.values = columns.map { ($0.storedName, then[$0.storedName]) }
             plan.draft.changes.sets = sets
+            plan.draft.isCopy = plan.draft.changes.values.contains { $0.value.isLargeSet }
             plan.update = .differing
             // A part of an earlier key could be that of another record.
             plan.keepsKey = true
@@ -210,7 +224,7 @@ extension RecordRules {
         write.createdAtMilliseconds = version.createdAtMilliseconds
         write.changes.sets = sets
         write.uniqueKey = uniqueKey(of: write)
-        if version.isAlive(at: now) {
+        if version.isAlive(at: now), declaration.timeToLive != nil || present == nil {
             write.pinsExpiry = version.isExpiryPinned
         } else if case .milliseconds? = declaration.timeToLive {
             write.timeToLive = declaration.timeToLive

@@ -3,7 +3,7 @@ internal import ACSNodeConfiguration
 internal import ACSReplication
 internal import ACSStore
 
-/// Turns a stored value of another type into one of the field's type. Nothing is rounded, cut or guessed.
+/// Turns a stored value of another type into one of the field's type. Nothing is guessed, and a value has the precision of a write.
 extension FieldDeclaration {
     /// The value as a client would write it; `nil`: the type has no such value. No rule is checked.
     func converted(_ stored: FieldValue) -> JSONValue? {
@@ -43,7 +43,8 @@ extension FieldDeclaration {
         }
         guard type == .number else { return Int64(jsonNumber: digits).map { .integer($0) } }
         // A long row of digits is a code, of which a double would keep only the first ones.
-        let isCode: Bool = number.magnitude >= 0x1p53 && !digits.contains { ".eE".contains($0) }
-        return isCode ? nil : .number(digits)
+        let isCode: Bool = number.magnitude >= 0x1p53 && !digits.contains { "eE".contains($0) }
+        let isTooSmall: Bool = number == 0 && digits.prefix { !"eE".contains($0) }.contains { "123456789".contains($0) }
+        return isCode || isTooSmall ? nil : .number(digits)
     }
 }

@@ -22,8 +22,8 @@ extension Node {
     private static let migrationWriteCount: Int = 256
 
     /// Migrates some records after `last`. The page only selects them: the writer judges each one again.
-    package func migrate(after last: String?, by rules: RecordRules, isDryRun: Bool) async throws(NodeError)
-        -> MigratedPage
+    package func migrate(after last: String?, by rules: RecordRules, keepsExpiries: Bool, isDryRun: Bool)
+        async throws(NodeError) -> MigratedPage
     {
         // By its outdated declaration, this node would convert the values of the others back.
         guard !hasToFollow, declarations.collections.contains(rules.declaration) else {
@@ -31,7 +31,8 @@ extension Node {
                 .unavailable, "this node has yet to follow a change of the declarations; try again, or use another node"
             )
         }
-        let migration = RecordMigration(to: rules.declaration, at: try servingStore.wallMilliseconds)
+        let migration = RecordMigration(
+            to: rules.declaration, keepsExpiries: keepsExpiries, at: try servingStore.wallMilliseconds)
         let items: [Item] = try await records(
             of: rules.declaration.name, after: last, maxBytes: Self.migrationPageBytes)
         var page = MigratedPage(readCount: items.count, next: items.last?.key.id)

@@ -42,10 +42,11 @@ final class RecordMigration: WriteResolver {
 
     private let targets: [Target]
     private let timeToLive: TimeToLive?
+    private let keepsExpiries: Bool
     private let now: Int64
 
     /// `now`: the node's time, in milliseconds.
-    init(to declaration: CollectionDeclaration, at now: Int64) {
+    init(to declaration: CollectionDeclaration, keepsExpiries: Bool = false, at now: Int64) {
         targets = declaration.fields.map { (field: FieldDeclaration) -> Target in
             let value: FieldValue? = field.defaultValue.flatMap(field.value)
             let shows: Bool = field.column.content(of: value ?? .null) != field.column.content(of: .null)
@@ -54,6 +55,7 @@ final class RecordMigration: WriteResolver {
                 defaultValue: shows ? value : nil)
         }
         timeToLive = declaration.timeToLive
+        self.keepsExpiries = keepsExpiries
         self.now = now
     }
 
@@ -66,9 +68,11 @@ final class RecordMigration: WriteResolver {
             let isBarred: Bool = targets[index].isInKey && step.result.isChange
             steps.append(isBarred ? Step(column: step.column, result: .key) : step)
         }
-        if let step = longerLife(of: record) { steps.append(step) }
+        if !keepsExpiries, let step = longerLife(of: record) { steps.append(step) }
         return steps
     }
+
+    func extends(_ record: UserRecord) -> Bool { longerLife(of: record)?.result == .extended }
 
     func resolve(_ write: inout RecordWrite, over living: EncodedRow?) {
         guard let record = living?.record else { return }

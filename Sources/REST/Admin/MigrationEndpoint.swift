@@ -28,7 +28,8 @@ struct MigrationEndpoint: Sendable {
             total = try await node.storedCount(of: name)
         }
         let page: Node.MigratedPage = try await node.migrate(
-            after: after, by: rules, isDryRun: arguments.body.boolean("dry_run") == true)
+            after: after, by: rules, keepsExpiries: arguments.body.boolean("keep_expiries") == true,
+            isDryRun: arguments.body.boolean("dry_run") == true)
         return .json(
             .ok,
             .object(ifAny: [
@@ -62,7 +63,13 @@ extension Operation {
                 + "removed `ttl`. Each request does some records. Repeat it with the `after` of its answer. "
                 + "Only the first answer has `total`, `not_asked` and `not_followed`.",
             parameters: [.collection],
-            body: .closedObject(named: "Migration", [.optional("dry_run", .boolean), .optional("after", .string())]),
+            body: .closedObject(
+                named: "Migration",
+                [
+                    .optional("dry_run", .boolean),
+                    .optional("keep_expiries", Schema.boolean.noted("Extend no expiry.")),
+                    .optional("after", .string()),
+                ]),
             answer: Answer(
                 status: .ok, note: "What was written, or would be. `after` is missing at the end.",
                 schema: .object(

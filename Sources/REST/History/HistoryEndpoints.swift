@@ -279,6 +279,7 @@ struct HistoryEndpoints: Sendable {
                 "to": .string(Timestamp.format(time)),
                 "records": .array(page.changes.map { ["id": .string($0.id), "change": .string($0.change.rawValue)] }),
                 "increments": .array(increments),
+                "shortened": page.shortenedCount > 0 ? .integer(page.shortenedCount) : nil,
                 "after": page.next.map(JSONValue.string), "not_asked": JSONValue.notAsked(notAsked),
             ]))
     }

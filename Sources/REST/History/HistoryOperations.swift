@@ -151,6 +151,10 @@ extension Operation {
                         .required(
                             "increments",
                             Schema.array(of: increments).noted("The counters whose increments are taken back.")),
+                        .optional(
+                            "shortened",
+                            Schema.integer(1...Int64.max).noted(
+                                "The records that get back an earlier end than the declared `ttl` gives.")),
                         .optional("after", .string()), .notAsked,
                     ])),
             errors: [.noSuchCollection, .beyondHistory], isAdmin: true

@@ -13,11 +13,11 @@ extension RowKey {
 package struct LeadingRow: Hashable, Sendable {
     /// The bucket of the hash tree that has the row.
     let bucket: UInt16
-    private let row: EncodedRow
+    private let encoded: EncodedRow
 
     /// `row` is the answer to `want`.
     package init(_ row: EncodedRow, for want: BucketWant) {
-        self.row = row
+        encoded = row
         bucket = want.bucket
     }
 
@@ -27,5 +27,5 @@ package struct LeadingRow: Hashable, Sendable {
         return BucketWant(bucket: UInt16(hash >> 48), keyHashes: [hash])
     }
 
-    var messages: [[UInt8]] { WalkMessage.rowMessages([row]) }
+    var messages: [[UInt8]] { WalkMessage.rowMessages([encoded]) }
 }

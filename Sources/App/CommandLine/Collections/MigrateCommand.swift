@@ -24,6 +24,8 @@ struct MigrateCommand: AsyncParsableCommand {
 
     @Option(name: CommandLineNames.both("collection"), help: ArgumentHelp("The collection.", valueName: "name"))
     var collection: String
+    @Flag(name: CommandLineNames.both("keep-expiries"), help: "Extend no expiry, as where writes choose their own ttl.")
+    var keepsExpiries: Bool = false
     @Flag(name: CommandLineNames.both("yes"), help: "Carry the changes out.") var isConfirmed: Bool = false
     @OptionGroup var node: NodeOptions
     @OptionGroup var result: ResultOptions
@@ -67,7 +69,8 @@ struct MigrateCommand: AsyncParsableCommand {
             switch entry.result {
             case .converted: "convert \(values)"
             case .filled: "fill in the default of \(records)"
-            case .extended: "extend the life of \(records), also where a write has chosen a shorter ttl"
+            case .extended:
+                "extend the life of \(records), also where a write has chosen a shorter ttl (see --keep-expiries)"
             case .unconvertible: "cannot convert \(values) to the type and its rules"
             case .key: "cannot convert or fill \(values) of the key"
             case .cleared: "keep the null that a write has set in \(records)"
@@ -110,7 +113,9 @@ struct MigrateCommand: AsyncParsableCommand {
     private func warnOfReplicas(in answer: JSONObject, _ outcome: inout Outcome) {
         outcome.absent.note(answer)
         outcome.absent.warn(
-            "Their edits win, and their records are not migrated. Repeat the command when they are back.")
+            "Their records are not migrated, so repeat the command when they are back. Their edits win, and still set "
+                + "the former ttl: no command brings back a record that ends by it. But they lose where a counter or a set "
+                + "becomes a plain value.")
         outcome.notFollowed = answer.strings("not_followed")
         guard !outcome.notFollowed.isEmpty else { return }
         let text: String =
@@ -121,7 +126,10 @@ struct MigrateCommand: AsyncParsableCommand {
     }
 
     private func page(after: String?, _ client: NodeClient) async throws -> JSONObject {
-        let body: JSONValue = .object(ifAny: ["dry_run": .boolean(!isConfirmed), "after": after.map(JSONValue.string)])
+        let body: JSONValue = .object(ifAny: [
+            "dry_run": .boolean(!isConfirmed), "keep_expiries": .boolean(keepsExpiries),
+            "after": after.map(JSONValue.string),
+        ])
         do {
             return try await client.call(.migrate(of: collection), body)
         } catch let refusal as NodeRefusal where refusal.status == 404 {

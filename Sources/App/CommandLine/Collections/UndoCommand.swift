@@ -71,6 +71,12 @@ struct UndoCommand: AsyncParsableCommand {
             lines.append("  \(verb) \(count.counted("record"))\(count > 0 ? ": \(named)" : "")")
         }
         lines += warnings(of: outcome, hasCounters: hasCounters).map { Terminal.output.paint($0, .warning) }
+        if outcome.shortenedCount > 0 {
+            let text: String =
+                "This gives \(outcome.shortenedCount.counted("record")) an earlier end than the present ttl. "
+                + "'auto-cluster-sync migrate --collection \(collection)' extends them again."
+            lines.append(Terminal.output.paint(text, .warning))
+        }
         if !isConfirmed, !changes.isEmpty { lines.append("Nothing is changed yet. To do it, add: --to \(time) --yes") }
         let counts: [(String, JSONValue)] = kinds.map { ($0.name, .integer(changes[$0.name]?.count ?? 0)) }
         var json: JSONObject = JSONObject([("to", .string(time)), ("dry_run", .boolean(!isConfirmed))] + counts)
@@ -78,6 +84,7 @@ struct UndoCommand: AsyncParsableCommand {
             ["field": .string($0.key), "records": .integer($0.value.count), "change": .integer($0.value.change)]
         }
         if !increments.isEmpty { json.append("increments", .array(increments)) }
+        if outcome.shortenedCount > 0 { json.append("shortened", .integer(outcome.shortenedCount)) }
         if let names = absent.json { json.append("not_asked", names) }
         try result.show(lines: lines, .object(json))
     }
@@ -89,6 +96,7 @@ struct UndoCommand: AsyncParsableCommand {
         var increments: [String: (count: Int64, change: Int128)] = [:]
         /// Releases up to 0.7.0 do not.
         var countsIncrements: Bool = true
+        var shortenedCount: Int64 = 0
     }
 
     private func warnings(of outcome: Outcome, hasCounters: Bool) -> [String] {
@@ -132,6 +140,7 @@ struct UndoCommand: AsyncParsableCommand {
             (outcome.time, after) = (answer.string("to") ?? outcome.time, answer.string("after"))
             absent.note(answer)
             absent.warn(Self.loss)
+            outcome.shortenedCount += answer.integer("shortened") ?? 0
             if answer["increments"] == nil { outcome.countsIncrements = false }
             for counter in answer.objects("increments") {
                 let field: String = counter.string("field") ?? ""
