@@ -48,15 +48,18 @@ def fetch_page(world: World, host: Host, collection: str, limit: int) -> bool:
     """Returns whether more follows."""
     job = job_of(world, host, collection)
     request = f"GET /api/_changes?collection={collection}&limit={limit}" + f"&after={job.cursor}" * bool(job.cursor)
+    is_foreign = bool(job.cursor) and job.identity != host.identity
+    # A new database refuses an old cursor with 503 while it misses a replica. This job begins anew all the same.
+    may_wait = is_foreign and (host.is_outside or len(world.side(host)) < len(world.hosts))
 
     def ask() -> tuple[int, Record]:
         answer = host.client().send(request)
-        require(answer.status != 503, f"{host.name} answers {request} with 503: {answer.text}")
+        is_waiting = may_wait and "has never had the data" in answer.text
+        require(answer.status != 503 or is_waiting, f"{host.name} answers {request} with 503: {answer.text}")
         return answer.status, answer.json
 
     status, page = patiently(ask)
-    is_foreign = bool(job.cursor) and job.identity != host.identity
-    if status == 410 and job.cursor:
+    if status in [410, 503] and job.cursor:
         world.tell(f"-- the job for {collection} on {host.name} begins anew: {page['detail']}")
         is_allowed = is_foreign or job.breaks != host.breaks[collection] or job.has_met_drop(host, collection)
         require(is_allowed, f"{host.name} has lost the cursor of {collection} without a cause: {page['detail']}")
