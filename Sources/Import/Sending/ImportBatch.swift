@@ -48,7 +48,7 @@ struct ImportBatch: Sendable {
         return (range.lowerBound + offset, RecordFault(places[range.lowerBound + offset], fault))
     }
 
-    /// All such rows, after a dry run. Only the first few have a fault to show.
+    /// All such rows. Only the first few have a fault to show.
     func faults(in range: Range<Int>, listedBy refusal: NodeRefusal) -> [(index: Int, fault: RecordFault?)] {
         refusal.faultyRecords.compactMap { (entry: JSONObject) -> (index: Int, fault: RecordFault?)? in
             guard let offset = entry.integer("index"), (0..<Int64(range.count)).contains(offset) else { return nil }

@@ -250,6 +250,8 @@ package final class Importer {
                 if !before.isEmpty { try await send(before, of: batch, to: target, deletes: deletes) }
                 throw fault
             }
+            // A row at odds with a stored key keeps its whole request out.
+            if let fault = listed.first?.fault { throw fault }
             // The limit of a proxy, or of an older node behind a balancer, is lower.
             let isTooLarge: Bool =
                 refusal.status == 413 || refusal.status == 422 && range.count > ImportRequestSize.oldRowCount

@@ -121,7 +121,7 @@ extension Operation {
                 + "Such a row needs no other field, and may repeat a stored value that breaks a rule. "
                 + "An unchanged line of an export becomes the record that it was, whatever the declaration is now. "
                 + "A `dry_run` without rows tells in `not_asked` whose changes a delete would lose. "
-                + "If a `dry_run` is refused for stored records, `\(faultyRecordsMember)` has the `index` of each row at fault.",
+                + "If stored records refuse rows, `\(faultyRecordsMember)` has the `index` of each row at fault.",
             parameters: [.collection, .importRun, .importMode],
             body: .closedObject(
                 named: "RecordImport",
@@ -152,7 +152,7 @@ extension Operation {
         return operation
     }
 
-    /// In the problem of an import's dry run: `index` for each row at fault. The first ten have the members of a fault too.
+    /// In the problem of an import: `index` for each row at fault. The first ten have the members of a fault too.
     package static let faultyRecordsMember: String = "faulty_records"
     /// The largest body of an import, unless the node's own limit is higher. Other writes wait for its commit.
     package static let maximumImportBytes: Int = 8 << 20

@@ -64,11 +64,8 @@ final class ImportEndpoints: Sendable {
             } else if !rules.declaration.layout.counters.isEmpty {
                 notAsked = try await catchUp(on: rules.declaration.name, for: arguments)
             }
-            if isDryRun {
-                try await checkAll(writes, partial, rules)
-            } else {
-                for (index, row) in partial { try await check(row, of: writes[index], at: index, rules) }
-            }
+            // A refusal comes before the first write, so that the caller's counts stay right.
+            try await checkAll(writes, partial, rules)
             if !rules.declaration.layout.counters.isEmpty, arguments.body.boolean("force") != true,
                 try node.mayLackIncrements(notAsked: notAsked)
             {
@@ -87,8 +84,6 @@ final class ImportEndpoints: Sendable {
                 }
             }
             if isDryRun { return try await foresee(writes, rules, notAsked: notAsked) }
-            // A refusal comes before the first write, so that the caller's counts stay right.
-            for write in writes where write.needsOwnRecord { _ = try await write.foreseen(by: rules, on: node) }
             let (counts, size) = try await write { try await carryOut(writes, rules) }
             log.add(counts, to: rules.declaration.name, by: arguments)
             return .json(
@@ -118,18 +113,22 @@ final class ImportEndpoints: Sendable {
         guard faults.isEmpty else { throw Self.error(faults, ofRecord: index) }
     }
 
-    /// For a dry run. Throws the problem of the first row that the stored records refuse, with a list of all such rows.
+    /// Throws the problem of the first row that the stored records refuse, with a list of all such rows.
     private func checkAll(_ writes: [RecordWrite], _ partial: [(index: Int, row: PartialRow)], _ rules: RecordRules)
         async throws
     {
         var rest: ArraySlice<(index: Int, row: PartialRow)> = partial[...]
+        let hasKey: Bool = !rules.declaration.key.isEmpty
+        guard hasKey || !rest.isEmpty else { return }
         var first: Problem?
         var listed: [JSONValue] = []
         for (index, write) in writes.enumerated() {
             let problem: Problem
             do {
                 if rest.first?.index == index { try await check(rest.removeFirst().row, of: write, at: index, rules) }
-                if !rules.declaration.key.isEmpty { _ = try await write.foreseen(by: rules, on: node) }
+                if hasKey, write.action == .sync, write.uniqueKey?.selectsRecord != true {
+                    _ = try await write.foreseen(by: rules, on: node)
+                }
                 continue
             } catch let error as NodeError where error.code == .invalid {
                 problem = Problem(error)
