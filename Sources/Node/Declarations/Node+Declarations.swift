@@ -57,6 +57,8 @@ extension Node {
         try await store.declare(new.collections.map(\.layout), source: source)
         let former: CollectionsFile = keeper.ofTables.file
         keeper.noteTables(of: new, source: source, serve: serve)
+        // No client has seen the former declarations of a new node.
+        guard !awaitsFirstTables.isSet else { return }
         let effects = DeclarationEffects(store: store, configuration)
         await DeclarationCheck(store: store, logger: logger).run(effects, from: former, to: new.file)
     }

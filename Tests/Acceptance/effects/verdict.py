@@ -59,19 +59,26 @@ def of_requests(pair: Pair, before: Observation, after: Observation) -> Iterator
     for (caller, request), old in before.statuses.items():
         new = after.statuses.get((caller, request), 422)
         what = f"{caller}: {request} gets {new} in place of {old}"
+        # A write may repeat a value that it could not choose, but only while the field shows that value.
+        repeats = {"hides", "reveals"} if pair.point == "field.stored_as" and request.startswith("update to") else set()
+        # The same holds for the default in a create. One warning tells of the old and the new one.
+        repeats |= {"refuses"} if pair.point == "field.default" and request.startswith("create with") else set()
         if old == 200 and new != 200:
             kinds = {"read": {"hides", "refuses"}, "history": {"loses", "refuses"}}.get(request.split()[0], {"refuses"})
-            # A write may repeat a value that it could not choose, but only while the field shows that value.
-            yield Harm(what, kinds | ({"hides"} if pair.point == "field.stored_as" and new == 403 else set()))
-        # The values tell what a reader gains. A new collection takes no right from anybody.
-        is_write = request.split()[0] not in ("read", "history", "expand")
-        if new == 200 and old in (401, 403, 404, 409) and is_write and pair.before["collection"]:
-            if not is_within_raised_limit(pair):
-                yield Harm(what, {"widens"})
+            yield Harm(what, kinds | repeats)
+        if new == 200 and old in (401, 403, 404, 409) and is_wider_right(pair, request):
+            yield Harm(what, {"widens"} | repeats)
 
 
-def is_within_raised_limit(pair: Pair) -> bool:
-    return pair.point.startswith("collection.limits.") and pair.after[pair.point] is not None
+def is_wider_right(pair: Pair, request: str) -> bool:
+    """Whether it is harm that such a request works now."""
+    # The values tell what a reader gains. A claim of a record is refused only to keep its writer from reading it.
+    is_about_reading = request.split()[0] in ("read", "history", "expand") or request == "update to one's own"
+    # The line of the change says just this.
+    is_within_new_bound = (pair.point.startswith("collection.limits.") and pair.after[pair.point]) or (
+        pair.point == "collection.ttl" and request == "update with a ttl"
+    )
+    return bool(pair.before["collection"]) and not is_about_reading and not is_within_new_bound
 
 
 def faults(pair: Pair, before: Observation, after: Observation, answer: dict[str, Any]) -> list[str]:

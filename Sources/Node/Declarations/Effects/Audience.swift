@@ -78,6 +78,31 @@ struct Audience {
             || !reach(of: member, to: .update, in: declaration).isEmpty
     }
 
+    /// A write never widens what its writer may read. So each further field that shows records to users, in the collection
+    /// or in a view, refuses updates of those who may not read the record.
+    func refusedClaims(in collection: CollectionDeclaration, reportedFor source: CollectionDeclaration)
+        -> [PossibleEffect]
+    {
+        let blind: [Member] = members.filter { member in
+            member != .anonymous && member != .client
+                && !reach(of: member, to: .read, in: collection).includes(
+                    reach(of: member, to: .update, in: collection))
+        }
+        guard !blind.isEmpty else { return [] }
+        return [
+            source.effect(
+                .refuses,
+                "An update will be refused that makes its writer the owner or the team of a record that it may not read",
+                advice: "Check that no such update of \(collection.name) comes from \(names(blind))")
+        ]
+    }
+
+    /// Whether users reach records by a field that gave them none before.
+    func hasNewReadScope(in new: CollectionDeclaration, after old: CollectionDeclaration?) -> Bool {
+        let had: Set<Scope> = old.map { reach(of: .user, to: .read, in: $0).scopes } ?? []
+        return !reach(of: .user, to: .read, in: new).scopes.isSubset(of: had)
+    }
+
     /// For an advice.
     func names(_ some: [Member]) -> String {
         let names: [String] = some.compactMap { member in

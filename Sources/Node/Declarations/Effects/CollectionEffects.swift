@@ -209,5 +209,5 @@ struct CollectionEffects {
 
 extension CollectionDeclaration {
     /// `nil`: a write without `?ttl` gives its record no end.
-    fileprivate var lifeMilliseconds: Int64? { if case .milliseconds(let count)? = timeToLive { count } else { nil } }
+    var lifeMilliseconds: Int64? { if case .milliseconds(let count)? = timeToLive { count } else { nil } }
 }

@@ -27,7 +27,36 @@ struct RightsEffects {
             effect(.hides, "Callers lose the right to read records", of: [.read], losses),
             effect(.refuses, "Writes will be refused, since callers lose a right", of: Verb.writes, losses),
         ]
-        return all.compactMap(\.self)
+        let claims: [PossibleEffect] =
+            audience.hasNewReadScope(in: new, after: old) ? audience.refusedClaims(in: new, reportedFor: new) : []
+        let hasWiderWriters: Bool = !gains(.create).isEmpty || !gains(.update).isEmpty
+        return all.compactMap(\.self) + claims + ofBlindUpdates(by: losses(.read))
+            + (hasWiderWriters ? ofUnboundTeam : [])
+    }
+
+    /// The answers to some updates tell of stored values.
+    private func ofBlindUpdates(by formerReaders: [Audience.Member]) -> [PossibleEffect] {
+        let updaters: [Audience.Member] = formerReaders.filter { !audience.reach(of: $0, to: .update, in: new).isEmpty }
+        guard !updaters.isEmpty else { return [] }
+        return [
+            new.effect(
+                .refuses, "Updates that depend on stored values will be refused without the right to read",
+                advice: "Check that no If-Match, merge of an object or $add within bounds comes from "
+                    + audience.names(updaters))
+        ]
+    }
+
+    /// A caller that is confined to its teams gets its team from the JWT. One with a wider right has to name it.
+    private var ofUnboundTeam: [PossibleEffect] {
+        guard let team = new.fields.first(where: { $0.column == new.team?.column }), team.isRequired,
+            !audience.reach(of: .user, to: .create, in: old).isEmpty, !old.access(to: .create).isPublic
+        else { return [] }
+        return [
+            new.effect(
+                .refuses, field: team.name,
+                "A create by a caller with a wider right no longer gets its team from the JWT",
+                advice: "Let these clients send \(team.name)")
+        ]
     }
 
     var ofOwner: [PossibleEffect] {
@@ -44,30 +73,46 @@ struct RightsEffects {
 
     /// A named role frees a caller of the limits, so they can change with `access` alone.
     var ofLimits: [PossibleEffect] {
-        DeclarationKey.Limit.allCases.flatMap { (key: DeclarationKey.Limit) -> [PossibleEffect] in
-            let bound: [Audience.Member] = writers { Self.isTighter(key, $1, than: $0) }
-            let freed: [Audience.Member] = writers { before, after in
-                Self.isTighter(key, before, than: nil) && !Self.isTighter(key, after, than: nil)
-            }
-            var effects: [PossibleEffect] = []
-            if !bound.isEmpty {
-                var effect: PossibleEffect = new.effect(
-                    .refuses, "Writes beyond a new limit will be refused",
-                    advice: "Check that limits.\(key.rawValue) is enough for \(audience.names(bound))")
-                if key == .recordSize, let most = new.limits?.recordBytes {
-                    effect.effect.counted = "larger stored records"
-                    effect.tally = .certain { $0.contentBytes > most ? 1 : 0 }
+        ofLongestLife
+            + DeclarationKey.Limit.allCases.flatMap { (key: DeclarationKey.Limit) -> [PossibleEffect] in
+                let bound: [Audience.Member] = writers { Self.isTighter(key, $1, than: $0) }
+                let freed: [Audience.Member] = writers { before, after in
+                    Self.isTighter(key, before, than: nil) && !Self.isTighter(key, after, than: nil)
                 }
-                effects.append(effect)
+                var effects: [PossibleEffect] = []
+                if !bound.isEmpty {
+                    var effect: PossibleEffect = new.effect(
+                        .refuses, "Writes beyond a new limit will be refused",
+                        advice: "Check that limits.\(key.rawValue) is enough for \(audience.names(bound))")
+                    if key == .recordSize, let most = new.limits?.recordBytes {
+                        effect.effect.counted = "larger stored records"
+                        effect.tally = .certain { $0.contentBytes > most ? 1 : 0 }
+                    }
+                    effects.append(effect)
+                }
+                if !freed.isEmpty {
+                    effects.append(
+                        new.effect(
+                            .widens, "Callers may write without a former limit",
+                            advice: "Check that \(audience.names(freed)) need no limits.\(key.rawValue)"))
+                }
+                return effects
             }
-            // A role that gets named is meant to be free.
-            if freed.contains(where: { if case .role = $0 { false } else { true } }) {
-                effects.append(
-                    new.effect(
-                        .widens, "Strangers may write without a former limit",
-                        advice: "Without limits.\(key.rawValue), one user can fill the disks"))
-            }
-            return effects
+    }
+
+    /// Under any `limits`, a caller's `?ttl` can only shorten the declared one.
+    private var ofLongestLife: [PossibleEffect] {
+        guard old.timeToLive != nil, new.timeToLive != nil else { return [] }
+        let had: Int64 = old.lifeMilliseconds ?? .max
+        let has: Int64 = new.lifeMilliseconds ?? .max
+        let bound: [Audience.Member] = writers { $1 != nil && has < ($0 == nil ? .max : had) }
+        let freed: [Audience.Member] = writers { $0 != nil && $1 == nil && had < .max }
+        let all: [(DeclarationEffect.Kind, String, [Audience.Member])] = [
+            (.refuses, "Writes within limits will be refused if their ?ttl exceeds the declared one", bound),
+            (.widens, "More callers may give a record a longer life than the declared ttl", freed),
+        ]
+        return all.filter { !$0.2.isEmpty }.map { kind, message, members in
+            new.effect(kind, message, advice: "Check that this is meant for \(audience.names(members))")
         }
     }
 

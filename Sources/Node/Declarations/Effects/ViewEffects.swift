@@ -36,8 +36,9 @@ struct ViewEffects {
             switch key {
             case .sql: return ofLostColumns
             case .access: return sources.compactMap { exposure(of: $0.new, after: $0.old) } + ofLostReaders
-            // These decide what the roles of `access` reach.
-            case .owner, .team: return []
+            // Both decide what the roles of `access` reach, so one check covers them.
+            case .owner: return ofClaims
+            case .team: return []
             }
         }
     }
@@ -48,6 +49,12 @@ struct ViewEffects {
                 .refuses, field: field.name, "A view loses a column, and queries that name it will be refused",
                 advice: "First change the clients that use \(field.name)")
         }
+    }
+
+    private var ofClaims: [PossibleEffect] {
+        let hasSameSQL: Bool = old?.layout.view?.sql == new.layout.view?.sql
+        guard audience.hasNewReadScope(in: new, after: hasSameSQL ? old : nil) else { return [] }
+        return sources.filter { $0.old != nil }.flatMap { audience.refusedClaims(in: $0.new, reportedFor: new) }
     }
 
     private var ofLostReaders: [PossibleEffect] {
@@ -112,11 +119,14 @@ struct ViewEffects {
             case let origins = query.fields(of: source.name, behind: column), origins.count == 1,
             let field = source.layout.columns.first(where: { $0.storedName == origins[0] })
         else { return nil }
-        let words: [Substring] = query.sql.lowercased().split { !($0.isLetter || $0.isNumber || "_.".contains($0)) }
+        let spaced: String = query.sql.lowercased().map { $0 == "(" ? " ( " : String($0) }.joined()
+        let words: [Substring] = spaced.split { !($0.isLetter || $0.isNumber || "_.(".contains($0)) }
         guard words.count(where: { $0 == "select" }) == 1, words.count(where: { $0 == source.name }) == 1,
             !words.contains("over")
         else { return nil }
-        guard words.contains(where: aggregates.contains) else { return field }
+        guard zip(words, words.dropFirst()).contains(where: { aggregates.contains($0) && $1 == "(" }) else {
+            return field
+        }
         let firstGroup: Substring? = words.drop { $0 != "group" }.dropFirst(2).first?.split(separator: ".").last
         return firstGroup.map(String.init) == field.name.lowercased() ? field : nil
     }

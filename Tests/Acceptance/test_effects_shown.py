@@ -1,0 +1,113 @@
+"""The warnings that an operator reads before the usual mistakes. test_effects.py draws changes at random."""
+
+import json
+
+import pytest
+from harness.clients import Client
+from harness.importing import has
+from harness.nodes import executable, start_cluster
+from test_apply import ADMIN, CLERK, apply, nodes, operate  # noqa: F401
+
+SALES = {"fields": {"item": "string", "total": "integer"}, "access": {"read": ["clerk"], "write": ["clerk"]}}
+
+
+@pytest.fixture
+def node(nodes):  # noqa: F811
+    start_cluster(nodes[:1], executable())
+    return nodes[0]
+
+
+def sell(node, declaration):
+    apply(node, {"sales": declaration}, "--yes")
+    for number in range(5):
+        Client(node, CLERK).expect(201, f"PUT /api/sales/{number}", {"total": number, "item": "tea"})
+
+
+def effects(node, collections, **views):
+    text = json.dumps({"collections": collections, "views": views})
+    found = json.loads(operate(node, "apply", "-", "--json", text=text)[0])["effects"]
+    return [(each["kind"], each.get("count")) for each in found]
+
+
+@pytest.mark.parametrize("ttl", ["365d", "never", None])
+def test_a_longer_ttl_names_the_command_that_keeps_the_records(node, ttl):
+    sell(node, SALES | {"ttl": "1h"})
+    longer = {"sales": SALES | {"ttl": ttl}}
+    has(apply(node, longer), "will go for good (5)", "auto-cluster-sync migrate --collection sales")
+    apply(node, longer, "--yes")
+    operate(node, "migrate", "--collection", "sales", "--yes")
+    assert ("loses", 5) not in effects(node, {"sales": SALES | {"ttl": "never" if ttl is None else ttl}})
+    apply(node, {"sales": SALES | {"ttl": "2h"}}, "--yes")
+    assert effects(node, {"sales": SALES | {"ttl": "300d"}}) == []
+
+
+def test_a_misplaced_ttl_is_announced_when_it_comes_and_when_it_goes(node):
+    apply(node, {"sales": SALES}, "--yes")
+    has(apply(node, {"sales": SALES | {"ttl": "1h"}}), "\n\nWarning: sales: Each record that is written will expire")
+    sell(node, SALES | {"ttl": "1h"})
+    has(
+        apply(node, {"sales": SALES}),
+        "Warning: sales: Stored records keep their earlier expiry, and will go for good (5)",
+    )
+
+
+def test_a_change_that_stops_the_tills_is_announced(node):
+    sell(node, SALES)
+    renamed = {"name": {"type": "string", "stored_as": "item"}, "total": "integer"}
+    has(apply(node, {"sales": SALES | {"fields": renamed}}), "Warning: sales.item: ", "refused", "has to use name")
+    required = SALES["fields"] | {"shop": {"type": "string", "required": True}}
+    has(apply(node, {"sales": SALES | {"fields": required}}), "will be refused (stored records without one: 5)")
+    bounded = SALES["fields"] | {"total": {"type": "integer", "minimum": 2}}
+    assert effects(node, {"sales": SALES | {"fields": bounded}}) == [("refuses", 2)]
+
+
+def test_a_view_that_shows_guarded_values_is_announced(node):
+    sell(node, SALES)
+    public = {"sql": "SELECT * FROM sales", "access": {"read": ["public"]}}
+    text = json.dumps({"collections": {"sales": SALES}, "views": {"all": public}})
+    has(
+        operate(node, "apply", "-", "--yes", text=text)[0],
+        "all: gives the right to read: [public]",
+        "Warning: all: A view shows values of a guarded collection",
+        "(stored records of sales: 5)",
+        "callers without a token",
+    )
+    assert effects(node, {"sales": SALES | {"indexes": ["item"]}}, all=public) == []
+    assert effects(node, {"sales": SALES | {"fields": SALES["fields"] | {"cost": "integer"}}}, all=public) == [
+        ("widens", 5)
+    ]
+    assert effects(node, {"sales": SALES}, all=public, own=public | {"access": {"read": ["clerk"]}}) == []
+
+
+@pytest.mark.parametrize(
+    ("sql", "widens"),
+    [
+        ("SELECT item AS id, sum(total) AS total FROM sales GROUP BY item", False),
+        ("SELECT s.item AS id, 2 * s.total AS total FROM sales s", False),
+        ("SELECT item AS id, sum(total) AS total FROM sales", True),
+        ("SELECT item AS id, sum(total) OVER () AS total FROM sales", True),
+        ("SELECT a.item AS id, b.total FROM sales a, sales b", True),
+    ],
+)
+def test_a_view_for_owners_is_announced_if_it_reaches_the_records_of_others(node, sql, widens):
+    owned = {"sales": SALES | {"owner": "item", "access": {"read": ["owner"]}}}
+    apply(node, owned, "--yes")
+    view = {"sql": sql, "owner": "id", "access": {"read": ["owner"]}}
+    assert effects(node, owned, spending=view) == [("widens", 0)] * widens
+
+
+def test_an_old_name_brings_its_values_back(node):
+    sell(node, SALES | {"history": "1h"})
+    bare = {"sales": SALES | {"fields": {"total": "integer"}, "history": "1h"}}
+    apply(node, bare, "--yes")
+    assert effects(node, {"sales": SALES | {"history": "1h"}}) == [("reveals", 5)]
+    apply(node, {}, "--yes")
+    assert effects(node, bare) == [("reveals", 5)]
+    assert effects(node, {"sales": SALES}) == [("reveals", 5), ("loses", None)]
+    assert effects(node, {"other": SALES}) == []
+
+
+def test_a_new_key_counts_the_records_that_share_it_over_many_pages(node):
+    apply(node, {"sales": SALES}, "--yes")
+    Client(node, ADMIN).load("sales", [{"item": "x" * 1_000, "total": number % 2_990} for number in range(3_000)])
+    assert effects(node, {"sales": SALES | {"key": ["total"]}}) == [("refuses", 0), ("refuses", None), ("mismatch", 10)]
