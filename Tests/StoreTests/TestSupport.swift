@@ -44,7 +44,8 @@ struct OtherProgram: ~Copyable {
         var opened: OpaquePointer?
         try #require(sqlite3_open(path, &opened) == SQLITE_OK)
         handle = try #require(opened)
-        sqlite3_busy_timeout(handle, 2_000)
+        // Under a sanitizer, a transaction of the store may take many seconds.
+        sqlite3_busy_timeout(handle, 90_000)
     }
 
     deinit { sqlite3_close(handle) }
