@@ -3,7 +3,8 @@
 # make bench    tells which transport is faster on this machine
 # make test     runs lint, the Swift tests, the acceptance suite and the simulator's regression seeds
 # make test-extended  adds packages, browser, examples, budgets and a quarter of each campaign; .ci/run runs both
-# make test-exhaustive  adds all seeds, the random model, the drill, the image, bounds on time and memory, DocC, traces
+# make test-exhaustive  adds all seeds, the random model, the drill, the image, bounds on time and memory, DocC, traces,
+#                       and the sanitizers, which make test-sanitizers runs alone
 # make quick    runs the fast Swift tests in a debug build, which compiles an edit sooner
 # make test-upgrade   upgrades real nodes from the last release, or from FROM=0.5.0, which it builds once
 # make test-install   builds a package that depends on a clone, and runs it as a cluster
@@ -21,7 +22,7 @@
 
 .PHONY: run bench test test-extended test-exhaustive quick test-upgrade test-install soak fuzz docs build build-tests
 .PHONY: dist deb release format clean install install-for-packages install-for-tests install-for-extended
-.PHONY: install-for-exhaustive demo install-for-demo
+.PHONY: install-for-exhaustive demo install-for-demo test-sanitizers build-sanitized
 
 run: build
 	scripts/run-cluster $(TRANSPORT)
@@ -38,8 +39,11 @@ test: build-tests
 test-extended: install-for-extended build-tests
 	scripts/run-tests extended quarter $(if $(QUARTER),--quarter $(QUARTER))
 
-test-exhaustive: install-for-exhaustive build-tests
-	scripts/run-tests exhaustive campaigns measured
+test-exhaustive: install-for-exhaustive build-tests build-sanitized
+	scripts/run-tests exhaustive thread address campaigns measured
+
+test-sanitizers: build-sanitized
+	scripts/run-tests thread address
 
 quick: install-for-tests
 	scripts/swift-build --debug --build-tests
@@ -66,6 +70,10 @@ build: install
 
 build-tests: install-for-tests
 	scripts/build-tests
+
+build-sanitized: install-for-tests
+	scripts/build-sanitized thread
+	scripts/build-sanitized address
 
 dist: build install-for-packages
 	scripts/make-dist

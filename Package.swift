@@ -310,3 +310,14 @@ for test in package.targets where test.isTest {
         open += new
     }
 }
+
+// All test modules link into one program. `scripts/build-sanitized` names the few that it needs, with commas between them.
+// It builds without an index, but SwiftPM looks for tests in one, so only these modules write it.
+if let wanted: [Substring] = Context.environment["AUTO_CLUSTER_SYNC_TEST_MODULES"]?.split(separator: ","),
+    let index: String = Context.environment["AUTO_CLUSTER_SYNC_TEST_INDEX"]
+{
+    package.targets.removeAll { $0.isTest && !wanted.contains($0.name[...]) }
+    for test in package.targets where test.isTest {
+        test.swiftSettings?.append(.unsafeFlags(["-index-store-path", index, "-index-ignore-system-modules"]))
+    }
+}

@@ -4,6 +4,7 @@ import collections
 import dataclasses
 import enum
 import itertools
+import os
 import re
 import subprocess
 import sys
@@ -29,6 +30,13 @@ SLOW_FILES: set[str] = {"test_drill.py", "test_links.py", "test_model.py", "test
 MACHINE_FILES: set[str] = {f"test_{name}.py" for name in ["drill", "image", "package", "package_reload", "sites"]}
 # The start of the test program takes longer than most suites, so several suites of a module share one.
 SUITES_PER_PROCESS: int = 8
+# The variable from which each sanitizer reads its options, and ours. Those of the caller come later, and so win.
+SANITIZER_OPTIONS: dict[str, tuple[str, str]] = {
+    "thread": ("TSAN_OPTIONS", "halt_on_error=1"),
+    "address": ("ASAN_OPTIONS", "halt_on_error=1"),
+}
+# This suite tests our replacement of `open`. A sanitizer brings its own, which the linker prefers.
+UNSANITIZED_SUITES: set[str] = {"NodeTests.DescriptorTests"}
 
 
 class Kind(enum.Enum):
@@ -176,6 +184,17 @@ def exhaustive(_: Path) -> Iterator[Job]:
     yield from pytest_files("exhaustive")
 
 
+def sanitized(sanitizer: str) -> Iterator[Job]:
+    """The suites that `scripts/build-sanitized` has built. A report ends the process, so it is the end of the log."""
+    variable, options = SANITIZER_OPTIONS[sanitizer]
+    setting = f"{variable}={options} {os.environ.get(variable, '')}"
+    for job in swift_suites(Path(f".build-{sanitizer}/debug").absolute()):
+        if job.name in UNSANITIZED_SUITES:
+            continue
+        name, module = f"{sanitizer}:{job.name}", job.module and f"{sanitizer}:{job.module}"
+        yield dataclasses.replace(job, name=name, module=module, command=["env", setting, *job.command])
+
+
 GROUPS: dict[str, Callable[[Path], Iterator[Job]]] = {
     "lint": lint,
     "acceptance": acceptance,
@@ -185,4 +204,6 @@ GROUPS: dict[str, Callable[[Path], Iterator[Job]]] = {
     "measured": measured,
     "exhaustive": exhaustive,
     "campaigns": campaigns,
+    "thread": lambda _: sanitized("thread"),
+    "address": lambda _: sanitized("address"),
 }
