@@ -279,7 +279,7 @@ let package = Package(
         tests("OperationsTests", ["ACSServer", inMemoryTracing]),
         tests(
             "ProcessTests", ["ACSTestSupport", "AutoClusterSync", "TransportUDP", "TransportZMQ"],
-            exclude: ["Shims", "delay.py", "orm.py", "schemathesis.toml"]),
+            exclude: ["Shims", "delay.py", "orm.py", "schemathesis.toml", "schemathesis_hooks.py"]),
         tests("PrometheusTests", ["ACSREST"]),
         tests("ReplicationTests", ["ACSSimulationSupport"]),
         tests("SerfRPCTests", ["AutoClusterSync"]),

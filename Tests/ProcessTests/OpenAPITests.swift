@@ -38,6 +38,7 @@ struct OpenAPITests {
     @Test("A node answers hundreds of valid and invalid requests as its description says")
     func conforms() async throws {
         let cluster = try await start(3)
+        try Data(contentsOf: Checkers.hooks).write(to: cluster.directory.appendingPathComponent("hooks.py"))
         for phase in ["examples", "coverage", "fuzzing", "stateful"] {
             try Checkers.run(
                 "schemathesis",
@@ -64,6 +65,7 @@ enum Checkers {
     private static let programs = root.appendingPathComponent(".build/checkers/bin")
 
     static let configuration = root.appendingPathComponent("Tests/ProcessTests/schemathesis.toml").path
+    static let hooks = root.appendingPathComponent("Tests/ProcessTests/schemathesis_hooks.py")
 
     static var areInstalled: Bool {
         ["openapi-spec-validator", "schemathesis", "sqlite-utils"].allSatisfy {
