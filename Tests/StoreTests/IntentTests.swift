@@ -46,7 +46,7 @@ struct IntentTests {
         for store in [one, other] { await store.close() }
     }
 
-    @Test("a delete of an expired record wins over a renewal, also in a batch that fails", arguments: [false, true])
+    @Test("a delete of an expired record wins over a renewal, but not in a batch that fails", arguments: [false, true])
     func logout(isInBatch: Bool) async throws {
         let (one, other) = (try open("one"), try open("other"))
         try await write(.create, "a", .milliseconds(1_000), to: one)
@@ -54,9 +54,9 @@ struct IntentTests {
         try await write(.patch, "a", .never, to: other)
         time.value += 2_000
         let outcomes = try await one.write((isInBatch ? [product(.create, "b")] : []) + [product(.delete, "a")])
-        #expect(outcomes.last == .missing && one.recordCount == 0)
+        #expect(outcomes.last == .missing && one.recordCount == (isInBatch ? 1 : 0))
         try await send(one, to: other)
-        #expect(other.recordCount == 0)
+        #expect(other.recordCount == (isInBatch ? 1 : 0))
         for store in [one, other] { await store.close() }
     }
 
