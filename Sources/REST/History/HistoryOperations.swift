@@ -18,6 +18,12 @@ extension Schema {
         .noted("Confines the undo to these declared fields. It then neither deletes a record nor brings one back.")
         .checked(documentedAs: [("minItems", 1)]) { $0 == .array([]) ? "expected at least one field" : nil }
 
+    /// A null counts as a missing member.
+    private static func holding(_ name: String) -> JSONValue {
+        let text: JSONValue = ["type": "string"]
+        return ["required": [.string(name)], "properties": .object(JSONObject([(name, text)]))]
+    }
+
     fileprivate static let undoTarget: Schema = closedObject(
         named: "Undo",
         [
@@ -25,7 +31,7 @@ extension Schema {
             .notNull("fields", .undoFields),
         ]
     )
-    .checked(documentedAs: [("oneOf", [["required": ["to"]], ["required": ["version"]]])]) {
+    .checked(documentedAs: [("oneOf", [holding("to"), holding("version")])]) {
         guard case .object(let body) = $0, (body.string("to") == nil) == (body.string("version") == nil) else {
             return nil
         }
