@@ -60,7 +60,8 @@ def of_requests(pair: Pair, before: Observation, after: Observation) -> Iterator
         new = after.statuses.get((caller, request), 422)
         what = f"{caller}: {request} gets {new} in place of {old}"
         # A write may repeat a value that it could not choose, but only while the field shows that value.
-        repeats = {"hides", "reveals"} if pair.point == "field.stored_as" and request.startswith("update to") else set()
+        may_repeat = {"field.stored_as": "update to", "field.type": "update to null"}.get(pair.point)
+        repeats = {"hides", "reveals"} if may_repeat and request.startswith(may_repeat) else set()
         # The same holds for the default in a create. One warning tells of the old and the new one.
         repeats |= {"refuses"} if pair.point == "field.default" and request.startswith("create with") else set()
         if old == 200 and new != 200:
