@@ -111,3 +111,49 @@ def test_a_new_key_counts_the_records_that_share_it_over_many_pages(node):
     apply(node, {"sales": SALES}, "--yes")
     Client(node, ADMIN).load("sales", [{"item": "x" * 1_000, "total": number % 2_990} for number in range(3_000)])
     assert effects(node, {"sales": SALES | {"key": ["total"]}}) == [("refuses", 0), ("refuses", None), ("mismatch", 10)]
+
+
+def with_field(declaration, name, field):
+    return declaration | {"fields": declaration["fields"] | {name: field}}
+
+
+OWNED = {"fields": {"who": "string", "cost": "string"}, "owner": "who", "access": {"read": ["owner"], "write": ["owner"]}}
+
+
+@pytest.mark.parametrize(
+    ("after", "kinds"),
+    [({"write": ["clerk", "buyer"]}, ["widens"]), ({"write": []}, ["refuses"]), ({"stored_as": "other"}, ["widens"])],
+)
+def test_a_role_that_only_a_field_names_counts_for_an_owner(node, after, kinds):
+    apply(node, {"orders": with_field(OWNED, "paid", {"type": "boolean", "write": ["clerk"]})}, "--yes")
+    found = effects(node, {"orders": with_field(OWNED, "paid", {"type": "boolean"} | after)})
+    assert [kind for kind, _ in found] == kinds
+
+
+@pytest.mark.parametrize(
+    ("end", "is_exposed"), [("GROUP BY who, id", False), ("-- group by who\n", True), ("GROUP BY who IS NULL", True)]
+)
+def test_a_view_keeps_owners_apart_only_by_a_plain_group(node, end, is_exposed):
+    apply(node, {"orders": OWNED}, "--yes")
+    sql = f"SELECT id, who, group_concat(cost) AS costs FROM orders {end}"
+    found = effects(node, {"orders": OWNED}, sums={"sql": sql, "owner": "who", "access": {"read": ["owner"]}})
+    assert (("widens", 0) in found) == is_exposed
+
+
+def test_other_sql_a_new_counter_and_changed_defaults_are_announced(node):
+    before = with_field(SALES, "stock", "counter") | {"history": "1h"}
+    before = with_field(before, "state", {"type": "string", "default": "open"})
+    sell(node, before)
+    Client(node, CLERK).expect(200, "PATCH /api/sales/1", {"stock": {"$add": 1}})
+    assert effects(node, {"sales": with_field(before, "total", "counter")}) == [("loses", None)]
+    assert effects(node, {"sales": with_field(before, "state", "string")}) == [("mismatch", None)]
+    assert effects(node, {"sales": with_field(before, "stock", {"type": "counter", "default": 9})}) == [("mismatch", 5)]
+    view = {"sql": "SELECT id FROM sales", "access": {"read": ["clerk"]}}
+    operate(node, "apply", "-", "--yes", text=json.dumps({"collections": {"sales": before}, "views": {"ids": view}}))
+    assert effects(node, {"sales": before}, ids=view | {"sql": view["sql"] + " WHERE total > 9"}) == [("hides", None)]
+
+
+def test_a_ttl_is_announced_for_a_collection_that_is_declared_again(node):
+    sell(node, SALES)
+    apply(node, {}, "--yes")
+    has(apply(node, {"sales": SALES | {"ttl": "1h"}}), "sales: has the ttl", "whose life a write shortens: 5")

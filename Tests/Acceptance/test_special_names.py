@@ -66,8 +66,8 @@ def test_other_names_work(nodes):  # noqa: F811
 
 
 def test_a_cluster_that_has_such_collections_starts_and_can_take_them_back(nodes):  # noqa: F811
-    """A node that follows the shared declarations takes these names from its own file, as from an older release's."""
     node = nodes[0]
+    node.settings["cluster"]["declarations"] = "local"
     node.settings["collections"] = dict.fromkeys([*FUNCTIONS, "notes"], COLLECTION)
     node.settings["views"] = {"names": {"sql": "SELECT id, name FROM notes"}}
     start_cluster([node], executable())
@@ -75,6 +75,11 @@ def test_a_cluster_that_has_such_collections_starts_and_can_take_them_back(nodes
     check_the_files(node)
     use(node, [*FUNCTIONS, "notes"])
     assert Client(node).get("/api/names").ids == ["a"]
+    has(node.log.read_text(), "SQLite needs this name")
+    node.stop()
+    node.settings["cluster"]["declarations"] = "shared"
+    node.start_ready()
+    has(apply(node, node.settings["collections"], "--yes"), "Applied.", "SQLite needs this name")
     apply(node, {"notes": COLLECTION}, "--yes")
     operate(node, "drop", "--collection", "pragma_table_info", "--yes")
     assert "pragma" not in in_force(node)

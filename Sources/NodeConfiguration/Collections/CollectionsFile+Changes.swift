@@ -24,7 +24,7 @@ extension CollectionDeclaration {
         return [
             "a new \(layout.view == nil ? "collection" : "view")",
             readers.followsServer ? "is open to \(Self.clientsOfTodos)" : "gives \(holders)",
-        ]
+        ] + entries.filter { $0.0 == "ttl" }.map { "has the ttl \($0.1)" }
     }
 
     private static let clientsOfTodos: String = "every client that may use the todos"

@@ -79,7 +79,7 @@ extension Settings {
                 location: "\(SettingsTable.rolesKey).\($0)",
                 message: "node.http.jwt needs this name; choose another one")
         }
-        return faults + (sharesDeclarations ? [] : roleFaults + nameFaults) + referenceFaults
+        return faults + (sharesDeclarations ? [] : roleFaults) + referenceFaults
     }
 
     /// For the roles that a node with shared declarations lacks.
@@ -89,8 +89,10 @@ extension Settings {
         }
     }
 
-    /// Checks the text of `apply`. Returns it with the warnings of this node.
-    package func check(shared text: String) throws(ConfigurationError) -> (CollectionsFile, [ConfigurationFault]) {
+    /// Checks the text of `apply`. Returns it with the warnings of this node. `former`: the declarations that it replaces.
+    package func check(shared text: String, after former: [CollectionDeclaration] = []) throws(ConfigurationError)
+        -> (CollectionsFile, [ConfigurationFault])
+    {
         func failure(_ message: String) -> ConfigurationError {
             ConfigurationError(faults: [ConfigurationFault(location: "", message: message)])
         }
@@ -103,7 +105,8 @@ extension Settings {
             throw failure("expected collections, found none; to remove all, write collections: {}")
         }
         guard file.text.utf8.count <= CollectionsFile.maximumBytes else { throw tooLarge }
-        let faults: [ConfigurationFault] = with(file).nameFaults + with(file).referenceFaults
+        let new: [CollectionDeclaration] = file.collections.filter { each in !former.contains { $0.name == each.name } }
+        let faults: [ConfigurationFault] = Self.nameFaults(of: new) + with(file).referenceFaults
         guard faults.isEmpty else { throw ConfigurationError(faults: faults) }
         return (file, warnings(ofShared: file))
     }
@@ -117,6 +120,7 @@ extension Settings {
     /// All warnings of the collections and views.
     var declarationWarnings: [ConfigurationFault] {
         collections.compactMap(\.searchWarning) + views.compactMap(\.slownessWarning) + accessWarnings
+            + Self.nameFaults(of: collections)
     }
 
     private func with(_ file: CollectionsFile) -> Settings {
@@ -138,10 +142,12 @@ extension Settings {
         }
     }
 
-    /// The reader takes these names, since a cluster may have stored them.
-    private var nameFaults: [ConfigurationFault] {
+    /// Only `apply` refuses these names, and only for new collections, since a node may have records under them.
+    private static func nameFaults(of collections: [CollectionDeclaration]) -> [ConfigurationFault] {
         collections.filter { CollectionLayout.hidesFunction($0.name) }.map {
-            $0.fault("", "SQLite needs this name for a function; choose another one")
+            $0.fault(
+                "",
+                "SQLite needs this name for a function, which views and other programs then lack; choose another one")
         }
     }
 

@@ -31,21 +31,26 @@ struct DeclarationEndpoints: Sendable {
     }
 
     private func apply(_ body: JSONObject) async throws -> Response {
+        let old: CollectionsFile = node.replacedByApply
         let (file, warnings): (CollectionsFile, [ConfigurationFault])
         do throws(ConfigurationError) {
-            (file, warnings) = try node.configuration.check(shared: body.string("yaml") ?? "")
+            (file, warnings) = try node.configuration.check(shared: body.string("yaml") ?? "", after: old.collections)
         } catch {
             throw Problem(status: .unprocessableContent, detail: "the declarations have faults:\n\(error)")
         }
         let unmet: JSONValue? = await unmet
-        let old: CollectionsFile = node.replacedByApply
         let changes: [String] = file.changes(from: old)
-        let effects: [DeclarationEffect] = try await node.effects(of: file, after: old)
+        // The withdrawal of a right neither waits for the counts nor fails with them.
+        let wanted: CollectionsFile = file
+        async let counted: [DeclarationEffect] = node.effects(of: wanted, after: old)
+        let effects: [DeclarationEffect]
         var laggards: [Node.Laggard]
         if body.boolean("dry_run") == true {
+            effects = try await counted
             laggards = await node.laggards(afterApplying: file)
         } else {
             try await node.apply(file)
+            do { effects = try await counted } catch { effects = file.collections.map { .unchecked($0, error) } }
             let end: ContinuousClock.Instant = .now + Self.patience
             laggards = await node.laggards
             while laggards.contains(where: \.isUnderWay), .now < end {

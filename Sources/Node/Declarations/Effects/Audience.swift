@@ -3,7 +3,8 @@ internal import ACSNodeConfiguration
 internal import ACSStore
 
 /// The sorts of callers that some declarations tell apart, and what each may do. A caller of several sorts has the rights of
-/// each, so it gains or loses a right only if one of its sorts does.
+/// each, so it gains or loses a right only if one of its sorts does. A field's `write` is the exception, since it needs a
+/// right to the record too.
 struct Audience {
     enum Member: Hashable {
         /// A caller without a token.

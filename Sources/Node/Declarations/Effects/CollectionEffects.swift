@@ -64,14 +64,15 @@ struct CollectionEffects {
 
     /// This holds for an empty collection too: the records that are written under a misplaced `ttl` keep their end.
     private var ofFutureExpiries: [PossibleEffect] {
-        guard let old, let life = new.lifeMilliseconds, life < (old.lifeMilliseconds ?? .max) else { return [] }
+        guard let life = new.lifeMilliseconds, life < (old?.lifeMilliseconds ?? .max) else { return [] }
         let end: Int64 = now + life
+        let count: (UserRecord) -> Int = { ($0.expiresAtMilliseconds ?? .max) > end ? 1 : 0 }
         return [
             new.effect(
                 .loses, "Each record that is written will expire by the new ttl, and go for good",
                 advice: "Check that the ttl is meant for this collection. No undo brings an expired record back",
                 counted: "stored records whose life a write shortens",
-                tally: .certain { ($0.expiresAtMilliseconds ?? .max) > end ? 1 : 0 })
+                tally: old == nil ? .ifAny(count) : .certain(count))
         ]
     }
 

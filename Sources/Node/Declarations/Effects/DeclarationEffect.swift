@@ -1,4 +1,4 @@
-internal import ACSNodeConfiguration
+package import ACSNodeConfiguration
 internal import ACSReplication
 internal import ACSStore
 
@@ -40,6 +40,13 @@ package struct DeclarationEffect: Sendable {
     package var counted: String?
     /// Whether the count has ended before the last record.
     package var isAtLeast: Bool = false
+
+    /// For a collection whose records could not be read.
+    package static func unchecked(_ collection: CollectionDeclaration, _ cause: any Error) -> DeclarationEffect {
+        DeclarationEffect(
+            kind: .unknown, collection: collection.name, message: "The effects of the change could not be checked",
+            advice: "The log of each node that follows has them. The cause was \(cause)")
+    }
 
     static func mistyped(_ collection: CollectionDeclaration) -> DeclarationEffect {
         let exception: String = collection.key.isEmpty ? "" : " that are not in the key"

@@ -32,7 +32,7 @@ struct FieldEffects {
             case .storedAs: effects += ofStoredName(of: field, after: named)
             case .format: isStricter = field.format != nil && field.format != before.format
             case .auto: effects += ofAuto(of: field, after: stored)
-            case .write: effects += stored.flatMap { rights?.ofWriters(from: $0, to: field) } ?? []
+            case .write: effects += (stored ?? named).flatMap { rights?.ofWriters(from: $0, to: field) } ?? []
             case .references: effects += ofReference(of: field, after: before)
             }
             if isStricter { stricter.append(key) }
@@ -76,11 +76,18 @@ struct FieldEffects {
 
     private func ofType(of field: FieldDeclaration, after before: FieldDeclaration?) -> [PossibleEffect] {
         guard let before, before.typeName != field.typeName else { return [] }
+        guard (before.typeName, field.typeName) != ("integer", "counter") else {
+            return [
+                new.effect(
+                    .loses, field: field.name, "A PUT on a node that still has an integer can clear the new counter",
+                    advice: "Let clients wait with $add until all replicas have followed")
+            ]
+        }
         let takesFormerValues: Bool =
             switch (before.typeName, field.typeName) {
             // These took `$add`.
             case ("counter", _), ("set", _): false
-            case (_, "json"), ("integer", "number"), ("integer", "counter"), ("timestamp", "string"): true
+            case (_, "json"), ("integer", "number"), ("timestamp", "string"): true
             default: false
             }
         guard !takesFormerValues else { return [] }
@@ -158,6 +165,12 @@ struct FieldEffects {
                     "Callers that may not change a field create records with its new default, and with no other value",
                     advice: "Check that the default is the safe value, and that no client sends the former one"))
         }
+        if field.defaultValue == nil, !field.isRequired {
+            effects.append(
+                new.effect(
+                    .mismatch, field: field.name, "A create that leaves a field out no longer gets a default",
+                    advice: "Check that clients send \(field.name), or expect no value"))
+        }
         guard let value = field.defaultValue.flatMap(column.value(of:)),
             column.content(of: value) != column.content(of: .null)
         else { return effects }
@@ -167,7 +180,10 @@ struct FieldEffects {
             .mismatch, field: field.name, "Stored records lack the new default of a field, which only a create writes",
             advice: DeclarationEffect.migration(of: new, to: "Fill it in"),
             tally: .ifAny { record in
-                let isCleared: Bool = hadDefault && record.fields.shown(column.storedName) != nil
+                let hasBase: Bool = record.fields.shown(column.storedName) != nil
+                // Increments count on top of a default.
+                if column.kind == .counter, !hasBase { return 1 }
+                let isCleared: Bool = hadDefault && hasBase
                 return record[column.storedName] == .null && !isCleared ? 1 : 0
             })
         return effects + [lack]

@@ -120,9 +120,16 @@ struct RightsEffects {
     func ofWriters(from before: FieldDeclaration, to after: FieldDeclaration) -> [PossibleEffect] {
         var gains: [Audience.Member] = []
         var losses: [Audience.Member] = []
-        for member in audience.members where audience.mayWrite(member, in: old) && audience.mayWrite(member, in: new) {
-            let had: Audience.Reach = reach(of: member, to: before, in: old)
-            let has: Audience.Reach = reach(of: member, to: after, in: new)
+        for member in audience.members {
+            // A role that only the field names adds to what its JWT may write as a user.
+            let isOnlyOfField: Bool =
+                (names(member, before) || names(member, after))
+                && !(audience.mayWrite(member, in: old) && audience.mayWrite(member, in: new))
+            let writer: Audience.Member = isOnlyOfField ? .user : member
+            guard audience.mayWrite(writer, in: old), audience.mayWrite(writer, in: new) else { continue }
+            let all = Audience.Reach(isAll: true)
+            let had: Audience.Reach = names(member, before) ? all : reach(of: writer, to: before, in: old)
+            let has: Audience.Reach = names(member, after) ? all : reach(of: writer, to: after, in: new)
             if !had.includes(has) { gains.append(member) }
             if !has.includes(had) { losses.append(member) }
         }
@@ -135,6 +142,11 @@ struct RightsEffects {
                 kind, field: after.name, message, advice: "Check that this is meant for \(audience.names(members))",
                 counted: "stored records", tally: .allRecords(of: new.name))
         }
+    }
+
+    private func names(_ member: Audience.Member, _ field: FieldDeclaration) -> Bool {
+        guard case .role(let name) = member else { return false }
+        return field.writers?.roles.contains(name) == true
     }
 
     /// Whether some caller may write the record, but not always this field.

@@ -34,13 +34,22 @@ struct ViewEffects {
     var all: [PossibleEffect] {
         DeclarationKey.View.allCases.flatMap { (key: DeclarationKey.View) -> [PossibleEffect] in
             switch key {
-            case .sql: return ofLostColumns
+            case .sql: return ofOtherRows + ofLostColumns
             case .access: return sources.compactMap { exposure(of: $0.new, after: $0.old) } + ofLostReaders
             // Both decide what the roles of `access` reach, so one check covers them.
             case .owner: return ofClaims
             case .team: return []
             }
         }
+    }
+
+    private var ofOtherRows: [PossibleEffect] {
+        guard let old, old.layout.view?.sql != new.layout.view?.sql else { return [] }
+        return [
+            new.effect(
+                .hides, "A view with other SQL may no longer show some rows or values",
+                advice: "Check the new SQL against what its clients expect")
+        ]
     }
 
     private var ofLostColumns: [PossibleEffect] {
@@ -122,12 +131,18 @@ struct ViewEffects {
         let spaced: String = query.sql.lowercased().map { $0 == "(" ? " ( " : String($0) }.joined()
         let words: [Substring] = spaced.split { !($0.isLetter || $0.isNumber || "_.(".contains($0)) }
         guard words.count(where: { $0 == "select" }) == 1, words.count(where: { $0 == source.name }) == 1,
-            !words.contains("over")
+            !words.contains("over"), !query.sql.contains("--"), !query.sql.contains("/*")
         else { return nil }
         guard zip(words, words.dropFirst()).contains(where: { aggregates.contains($0) && $1 == "(" }) else {
             return field
         }
-        let firstGroup: Substring? = words.drop { $0 != "group" }.dropFirst(2).first?.split(separator: ".").last
-        return firstGroup.map(String.init) == field.name.lowercased() ? field : nil
+        guard words.count(where: { $0 == "group" }) == 1 else { return nil }
+        let tokens: [Substring] = spaced.map { $0 == "," ? " , " : String($0) }.joined().split(
+            whereSeparator: \.isWhitespace)
+        let group: ArraySlice<Substring> = tokens.drop { $0 != "group" }.dropFirst(2).prefix {
+            ![",", "having", "order", "limit", ";"].contains($0)
+        }
+        let name: String? = group.first?.split(separator: ".").last?.filter { !"\"`[];".contains($0) }.description
+        return group.count == 1 && name == field.name.lowercased() ? field : nil
     }
 }
