@@ -5,7 +5,7 @@ import json
 import pytest
 from harness.clients import Client
 from harness.importing import has
-from harness.nodes import executable, start_cluster
+from harness.nodes import eventually, executable, start_cluster
 from test_apply import ADMIN, CLERK, apply, nodes, operate  # noqa: F401
 
 SALES = {"fields": {"item": "string", "total": "integer"}, "access": {"read": ["clerk"], "write": ["clerk"]}}
@@ -157,3 +157,13 @@ def test_a_ttl_is_announced_for_a_collection_that_is_declared_again(node):
     sell(node, SALES)
     apply(node, {}, "--yes")
     has(apply(node, {"sales": SALES | {"ttl": "1h"}}), "sales: has the ttl", "whose life a write shortens: 5")
+
+
+def test_a_longer_ttl_is_announced_without_records_while_a_replica_is_away(nodes):  # noqa: F811
+    office, north = nodes[:2]
+    start_cluster([office, north], executable())
+    apply(office, {"sales": SALES | {"ttl": "1h"}}, "--yes")
+    assert effects(office, {"sales": SALES | {"ttl": "1d"}}) == []
+    north.stop()
+    eventually("north is away", lambda: "north: out of reach" in apply(office, {"sales": SALES | {"ttl": "1d"}}))
+    has(apply(office, {"sales": SALES | {"ttl": "1d"}}), "will go for good", "migrate --collection sales")

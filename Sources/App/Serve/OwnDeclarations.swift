@@ -3,7 +3,7 @@
 struct OwnDeclarations: Sendable {
     static let ignoredEditFault: String =
         "the node follows the shared declarations, and ignores its changed ones: give them to all nodes with "
-        + "'auto-cluster-sync apply', or take the edit back"
+        + "'auto-cluster-sync apply', or replace them by the output of 'declare --url'"
 
     /// As of the start, or of the last time that the files had the declarations in force.
     private var accepted: String?

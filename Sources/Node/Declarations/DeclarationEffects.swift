@@ -10,9 +10,12 @@ struct DeclarationEffects {
 
     private let store: Store
     private let hasServerTokens: Bool
+    private let hasLaggards: Bool
 
-    init(store: Store, _ settings: Settings) {
+    /// See `CollectionEffects.hasLaggards`.
+    init(store: Store, _ settings: Settings, hasLaggards: Bool = false) {
         self.store = store
+        self.hasLaggards = hasLaggards
         hasServerTokens = settings.http.tokens != nil
     }
 
@@ -23,7 +26,7 @@ struct DeclarationEffects {
         for new in file.collections {
             let change = CollectionEffects(
                 old: former.collections.first { $0.name == new.name }, new: new, hasServerTokens: hasServerTokens,
-                hasAgingHistory: agingHistories[new.name] != nil, now: store.wallMilliseconds)
+                hasAgingHistory: agingHistories[new.name] != nil, hasLaggards: hasLaggards, now: store.wallMilliseconds)
             effects += try await counted(change.all, in: new.name, until: deadline)
         }
         for old in former.collections where !file.collections.contains(where: { $0.name == old.name }) {
@@ -116,7 +119,8 @@ extension Node {
     package func effects(of file: CollectionsFile, after old: CollectionsFile) async throws(NodeError)
         -> [DeclarationEffect]
     {
-        let search = DeclarationEffects(store: try servingStore, configuration)
+        let hasLaggards: Bool = await laggards(afterApplying: file).contains { $0.name != configuration.nodeName }
+        let search = DeclarationEffects(store: try servingStore, configuration, hasLaggards: hasLaggards)
         do { return try await search.all(from: old, to: file) } catch { throw NodeError(error) }
     }
 }

@@ -112,16 +112,13 @@ struct MigrateCommand: AsyncParsableCommand {
 
     private func warnOfReplicas(in answer: JSONObject, _ outcome: inout Outcome) {
         outcome.absent.note(answer)
-        outcome.absent.warn(
-            "Their records are not migrated, so repeat the command when they are back. Their edits win, and still set "
-                + "the former ttl: no command brings back a record that ends by it. But they lose where a counter or a set "
-                + "becomes a plain value.")
+        outcome.absent.warn("Their records are not migrated, so repeat the command when they are back.")
         outcome.notFollowed = answer.strings("not_followed")
         guard !outcome.notFollowed.isEmpty else { return }
         let text: String =
             "Warning: \(outcome.notFollowed.joined(separator: ", ")) may have other declarations. Converted values can "
-            + "show as null there, and writes there still use the former types, defaults and ttl. Repeat the command "
-            + "once all have followed."
+            + "show as null there, and writes there still use the former types, defaults and ttl. No command brings "
+            + "back a record that ends by that ttl. Repeat the command once all have followed."
         TerminalProgress.warn(Terminal.errors.paint(text, .warning))
     }
 

@@ -139,7 +139,8 @@ struct UndoCommand: AsyncParsableCommand {
             }
             (outcome.time, after) = (answer.string("to") ?? outcome.time, answer.string("after"))
             absent.note(answer)
-            absent.warn(Self.loss)
+            absent.warn(
+                fields.isEmpty ? Self.loss : "Their changes of these fields can be lost. Their other writes stay.")
             outcome.shortenedCount += answer.integer("shortened") ?? 0
             if answer["increments"] == nil { outcome.countsIncrements = false }
             for counter in answer.objects("increments") {

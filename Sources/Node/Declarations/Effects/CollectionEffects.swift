@@ -15,6 +15,8 @@ struct CollectionEffects {
     let hasServerTokens: Bool
     /// Whether the node keeps a history under this name, from an earlier declaration.
     let hasAgingHistory: Bool
+    /// Whether a replica keeps the former declaration for now, and may write records by it.
+    let hasLaggards: Bool
     /// In milliseconds since 1970.
     let now: Int64
 
@@ -83,16 +85,19 @@ struct CollectionEffects {
             guard old.timeToLive != new.timeToLive else { return [] }
             if old.timeToLive != nil, (life ?? .max) < (old.lifeMilliseconds ?? .max) { return [] }
         }
+        let count: (UserRecord) -> Int = { record in
+            guard let end = record.expiresAtMilliseconds else { return 0 }
+            guard let life, let written = record.fields.shown(UserRecord.expiryName) else { return 1 }
+            let due: Int64 = min(written.stamp.time.milliseconds, now) + life
+            return due - end > min(Self.leadMilliseconds, life / 10) ? 1 : 0
+        }
+        let mayBeElsewhere: Bool = hasLaggards && old?.lifeMilliseconds != nil
         return [
             new.effect(
                 .loses, "Stored records keep their earlier expiry, and will go for good",
                 advice: DeclarationEffect.migration(of: new, to: "Do not wait for their end, but extend their lives"),
-                tally: .ifAny { record in
-                    guard let end = record.expiresAtMilliseconds else { return 0 }
-                    guard let life, let written = record.fields.shown(UserRecord.expiryName) else { return 1 }
-                    let due: Int64 = min(written.stamp.time.milliseconds, now) + life
-                    return due - end > min(Self.leadMilliseconds, life / 10) ? 1 : 0
-                })
+                counted: mayBeElsewhere ? "besides those of the replicas that do not follow now" : nil,
+                tally: mayBeElsewhere ? .certain(count) : .ifAny(count))
         ]
     }
 
