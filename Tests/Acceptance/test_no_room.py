@@ -191,7 +191,7 @@ def test_waiting_rows_and_a_changed_declaration_prevent_no_start(tmp_path: pathl
             same(client.get(f"/api/{change}?limit=1").json[0]["title"], None, "the new field")
             same(client.get("/api/big?id=b000800").ids, ["b000800"], "the last row")
         client.expect(204, "DELETE /api/notes/n000")
-        run("mount", "-o", "remount,size=64m", node.database.parent)
+        run("mount", "--options-mode", "ignore", "-o", "remount,size=64m", node.database.parent)
         await_taken_over(node)
         columns = f"SELECT name FROM pragma_table_info('{change.split()[-1]}')"
         eventually("the table has changed", lambda: query(node.database, columns)[-1:] in (["title"], []))
@@ -222,7 +222,7 @@ def test_a_full_node_reads_exports_and_drops_waiting_rows(tmp_path: pathlib.Path
 
 def test_waiting_rows_hold_up_only_their_collection(tmp_path: pathlib.Path) -> None:
     with on_small_disk(tmp_path) as node:
-        run("mount", "-o", "remount,size=512m", node.database.parent)
+        run("mount", "--options-mode", "ignore", "-o", "remount,size=512m", node.database.parent)
         client = Client(node)
         version = client.get("/api/notes/n000/history").json[0]["version"]
         node.stop()
