@@ -145,8 +145,10 @@ extension World {
                 merged.renewalStamp.flatMap({ sessions.renewals[$0] }) ?? .max < life?.end ?? expiry
             else { continue }
             let isOld: Bool = other.isCopy || [node, other].contains { excuses.isRewound($0.nodeID) }
+            // An evicted node may have just returned, and have passed its renewal on.
+            let sources: [NodeID?] = [other.nodeID, merged.renewalStamp?.origin]
             let excuse: Excuse? =
-                dismissed.contains(other.nodeID)
+                sources.contains { $0.map(dismissed.contains) == true }
                 ? .evictedRenewal
                 : isOutvoted
                     ? .wrongClock : isOld || [node, other].contains(where: \.disk.isDamaged) ? .forgottenRenewal : nil
