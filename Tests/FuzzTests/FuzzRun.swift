@@ -7,6 +7,8 @@ struct FuzzRun {
     /// The processor time that one input may take. In a debug build the slowest takes a few milliseconds. A decoder
     /// whose time grows with the square of its input shows at 64 KiB.
     static let slowest: Duration = .milliseconds(500)
+    /// AddressSanitizer slows a decoder down many times. The other tiers bound the time of the same inputs.
+    private static let isSanitized: Bool = ProcessInfo.processInfo.environment["ASAN_OPTIONS"] != nil
     /// A target is given up after this many faults.
     static let maxFaults = 5
 
@@ -38,7 +40,7 @@ struct FuzzRun {
             let taken = Self.processorTime - time
             if taken > slowestInput.time { slowestInput = (taken, index) }
         }
-        if slowestInput.time > Self.slowest {
+        if slowestInput.time > Self.slowest, !Self.isSanitized {
             let replay = FuzzPlan.replay(name, seed: seed, index: slowestInput.index)
             faults.append("took \(slowestInput.time): \(replay)")
         }

@@ -188,11 +188,12 @@ def sanitized(sanitizer: str) -> Iterator[Job]:
     """The suites that `scripts/build-sanitized` has built. A report ends the process, so it is the end of the log."""
     variable, options = SANITIZER_OPTIONS[sanitizer]
     setting = f"{variable}={options} {os.environ.get(variable, '')}"
+    leaks = f"LSAN_OPTIONS=suppressions={Path('Tests/Sanitizers/leaks.txt').absolute()}"
     for job in swift_suites(Path(f".build-{sanitizer}/debug").absolute()):
         if job.name in UNSANITIZED_SUITES:
             continue
         name, module = f"{sanitizer}:{job.name}", job.module and f"{sanitizer}:{job.module}"
-        yield dataclasses.replace(job, name=name, module=module, command=["env", setting, *job.command])
+        yield dataclasses.replace(job, name=name, module=module, command=["env", setting, leaks, *job.command])
 
 
 GROUPS: dict[str, Callable[[Path], Iterator[Job]]] = {
