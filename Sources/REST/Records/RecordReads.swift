@@ -69,10 +69,9 @@ struct RecordReads: Sendable {
         if let page = onlyPage.take(), let next = list.selection.next(after: page) {
             headers.setNextPage("\(resource.path)?\(list.queryText(behind: next))")
         }
+        guard stillReads(sources, arguments.caller) else { throw Problem.changedRights }
         guard body.contentLength == nil else { return Response(status: .ok, headers: headers, body: body) }
-        let guarded: ResponseBody = body.guarded { [caller = arguments.caller] in
-            sources.allSatisfy { $0.presentRights(of: caller, on: node)?.reads(allOf: $1) == true }
-        }
+        let guarded: ResponseBody = body.guarded { [caller = arguments.caller] in stillReads(sources, caller) }
         return Response(status: .ok, headers: headers, body: guarded)
     }
 
@@ -84,6 +83,9 @@ struct RecordReads: Sendable {
         guard (try? selection.finish()) != nil else { throw Problem.noSuchRecord }
         let page: RecordQuery.Page = try await ListCaller(arguments).run { [query = selection.query] in
             try await node.page(query)
+        }
+        guard stillReads([(view, Rights(arguments.caller, view.declaration))], arguments.caller) else {
+            throw Problem.changedRights
         }
         guard page.rowCount > 0 else { throw Problem.noSuchRecord }
         var text: ByteBuffer = ByteBuffer()
@@ -108,6 +110,9 @@ struct RecordReads: Sendable {
         guard let row = try await node.row(resource.rules.key(id)), rights.mayRead(row) else {
             throw resource.withKeyAdvice(.noSuchRecord, for: id)
         }
+        guard !resource.isReplaced.isSet || stillReads([(resource, rights)], arguments.caller) else {
+            throw Problem.changedRights
+        }
         let tag: EntityTag = ofAll ?? resource.tag(of: row)
         if let answer = try Preconditions(arguments).answer(for: tag, .json(tag)) { return answer }
         var text: ByteBuffer = resource.text(row)
@@ -120,6 +125,11 @@ struct RecordReads: Sendable {
             withExtendedLifetime(memory) { referenced.write(row: 0, to: &text) }
         }
         return .json(.ok, text, .json(tag))
+    }
+
+    /// Ask this after a read. A right may have ended since the request began, and later records may have come.
+    private func stillReads(_ sources: [Source], _ caller: Caller) -> Bool {
+        sources.allSatisfy { $0.presentRights(of: caller, on: node)?.reads(allOf: $1) == true }
     }
 
     /// Take it before the first read, so that the answer is never older than its tag.

@@ -16,17 +16,31 @@ struct PageBuffer: Sendable {
     var isEmpty: Bool { pages.isEmpty }
     var isFull: Bool { byteCount > min(max(takenBytes, pageBytes), Self.maxPageCount * pageBytes) }
 
+    /// Whether the pages begin with the `LeadingRow`, or with a part of it, and have other rows too.
+    var hasLeadingRow: Bool { pages.count > 1 && pages[0].last?.key == .sharedDeclarations && pages[0].count == 1 }
+
+    /// The question that stores it alone. Its rights take effect after its commit, so no other row may share that.
+    mutating func takeLeadingRow(from floor: Floor) -> WalkQuestion {
+        let rows: [EncodedRow] = pages.removeFirst()
+        return question(for: rows, from: floor)
+    }
+
     mutating func append(_ page: [EncodedRow]) {
         if !page.isEmpty { pages.append(page) }
         for row in page { byteCount += row.bytes.count }
     }
 
-    /// The question that stores the rows. A single page is worth no bulk load.
+    /// The question that stores the rows.
     mutating func take(from floor: Floor) -> WalkQuestion {
         defer { (pages, byteCount, takenBytes) = ([], 0, takenBytes + byteCount) }
         var rows: [EncodedRow] = []
         rows.reserveCapacity(pages.reduce(0) { $0 + $1.count })
         for page in pages { rows += page }
-        return takenBytes + byteCount > pageBytes ? .bulkLoad(rows, from: floor) : .merge(rows, from: floor)
+        return question(for: rows, from: floor)
+    }
+
+    /// A single page is worth no bulk load.
+    private func question(for rows: [EncodedRow], from floor: Floor) -> WalkQuestion {
+        takenBytes + byteCount > pageBytes ? .bulkLoad(rows, from: floor) : .merge(rows, from: floor)
     }
 }

@@ -35,7 +35,9 @@ package struct WalkInitiator: Walk {
         case over
     }
 
-    private enum AfterMerge {
+    private indirect enum AfterMerge: Sendable {
+        /// The `LeadingRow` is stored, and the pages behind it follow.
+        case pages(then: AfterMerge)
         case filling, resuming, batch, finishing
         /// The pages have ended, and the walk with them.
         case ending(WalkMessage.Done)
@@ -111,6 +113,7 @@ package struct WalkInitiator: Walk {
             // An empty message tells the donor that the walk goes on.
             if gathered.hasSorted { return storeSorted(then: after, sending: [WalkMessage.rows([]).encoded()]) }
             switch after {
+            case .pages(let next): return storePages(then: next)
             case .filling: state = .opened(isEmpty: true)
             case .resuming: state = .resuming
             case .batch: state = .batchSent
@@ -206,6 +209,10 @@ package struct WalkInitiator: Walk {
     }
 
     private mutating func storePages(then next: AfterMerge) -> WalkTurn {
+        guard !pages.hasLeadingRow else {
+            state = .merging(then: .pages(then: next))
+            return WalkTurn(then: .ask(pages.takeLeadingRow(from: visit.donorFloor)))
+        }
         state = .merging(then: next)
         return WalkTurn(then: .ask(pages.take(from: visit.donorFloor)))
     }
