@@ -21,8 +21,8 @@ struct Graveyard {
     private(set) var lostDeletes: Set<ByteString> = []
     /// The living rows that guests have rescued.
     var rescued: [ByteString: [RowHeader]] = [:]
-    /// For the latest create of a receipt, the creates of all executions that a node has merged with it.
-    var receiptLives: [Create: Set<Stamp>] = [:]
+    /// For the latest create of a record, the earlier creates that a node has merged with it.
+    var mergedLives: [Create: Set<Stamp>] = [:]
     /// Each round: its floor, the keys of its tombstones, and the databases that took part and have not been damaged or
     /// replaced since.
     var rounds: [(floor: Floor, keys: Set<ByteString>, databases: Set<NodeID>)] = []

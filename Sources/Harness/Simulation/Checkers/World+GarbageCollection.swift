@@ -14,7 +14,7 @@ extension World {
             for (row, isNews) in zip(rows, outcome.isNews) where isNews {
                 noteStored(row.todo, on: node)
                 checkLives(of: row, on: node)
-                noteReceiptLives(of: row.key, on: node)
+                noteLives(of: row.key, on: node)
             }
         case (.adopt, _): noteAdoption(on: node)
         case (.collect(.select, _), _): node.roundBeganAt = now
@@ -138,10 +138,12 @@ extension World {
         violate(.resurrection, "\(node.name) takes deleted values of \(row.key.text) back")
     }
 
-    private func noteReceiptLives(of key: RowKey, on node: SimulatedNode) {
-        guard Receipt.isKey(key), let stored = node.replica.rows[key.text]?.record else { return }
+    private func noteLives(of key: RowKey, on node: SimulatedNode) {
+        guard let stored = node.replica.rows[key.text]?.record,
+            stored.fields.contains(where: { $0.life != stored.presence.stamp })
+        else { return }
         let create = Graveyard.Create(key: key.text, stamp: stored.presence.stamp)
-        graveyard.receiptLives[create, default: []].formUnion(stored.fields.map { $0.life })
+        graveyard.mergedLives[create, default: []].formUnion(stored.fields.map { $0.life })
     }
 
     private func isBuried(_ create: Graveyard.Create, on node: SimulatedNode) -> Bool {
@@ -166,10 +168,13 @@ extension World {
         let isSwept: Bool =
             row.isDeleted && sessions.sweeps.contains(.init(key: row.key.text, stamp: row.presenceStamp))
         // A living receipt is reported as deleted, but any create that the floor has buried later covers it.
-        // The fence also refuses it for an earlier execution, which the header does not show.
-        let lives: Set<Stamp> = graveyard.receiptLives[.init(key: row.key.text, stamp: row.presenceStamp)] ?? []
+        // The fence also refuses a record for an earlier life, which the header does not show.
+        let lives: Set<Stamp> = graveyard.mergedLives[.init(key: row.key.text, stamp: row.presenceStamp)] ?? []
         func isCovered(by floor: Floor) -> Bool {
-            guard Receipt.isKey(row.key) else { return floor.covers(row) }
+            guard Receipt.isKey(row.key) else {
+                return floor.covers(row)
+                    || lives.contains { $0 != .least && floor.covers($0) && graveyard.hasEnded(row.key.text, $0) }
+            }
             return floor.covers(row.presenceStamp) || lives.contains { floor.covers($0) }
         }
         let wasAwaited =
