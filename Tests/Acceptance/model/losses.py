@@ -5,7 +5,7 @@ import itertools
 from collections.abc import Iterator
 
 from .ideal import Change, Write
-from .merging import MOST_CHOICES
+from .merging import MOST_CHOICES, first_create
 from .records import EMPTY
 
 # A part of a write is this, or the name of a field, or an element of the set.
@@ -16,6 +16,9 @@ def logs_without_silent_losses(log: list[Write], to: str) -> Iterator[list[Write
     """The writes up to that time, without some parts that have lost to writes after it."""
     early, late = [write for write in log if write.at <= to], [write for write in log if write.at > to]
     pairs = [(write, rival) for write in early for rival in late if write not in rival.seen]
+    # A repeated create has the same values in all fields.
+    for first in [write for write, rival in pairs if first_create(rival, log) is write]:
+        yield [write for write in early if first not in {write, *write.seen}]
     losses = dict.fromkeys((write, part) for write, rival in pairs for part in silent_parts(write, rival))
     for count in range(1, MOST_CHOICES + 1):
         for chosen in itertools.combinations(losses, count):
