@@ -2,6 +2,7 @@ internal import ACSAPIValues
 internal import ACSNodeConfiguration
 internal import ACSOperations
 internal import ACSReplication
+internal import ACSRuntime
 internal import ACSStore
 internal import AutoClusterSyncNode
 internal import HTTPTypes
