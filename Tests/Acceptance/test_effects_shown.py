@@ -117,7 +117,8 @@ def with_field(declaration, name, field):
     return declaration | {"fields": declaration["fields"] | {name: field}}
 
 
-OWNED = {"fields": {"who": "string", "cost": "string"}, "owner": "who", "access": {"read": ["owner"], "write": ["owner"]}}
+OWNED = {"fields": {"who": "string", "cost": "string"}, "owner": "who"}
+OWNED |= {"access": {"read": ["owner"], "write": ["owner"]}}
 
 
 @pytest.mark.parametrize(
