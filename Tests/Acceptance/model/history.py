@@ -9,7 +9,7 @@ from .differences import Row
 from .hosts import Host
 from .ideal import Change, Write
 from .losses import logs_without_forgotten_lives, logs_without_rescued_writes, logs_without_silent_losses
-from .merging import outcomes, undone
+from .merging import COUNTS, outcomes, undone
 from .records import KEYS, TEXTS, Key, fields, keys_of, texts, unexpired
 from .rights import GUARDED, PROTECTED, reaches
 from .steps import Skipped, Turn, step
@@ -54,6 +54,17 @@ def history(turn: Turn) -> None:
     turn.world.excuse(Row.OWN_HISTORY)
 
 
+@step("GET /api/_history", weight=2)
+def recent_changes(turn: Turn) -> None:
+    entries = turn.send(f"GET /api/_history?collection={turn.collection}").json
+    require(len({entry["id"] for entry in entries}) == len(entries), f"a record comes twice: {entries}")
+    found = [fields(one["record"]) for entry in entries if entry["id"] == turn.id for one in entry["versions"]]
+    for record in found:
+        judge_version(turn, record)
+    if found:
+        same(unexpired(found[0]), turn.record, f"the newest version of {turn.key}")
+
+
 @step(weight=2)
 def history_pages(turn: Turn) -> None:
     """A cursor goes to any node. A sweep may add a version to `sessions` at any time, so this reads `notes`."""
@@ -93,27 +104,30 @@ def judge_undo(turn: Turn, key: Key, to: str, found: Record | None, names: list[
             return present | {name: then[name] for name in names} if then and present else present
         return undone(then, present, keeps_expiry)
 
-    def results(writes: list[Write]) -> list[Record | None]:
-        return [result(outcome.stored) for outcome in outcomes(writes, turn.world.rescued_until[key])]
+    def results(writes: list[Write], count: int) -> list[Record | None]:
+        return [result(outcome.stored) for outcome in outcomes(writes, turn.world.rescued_until[key], [count])]
 
     try:
         turn.world.explain(key, log, found, result)
     except Failure:
-        # Each field is as with the dismissed writes, or as without them.
-        allowed = results(log)
-        for lost in dismissed_writes(turn, key, to):
-            allowed += results([write for write in log if write is not lost and lost not in write.seen])
-            fits = found and all(any(one and one[name] == found[name] for one in allowed) for name in found)
-            if fits or found in allowed:
-                return turn.world.excuse(Row.DISMISSED_WRITE, lost)
+        allowed: list[Record | None] = []
         whole = turn.ideal.log(key)
-        for row, logs in [
-            (Row.SILENT_LOSS, logs_without_silent_losses(whole, to)),
-            (Row.FORGOTTEN_DELETE, logs_without_forgotten_lives(whole, to)),
-            (Row.RESCUED, logs_without_rescued_writes(whole, to, turn.world.rescued_until[key])),
-        ]:
-            if any(found in results(writes) for writes in logs):
-                return turn.world.excuse(row)
+        # Each further choice multiplies the outcomes, so all excuses are tried with few choices first.
+        for count in COUNTS:
+            # Each field is as with the dismissed writes, or as without them.
+            allowed += results(log, count)
+            for lost in dismissed_writes(turn, key, to):
+                allowed += results([write for write in log if write is not lost and lost not in write.seen], count)
+                fits = found and all(any(one and one[name] == found[name] for one in allowed) for name in found)
+                if fits or found in allowed:
+                    return turn.world.excuse(Row.DISMISSED_WRITE, lost)
+            for row, logs in [
+                (Row.FORGOTTEN_DELETE, logs_without_forgotten_lives(whole, to)),
+                (Row.RESCUED, logs_without_rescued_writes(whole, to, turn.world.rescued_until[key])),
+                (Row.SILENT_LOSS, logs_without_silent_losses(whole, to)),
+            ]:
+                if any(found in results(writes, count) for writes in logs):
+                    return turn.world.excuse(row)
         raise
 
 

@@ -5,7 +5,7 @@ Each exception from their plain order is an excuse: a row of differences.md, and
 
 import dataclasses
 import itertools
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Any
 
 from harness.clients import Record
@@ -27,6 +27,8 @@ ROWS = {
 # A request with a key counts once. These are ways to do so, and no exceptions.
 ONCE = ["goes with its twin", "creates at its own time"]
 MOST_CHOICES = 4
+# The plainest outcome comes first.
+COUNTS = range(MOST_CHOICES + 1)
 
 
 @dataclasses.dataclass
@@ -36,11 +38,11 @@ class Outcome:
     excuses: set[Excuse]
 
 
-def outcomes(log: list[Write], rescued_until: int) -> Iterator[Outcome]:
-    """The plainest one comes first. A node has listed the key as rescued after the write `rescued_until`."""
+def outcomes(log: list[Write], rescued_until: int, counts: Iterable[int] = COUNTS) -> Iterator[Outcome]:
+    """Those with so many choices. A node has listed the key as rescued after the write `rescued_until`."""
     log = since_last_common_delete(log)
     possible = list(choices(log, rescued_until))
-    for count in range(MOST_CHOICES + 1):
+    for count in counts:
         for chosen in itertools.combinations(possible, count):
             yield from outcomes_by(set(chosen), log)
 
@@ -107,7 +109,7 @@ def first_create(write: Write, log: list[Write]) -> Write | None:
 def are_plain_creates(first: Write, repeat: Write, log: list[Write]) -> bool:
     """Whether only edits and deletes of these two have followed. The repeat has to lose to those of the first."""
     later = [write for write in log if write.number > first.number and write is not repeat]
-    is_apart = any(begins(write) or write.seen.isdisjoint([first, repeat]) for write in later)
+    is_apart = any(begins(write) or may_begin_anew(write) or write.seen.isdisjoint([first, repeat]) for write in later)
     may_end = any(write.is_beyond or write.change.values.get("expires_at") for write in log)
     return repeat.change.by == "api" and not is_apart and not may_end
 

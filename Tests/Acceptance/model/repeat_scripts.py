@@ -153,6 +153,20 @@ def its_id_is_deleted_and_used_again_in_between(scene: Scene, a: Host, b: Host, 
 
 
 @repeated
+def a_created_record_is_undone_to_an_earlier_one_in_between(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    """The undo writes the record anew, so the repeat merges with it as any later create does."""
+    earlier = scene.write(a, title="t1", text="t2")
+    scene.take(a, delete)
+    cut(scene.world, c)
+    scene.write_with_key(c, title="t3")
+    scene.take(c, undo_to, earlier)
+    scene.repeat(a)
+    rejoin(scene.world, c)
+    expect(c, title="t3", text="t2")
+    same([one["lost"] for one in b.client().get("/api/_conflicts").json], ["t1"], "the lost values")
+
+
+@repeated
 def the_node_chooses_the_id(scene: Scene, a: Host, b: Host, c: Host) -> None:
     cut(scene.world, c)
     scene.take(a, send_message_with_key)
@@ -168,6 +182,9 @@ def another_write_loses_beside_the_repeat(scene: Scene, a: Host, b: Host, c: Hos
     add_and_cut(scene, a, c)
     scene.write(c, hits=9_000)
     scene.repeat(c)
+    # A running node may still send each write by itself, and each would be a conflict of its own.
+    stop(scene.world, c, kills=True)
     scene.take(a, delete)
     rejoin(scene.world, c)
-    same([one["field"] for one in b.client().get("/api/_conflicts").json], ["hits"], "the fields with a conflict")
+    found = [(one["field"], one["lost"]) for one in b.client().get("/api/_conflicts").json]
+    same(found, [("hits", 9_005)], "the conflicts")
