@@ -96,9 +96,9 @@ struct LinkWatch: Sendable {
 
     /// A push/pull with `peer` has ended.
     mutating func noteDial(to peer: PeerAddress, _ outcome: SeedJoiner.Outcome, at now: EngineInstant) {
-        if outcome == .otherTransport {
-            noteOutsider(peer, .otherTransport, name: nil, at: now)
-        } else if let outsider = outsiders[peer], outsider.state == .otherTransport {
+        if outcome.isMismatch {
+            noteOutsider(peer, outcome == .otherKey ? .otherKey : .otherTransport, name: nil, at: now)
+        } else if let outsider = outsiders[peer], outsider.state.isMismatch {
             // Another transport may also end a dial with a reset, which counts as no answer.
             outsiders[peer]?.wasUnanswered = true
             if outcome != .noAnswer || outsider.wasUnanswered { outsiders[peer] = nil }

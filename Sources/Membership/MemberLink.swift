@@ -14,6 +14,11 @@ package struct MemberLink: Hashable, Sendable {
         case throughOthers = "through_others"
         /// Its address answers in a protocol that this node's transport does not speak.
         case otherTransport = "other_transport"
+        /// Its address answers with a cluster key that this node lacks, or does not accept this node's.
+        case otherKey = "other_key"
+
+        /// Whether this node learns of the state by dialling an address at which it has no member.
+        var isMismatch: Bool { self == .otherTransport || self == .otherKey }
     }
 
     /// The member's name. For a seed whose name this node does not know, it is the address.
@@ -40,6 +45,8 @@ package struct MemberLink: Hashable, Sendable {
             "Only other members reach \(name): let TCP and \(transport) through \(way)"
         case .otherTransport:
             "Another transport answers for \(name): give all nodes the same node.transport.kind, and evict none"
+        case .otherKey:
+            "Another cluster key answers for \(name): give the present one to the node that lacks it"
         }
     }
 }

@@ -30,6 +30,8 @@ package struct MemberTags: Hashable, Sendable {
         package static let declaration = "declaration"
         /// The seconds that it allows between the heartbeats of an idle peer. Missing if it needs every heartbeat.
         package static let idle: String = "idle"
+        /// The kinds of its warnings, with commas between them, or `none`. Missing up to release 0.7.0.
+        package static let warnings: String = "warnings"
     }
 
     /// The tags by key.

@@ -40,7 +40,7 @@ extension MembershipEngine {
         let dialInterval: Duration = configuration.joining.slowBackOff
         let now: EngineInstant = clock.time
         linkWatch.prune(
-            absent: absent, at: now, memory: { ($0 == .otherTransport ? dialInterval : listInterval) * 3 },
+            absent: absent, at: now, memory: { ($0.isMismatch ? dialInterval : listInterval) * 3 },
             isLiving: { addresses.contains($0) })
 
         var found: [MemberLink] = living.compactMap { member in

@@ -54,7 +54,8 @@ package struct Stall: Hashable, Sendable {
                 "this node does not know its cluster yet; it has to meet its seeds, so take those that are gone out of cluster.seeds on every node"
         }
         guard !absent.isEmpty else {
-            return "one synced node has to meet every replica; a slow clock and waiting writes by SQL hold it up too"
+            return "one synced node has to meet every replica; a slow clock, waiting writes by SQL "
+                + "and a running copy of a database hold it up too"
         }
         return Absence.allCases.compactMap { kind -> String? in
             let names: [String] = absent.filter { absence($0) == kind }.sorted()
@@ -71,7 +72,10 @@ extension ReplicationEngine {
     /// What this node cannot do now. `wallMilliseconds`: its confirmed time.
     package func stalls(wallMilliseconds: Int64) -> [Stall] {
         guard isReady, !isLeaving else { return [] }
-        let replicas: [Roster.Replica] = ledger.replicas
+        // The placeholder of a node that runs is about to retire, and needs no operator.
+        let replicas: [Roster.Replica] = ledger.replicas.filter {
+            table.has($0.nodeID) || !gc.keeper.isPlaceholder($0) || !gc.keeper.isRunning($0.name, table)
+        }
         let absent: [Roster.Replica] = replicas.filter { !table.has($0.nodeID) }
         let awaited: [NodeID] = absent.isEmpty ? [] : awaitedBySweep
         return Stall.all(

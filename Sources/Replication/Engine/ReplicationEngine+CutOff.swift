@@ -29,6 +29,7 @@ extension ReplicationEngine {
         if dialOutOnly.contains(name) || gc.keeper.local.map({ dialOutOnly.contains($0.name) }) == true {
             return .oneWay
         }
+        if ledger.replicas.allSatisfy({ $0.name != name || gc.keeper.isPlaceholder($0) }) { return .unmet }
         return table.isEmpty ? .cutOff : .down
     }
 }
@@ -45,6 +46,10 @@ package enum Absence: Hashable, Sendable, CaseIterable {
     case throughOthers
     /// Another transport answers at its address, or at a seed that may be this replica.
     case otherTransport
+    /// Another cluster key answers at its address, or at a seed that may be this replica.
+    case otherKey
+    /// This node knows it only from its first database.
+    case unmet
     /// A node with another database runs under its name.
     case replaced
     /// It runs a release before 0.4.0.
@@ -57,6 +62,8 @@ package enum Absence: Hashable, Sendable, CaseIterable {
         case .cutOff: "check this node's network. If it works, " + Absence.down.remedy(for: names)
         case .oneWay, .throughOthers: "let \(names) and this node reach each other"
         case .otherTransport: "run \(names) and this node with the same node.transport.kind"
+        case .otherKey: "give \(names) and this node the same cluster key"
+        case .unmet: "start \(names), which this node has not met yet, or check the network"
         case .replaced:
             "the old database of \(names) counts as a replica until another node has compared its data with the new one"
         case .outdated: "upgrade \(names) to 0.6.0, and then to this release: see docs/upgrading.md"

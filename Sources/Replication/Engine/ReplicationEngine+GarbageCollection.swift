@@ -42,8 +42,10 @@ extension ReplicationEngine {
             own.forget(under: state.floor)
         }
         gc.admission.noteRoster(state.roster, own: own.id.origin, at: now)
-        return effects
-            + gc.state.roster.replicas.filter { state.roster.isOut($0.nodeID) }.map { .emit(.leftRoster($0)) }
+        let gone: [Roster.Replica] = gc.state.roster.replicas.filter {
+            gc.keeper.isPlaceholder($0) ? state.roster.isEvicted($0.nodeID) : state.roster.isOut($0.nodeID)
+        }
+        return effects + gone.map { .emit(.leftRoster($0)) }
     }
 
     /// Sets this node, and the members that may hold data: living ones, failed ones, and those of earlier runs.

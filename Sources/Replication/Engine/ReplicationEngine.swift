@@ -219,6 +219,7 @@ package struct ReplicationEngine: Sendable {
     /// Sets the cluster that the store belongs to. Changes of other clusters are not merged.
     package mutating func enter(_ cluster: ClusterIdentity, at now: EngineInstant) {
         own.enter(cluster)
+        gc.keeper.cluster = cluster
         // Nodes that began together with this one take the identity over at once.
         if !cluster.isFounded { own.hastenHeartbeat(to: now + configuration.connectHeartbeatDelay) }
     }

@@ -9,6 +9,8 @@ struct RosterKeeper: Sendable {
     /// A running copy has this node's id and another name. The two must not take turns quickly.
     private static let renamingInterval: Duration = .seconds(30)
 
+    /// That of the store.
+    var cluster: ClusterIdentity?
     private let retention: Duration?
     /// This node; `nil` until the members are known.
     private(set) var local: Roster.Replica?
@@ -33,6 +35,9 @@ struct RosterKeeper: Sendable {
 
     /// The name of a member.
     func name(of node: NodeID) -> String? { members.first { $0.nodeID == node }?.name }
+
+    /// Whether the entry comes from a first database, and stands for a host that may never have run.
+    func isPlaceholder(_ replica: Roster.Replica) -> Bool { replica.nodeID == cluster?.placeholder(for: replica.name) }
 
     /// The members that are peers.
     func running(_ table: PeerTable) -> [Roster.Replica] { members.filter { table.has($0.nodeID) } }

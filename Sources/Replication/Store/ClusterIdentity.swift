@@ -49,6 +49,12 @@ package struct ClusterIdentity: Hashable, Sendable {
             name: UInt64(truncatingIfNeeded: hash), madeAt: madeAt, key0: key0, key1: key1, stage: stage)
     }
 
+    /// The id that stands for a member in the roster of a first database. It is the same in every such file of this
+    /// cluster, so that a later file does not bring a retired placeholder back.
+    package func placeholder(for name: String) -> NodeID {
+        NodeID(UInt64(truncatingIfNeeded: SipHash(key0: key0, key1: key1).hash(Array("member \(name)".utf8))) | 1)
+    }
+
     /// The identity of a history that branches off this one. Branches share the first half of the key, and never merge.
     /// The same `branch` gives the same identity on every node.
     package func branched(_ branch: UInt64) -> Self {

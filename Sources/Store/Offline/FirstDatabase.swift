@@ -6,7 +6,7 @@ package import Transport
 /// The file cannot tell a first start from one after the loss of a disk, so it treats both as the latter. Its roster has a
 /// placeholder for each member, which stands for an earlier database of that name. A node is not synced while it misses
 /// one, and retires it once it has compared its data with a node of that name.
-package struct FirstDatabase {
+package struct FirstDatabase: Equatable {
     /// Under another `cluster.name`, a node forgets the members.
     package let clusterName: String
     private let identity: ClusterIdentity
@@ -46,9 +46,8 @@ package struct FirstDatabase {
         }
     }
 
-    /// The same in every file of this cluster, so that a later file does not bring a retired placeholder back.
+    /// See `ClusterIdentity.placeholder`.
     package static func placeholder(for name: String, in identity: ClusterIdentity) -> NodeID {
-        let hash: UInt128 = SipHash(key0: identity.key0, key1: identity.key1).hash(Array("member \(name)".utf8))
-        return NodeID(UInt64(truncatingIfNeeded: hash) | 1)
+        identity.placeholder(for: name)
     }
 }

@@ -81,7 +81,9 @@ struct KeysCommand: ParsableCommand {
         @OptionGroup var call: Call
 
         func run() async throws {
-            try await call.make(.removeKey, choice.json, heading: "Removed the key \(choice.name)")
+            let note: String =
+                "A new node needs the present key: put it into your copies of the configuration, such as the folders of 'init'."
+            try await call.make(.removeKey, choice.json, heading: "Removed the key \(choice.name)", note: note)
         }
     }
 
@@ -104,7 +106,9 @@ struct KeysCommand: ParsableCommand {
         @OptionGroup var node: NodeOptions
         @OptionGroup var result: ResultOptions
 
-        func make(_ operation: ACSOperations.Operation, _ body: JSONValue?, heading: String?) async throws {
+        func make(_ operation: ACSOperations.Operation, _ body: JSONValue?, heading: String?, note: String? = nil)
+            async throws
+        {
             let report = try await NodeClient.with(node) { try await $0.call(operation, body) }
             let members = report.objects("members")
             let terminal = Terminal.output
@@ -118,7 +122,7 @@ struct KeysCommand: ParsableCommand {
             if let name = report.string("lacks") {
                 lines.append(terminal.paint("This node lacks the cluster key \(name).", .bad))
             }
-            try result.show(lines: lines, .object(report))
+            try result.show(lines: lines + (note.map { [$0] } ?? []), .object(report))
             guard report.boolean("complete") == true else { throw ExitCode(incompleteStatus) }
         }
 
