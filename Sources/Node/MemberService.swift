@@ -20,6 +20,16 @@ final class MemberService: Sendable {
         var silence = Duration.zero
         /// See `ReplicationEngine.isCatchingUp`.
         var isCatchingUp: Bool = false
+        /// See `ReplicationEngine.isCutOff`.
+        var isCutOff: Bool = false
+        /// Whether the node is not synced. That does not count while many nodes join, and each has enough to gossip.
+        var lacksSync: Bool = false
+    }
+
+    /// The part of a member's tags that changes while it runs.
+    private struct Announcement: Equatable {
+        let tags: [String: String]
+        let warnings: [WarningKind]
     }
 
     let network: MemberNetwork
@@ -30,6 +40,7 @@ final class MemberService: Sendable {
     /// The bound address, if this machine does not have it any more.
     private let goneAddress = LockedBox<PeerAddress?>(nil)
     private let earlierNote: LockedBox<UnsharedNote?> = LockedBox(nil)
+    private let announcer: LockedBox<WarningAnnouncer> = LockedBox(WarningAnnouncer())
     private let driverBox = LockedBox<NodeDriver?>(nil)
     private let settings: NodeSettings
     private let cluster: NodeSettings.Cluster
@@ -117,7 +128,9 @@ final class MemberService: Sendable {
     /// `nil`: the task was cancelled.
     private func connectLater(_ driver: NodeDriver) async -> AnnouncedAddressWatch? {
         guard let connection = await network.connectLater() else { return nil }
-        if let place = try? localMember(at: connection.watch) { await driver.move(to: place) }
+        if let place = try? localMember(at: connection.watch, announcement(at: connection.watch)) {
+            await driver.move(to: place)
+        }
         await driver.connect(over: connection.transport)
         return connection.watch
     }
@@ -126,7 +139,7 @@ final class MemberService: Sendable {
     /// service.
     private func keepPlace(_ watch: AnnouncedAddressWatch, of driver: NodeDriver) async {
         var watch = watch
-        var tags: [String: String]?
+        var announced: Announcement?
         while await SecondTick.next() {
             let others = await driver.look { core, _ in
                 AnnouncedAddressFinder.Others(
@@ -134,11 +147,24 @@ final class MemberService: Sendable {
                     cannotReach: core.membership.isUnreachable, isInVain: core.membership.isAddressInVain)
             }
             let hasMoved: Bool = await watch.look(others)
-            let present: [String: String] = hooks.tags(watch.address)
-            if hasMoved || present != tags, let place = try? localMember(at: watch) { await driver.move(to: place) }
-            tags = present
+            let present: Announcement = announcement(at: watch)
+            if hasMoved || present != announced, let place = try? localMember(at: watch, present) {
+                await driver.move(to: place)
+            }
+            announced = present
             goneAddress.value = watch.isGone ? watch.address : nil
         }
+    }
+
+    /// The warnings are read after the tags, so a member that shows new declarations also shows the roles that it lacks.
+    private func announcement(at watch: AnnouncedAddressWatch) -> Announcement {
+        let tags: [String: String] = hooks.tags(watch.address)
+        // Each change raises the incarnation, by which a node would displace the one whose name or identity it has.
+        if driver == nil || ![.closed(.copy), .closed(.nameTaken)].contains(gate.readiness) {
+            let found: Set<WarningKind> = hooks.warningKinds().union(contact.value.lacksSync ? [.notSynced] : [])
+            announcer.update { $0.note(found, at: clock.engine.now) }
+        }
+        return Announcement(tags: tags, warnings: announcer.value.kinds)
     }
 
     private func keepContact(of driver: NodeDriver) async {
@@ -146,7 +172,9 @@ final class MemberService: Sendable {
             var found: Contact = await driver.look { core, moment in
                 Contact(
                     unreachableAddress: core.membership.isUnreachable ? core.membership.local.address : nil,
-                    silence: core.silence(at: moment.time), isCatchingUp: core.replication.isCatchingUp)
+                    silence: core.silence(at: moment.time), isCatchingUp: core.replication.isCatchingUp,
+                    isCutOff: core.replication.isCutOff,
+                    lacksSync: !core.isSynced(at: moment) && !core.membership.isInRush)
             }
             if let gone = goneAddress.value { found.unreachableAddress = gone }
             contact.value = found
@@ -168,7 +196,7 @@ final class MemberService: Sendable {
     }
 
     private func makeDriver(at watch: AnnouncedAddressWatch) throws -> NodeDriver {
-        let local = try localMember(at: watch)
+        let local = try localMember(at: watch, announcement(at: watch))
         var membership = MembershipConfiguration(cluster.profile)
         membership.joining.restartTimeout = cluster.restartTimeout
         membership.joining.joinTimeout = cluster.joinTimeout
@@ -199,17 +227,23 @@ final class MemberService: Sendable {
             logger: logger)
     }
 
-    private func localMember(at watch: AnnouncedAddressWatch) throws -> LocalMember {
+    /// The warnings get the room that the other tags leave. Without any, other members take them for unknown.
+    private func localMember(at watch: AnnouncedAddressWatch, _ announcement: Announcement) throws -> LocalMember {
         var tags = MemberTags.node.withIdleTime(of: profiled)
-        tags.values.merge(hooks.tags(watch.address)) { $1 }
+        tags.values.merge(announcement.tags) { $1 }
         tags.values[MemberTags.Key.transport] = cluster.transport.kind
-        do throws(LocalMemberError) {
+        func member(warning value: String?) throws(LocalMemberError) -> LocalMember {
+            tags.values[MemberTags.Key.warnings] = value
             return try LocalMember(
                 name: settings.name, nodeID: store.nodeID, address: watch.address, otherAddresses: watch.all,
                 tags: tags,
                 cluster: ClusterTag(
                     name: cluster.name, id: store.cluster.id, stage: store.cluster.stage))
-        } catch {
+        }
+        for value in WarningTag.values(of: announcement.warnings) {
+            if let fitting = try? member(warning: value) { return fitting }
+        }
+        do throws(LocalMemberError) { return try member(warning: nil) } catch {
             throw StartError("the node cannot present itself to others: \(error)")
         }
     }

@@ -53,6 +53,8 @@ public final class Node: Sendable {
     let crowdings: LockedBox<RepeatedLog> = LockedBox(RepeatedLog())
     /// See `collectionFigures`.
     let survey: CollectionSurvey = CollectionSurvey()
+    /// See `watchProgram`.
+    let programState: LockedBox<@Sendable () -> ProgramState?> = LockedBox({ nil })
     private let settings: NodeSettings
     private let scrubPasses = AtomicCount()
     private let isOpening = AtomicFlag()
@@ -82,6 +84,8 @@ public final class Node: Sendable {
     package var unreachableAddress: PeerAddress? { parts?.member?.contact.value.unreachableAddress }
     /// How far this node is apart from the other replicas.
     package var isolation: Isolation { get async { await parts?.member?.isolation ?? Isolation() } }
+    /// `isolation.isCutOff` as of the last second, without a wait for the core.
+    package var isCutOff: Bool { parts?.member?.contact.value.isCutOff == true }
     /// The passes of the scrub that have ended.
     package var scrubPassCount: Int { scrubPasses.value }
     /// Whether clients may read and write the store.
@@ -181,7 +185,7 @@ public final class Node: Sendable {
         hasParts.set()
     }
 
-    /// Adds the tags of every node, and the readers of changes.
+    /// Adds the tags and the warnings of every node, and the readers of changes.
     private func completing(_ own: NodeHooks) -> NodeHooks {
         var hooks: NodeHooks = own
         hooks.tags = { [keeper] address in
@@ -190,6 +194,9 @@ public final class Node: Sendable {
             tags[MemberTags.Key.declaration] = keeper.served.value.digest
             tags[DeclarationKeeper.tag] = keeper.follows ? keeper.obstacle.value.rawValue : nil
             return tags
+        }
+        hooks.warningKinds = { [weak self] in
+            Set((self?.ownWarnings(showsFaults: false) ?? []).compactMap { WarningKind(rawValue: $0.kind) })
         }
         hooks.onChanges = { [subscriptions, weak self] in
             self?.noteDeclarations(among: $0[.record])

@@ -35,10 +35,15 @@ package struct NodeAPI: Sendable {
         let settings: Settings = parts.node.configuration
         let (logger, kind, wantsToken) = (parts.node.logger, settings.cluster?.transport.kind, tokens.general != nil)
         let status: StatusReporter = StatusReporter(settings: settings, parts: parts)
+        parts.node.watchProgram { [weak parts] in
+            let roles: Set<String> = Set(tokens.roles.filter { !$1.isEmpty }.keys)
+            return parts.map { ProgramState(reloadFaults: $0.reloadFaults, rolesWithTokens: roles) }
+        }
         let showsFaults: Bool = wantsToken || settings.http.hasNoStrangers
         let areProbesLocal: Bool = settings.http.adminAddress?.isLoopback == true
         let health: HealthEndpoints = HealthEndpoints(
             readiness: { parts.readiness }, diskFault: { parts.node.figures?.diskFault },
+            isCutOff: { parts.node.isCutOff },
             status: { await status.report(isForOperator: wantsToken, showsFaults: showsFaults) }, transport: kind,
             adminStatus: { await status.report(isForOperator: true, showsFaults: true) })
         var probedHealth: HealthEndpoints = health

@@ -24,7 +24,7 @@ def test_a_restarted_peer_shows_a_crowded_record_until_it_is_compacted():
         b.start()
         await_settled([a, b])
         eventually("the record is found", lambda: figures(b).get("most_entries") == 1100)
-        assert "products: 1 record with up to 1100 of 4096 entries" in status(b)
+        assert "products has 1 record with up to 1100 of 4096 entries" in status(b)
         assert b.total("acs_collection_records") == b.total("acs_collection_crowded_records") == 1
         run(executable(), "compact", "--collection", "products", "--url", a.url)
         eventually("the warning ends", lambda: figures(b)["crowded_records"] == 0)

@@ -54,6 +54,7 @@ def check_shown(node: Node, other: Node, state: str, address: str) -> None:
     assert re.search(rf"^{other.name} .* {WORDS[state]} ", text, re.MULTILINE), text
     assert advice in text and "faulty link" in text
     assert "evict" not in text.replace("evict none", ""), text
+    assert {"kind": "link", "message": f"{advice}."} in info["warnings"] and node.total("acs_warning") > 0
     assert advice in node.log.read_text()
     assert f'acs_membership_link{{peer="{other.name}",state="{state}",address="{address}"}} 1' in node.metrics()
     shown = next((member for member in info["members"] if member["name"] == other.name), {})

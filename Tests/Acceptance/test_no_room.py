@@ -234,4 +234,6 @@ def test_waiting_rows_hold_up_only_their_collection(tmp_path: pathlib.Path) -> N
         same(node.ask("POST", "/api/notes/n000/undo", {"version": version})["text"], NOTES[0]["text"], "the undo")
         same(node.ask("POST", "/admin/collections/notes/drop", {}).get("not_asked"), None, "the missing replicas")
         require(node.ask("POST", "/admin/collections/big/drop", {})["records"], "the drop has deleted nothing")
+        kinds = [warning["kind"] for warning in node.info()["warnings"]]
         require(node.info().get("waiting_edits"), "the requests have waited for all rows")
+        assert "waiting_edits" in kinds

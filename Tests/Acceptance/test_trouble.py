@@ -51,7 +51,7 @@ def troubles(node: Endpoint) -> list[str]:
 def expect_trouble(node: Endpoint, cause: str, words: str) -> None:
     eventually(f"the node tells of {words!r}", lambda: troubles(node) == [cause] and words in stalls(node))
     text = status(node)
-    assert words in text and ": ready, synced" in text and "Nothing waits" not in text
+    assert words in text and ": ready, synced" in text and "No warnings" not in text
 
 
 def reload(node: Node, file: pathlib.Path, text: str) -> None:
@@ -90,7 +90,7 @@ def test_a_failed_reload_of_each_file_shows_until_a_good_one(tmp_path: pathlib.P
             expect_trouble(probes, "reload", str(file))
             reload(node, file, good)
             eventually("the good reload counts", lambda: not troubles(probes))
-        assert "Nothing waits" in status(probes)
+        assert "No warnings" in status(probes)
 
 
 @pytest.mark.parametrize("token", [TOKEN, None])
@@ -210,7 +210,7 @@ def test_status_works_between_this_program_and_a_release(tmp_path: pathlib.Path,
     with alone(tmp_path) as node:
         node.start(released)
         node.await_synced()
-        assert "Nothing waits" in status(node)
+        assert "The warnings are unknown" in status(node)
         node.stop()
         node.start_ready()
         misspell(node)

@@ -116,6 +116,8 @@ struct AddressTests {
             let info = try await cluster[2].info()
             return info.unreachable == place && !info.ready
         }
+        let status = try cluster.directory.command("status \(cluster[2].client.urlOption)")
+        #expect(status.contains("No other node reaches this node at \(place)."))
         #expect(try await cluster[0].info().status(of: "node-3") == nil)
         // A new cluster takes no record before it has met the nodes behind its seeds.
         for index in [0, 2] { try await cluster[index].create("of \(index)", "x") }
@@ -137,8 +139,8 @@ struct AddressTests {
                 try cluster.process(index).hasLogged("can only dial out", "node-2", "WireGuard")
             }
             let status = try cluster.directory.command("status \(cluster[index].client.urlOption)")
-            #expect(status.contains("Can only dial out: \(name)") && status.contains("WireGuard"))
-            #expect(!status.contains("evict") && !status.contains("Cut off"))
+            #expect(status.contains("can only dial out: \(name)") && status.contains("WireGuard"))
+            #expect(!status.contains("evict") && !status.contains("cut off"))
         }
     }
 

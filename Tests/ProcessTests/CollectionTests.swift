@@ -45,7 +45,7 @@ struct CollectionTests {
         }
         #expect(try await cluster[2].client.get("/api/products").status == 404)
         let status = try cluster.directory.command("status \(first.urlOption)")
-        #expect(status.contains("1 record") && status.contains("Other declarations of collections: node-2, node-3"))
+        #expect(status.contains("1 record") && status.contains("other declarations of collections: node-2, node-3"))
 
         try await cluster.converged(count: 0)
         try cluster.stop(2)

@@ -22,7 +22,7 @@ struct CutOffTests {
                 try await client.get("/health/info").text.contains("cut_off")
             }
             let status = try cluster.directory.command("status \(client.urlOption)")
-            return String(try #require(status.split(separator: "\n").first { $0.hasPrefix("Cut off") }))
+            return String(try #require(status.split(separator: "\n").first { $0.contains("is cut off") }))
         }
         try await cluster[0].create("shared", "x")
         try await cluster.converged(count: 1)

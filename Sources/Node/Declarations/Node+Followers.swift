@@ -36,6 +36,23 @@ extension Node {
         }
     }
 
+    /// This node, if it is among the `laggards`.
+    var ownLaggard: Laggard? {
+        guard let shared = sharedDeclarations, declarations.digest != shared.digest else { return nil }
+        return Self.laggard(ownAnnouncement)
+    }
+
+    /// For each other replica that serves this node's declarations and has no token for one of their roles, a sentence.
+    package var missingRoles: [String] {
+        get async {
+            let (name, digest): (String, String?) = (configuration.nodeName, declarations.digest)
+            let members: [ACSMembership.Member] = await look { core, _ in core.membership.members } ?? []
+            return members.filter { $0.name != name && $0.tags.values[MemberTags.Key.declaration] == digest }
+                .flatMap { $0.warnings ?? [] }.filter { $0.kind == WarningKind.roleWithoutTokens.rawValue }.map(
+                    \.message)
+        }
+    }
+
     /// The replicas that would not follow `file` now, although it differs from their declarations or may do so.
     package func laggards(afterApplying file: CollectionsFile) async -> [Laggard] {
         let digest: String? = Declarations(file).digest
@@ -65,6 +82,12 @@ extension Node {
         return Laggard(name: replica.name, reason: reason ?? "under way", isUnderWay: reason == nil)
     }
 
+    private var ownAnnouncement: Announcement {
+        Announcement(
+            name: configuration.nodeName, isKnown: true, isRunning: true, digest: declarations.digest,
+            obstacle: keeper.follows ? keeper.obstacle.value : nil)
+    }
+
     /// Those of all replicas, this node included, by name.
     private var announcements: [Announcement] {
         get async {
@@ -79,9 +102,7 @@ extension Node {
                         })
                 }
             }
-            let own = Announcement(
-                name: configuration.nodeName, isKnown: true, isRunning: true, digest: declarations.digest,
-                obstacle: keeper.follows ? keeper.obstacle.value : nil)
+            let own: Announcement = ownAnnouncement
             let known: [Announcement] = [own] + (met ?? [])
             let others: [String] = (store?.gc.state.roster.replicas ?? []).filter { $0.nodeID != nodeID }.map(\.name)
             return Set(others + [own.name]).sorted().map { name in

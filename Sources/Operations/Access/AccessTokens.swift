@@ -43,6 +43,9 @@ package final class AccessTokens: Sendable {
         secrets.value = try SecretSet(tokens.map(\.bytes))
     }
 
+    /// Whether no token is accepted.
+    package var isEmpty: Bool { secrets.value.isEmpty }
+
     /// `nil` if the request has an accepted token.
     func refusal(of request: HTTPRequest) -> Refusal? {
         Self.refusal(of: request) { secrets.value.contains(Array($0)) }

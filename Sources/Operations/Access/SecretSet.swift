@@ -26,6 +26,8 @@ struct SecretSet: Sendable {
         digests = secrets.flatMap { Self.digest($0, key: key) }
     }
 
+    var isEmpty: Bool { digests.isEmpty }
+
     /// Compares `candidate` with every secret. Each comparison takes constant time.
     func contains(_ candidate: [UInt8]) -> Bool {
         let digest = Self.digest(candidate, key: key)

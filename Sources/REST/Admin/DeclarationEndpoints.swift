@@ -45,6 +45,7 @@ struct DeclarationEndpoints: Sendable {
         async let counted: [DeclarationEffect] = node.effects(of: wanted, after: old)
         let effects: [DeclarationEffect]
         var laggards: [Node.Laggard]
+        var sentences: [String] = warnings.map(\.description)
         if body.boolean("dry_run") == true {
             effects = try await counted
             laggards = await node.laggards(afterApplying: file)
@@ -57,13 +58,14 @@ struct DeclarationEndpoints: Sendable {
                 try await Task.sleep(for: .milliseconds(50))
                 laggards = await node.laggards
             }
+            sentences += await node.missingRoles
         }
         return .json(
             .ok,
             .object(ifAny: [
                 "never_met": unmet,
                 "changes": .array(changes.map(JSONValue.string)), "effects": .array(effects.map(Self.json)),
-                "warnings": .array(warnings.map { .string($0.description) }),
+                "warnings": .array(sentences.map(JSONValue.string)),
                 "not_followed": .array(laggards.map { ["name": .string($0.name), "reason": .string($0.reason)] }),
             ]))
     }

@@ -16,6 +16,7 @@ extension Schema {
         [
             .required("ready", boolean.example(.boolean(true))),
             .required("message", string().example(.string("Node is ready"))),
+            .optional("cut_off", boolean.noted("Present while the node reaches no other replica.").example(true)),
         ])
 
     static let member = object(
@@ -51,6 +52,12 @@ extension Schema {
                 "declaration",
                 string().noted("A digest of the collections that it declares. Missing if it declares none.")
                     .example("3f2a9c01b7d4")),
+            .optional("version", string().noted("Its release. Missing if it announces none.").example("0.8.0")),
+            .optional(
+                "warnings",
+                array(of: Warning.schema).noted(
+                    "As it last announced them. Missing if unknown: for a release up to 0.7.0, a Serf agent, and a member that was well and does not answer now."
+                )),
         ])
 
     static let cutOff: Self = object(
@@ -74,6 +81,9 @@ extension Schema {
             named: "Info",
             [
                 .required("node_name", string().example(.string("node-1"))),
+                .required("version", string().noted("The release of the node.").example("0.8.0")),
+                .required(
+                    "warnings", array(of: Warning.schema).noted("All troubles of the node. Empty while it is well.")),
                 .required("ready", boolean.example(.boolean(true))),
                 .optional(
                     "activity",
@@ -104,7 +114,7 @@ extension Schema {
                             "the removal of expired records and of old entries in sets and counters: start node-3")
                     )
                     .noted(
-                        "What needs an operator: a failed reload, little disk space, a missing address, repeated crashes, a wrong clock, an unconfirmed time, an unreachable majority or a late removal of expired records."
+                        "A part of `warnings`, as clauses: a failed reload, little disk space, a missing address, repeated crashes, a wrong clock, an unconfirmed time, an unreachable majority or a late removal of expired records."
                     )),
                 .optional(
                     "clock",
@@ -215,6 +225,7 @@ extension Operation {
 package struct HealthEndpoints: Sendable {
     let readiness: @Sendable () -> NodeReadiness
     var diskFault: @Sendable () -> DiskFault? = { nil }
+    var isCutOff: @Sendable () -> Bool = { false }
     var status: @Sendable () async -> NodeStatus
     /// The kind of this node's transport; `nil` for a node that stands alone.
     var transport: String?
@@ -232,7 +243,8 @@ package struct HealthEndpoints: Sendable {
                 let readiness = readiness()
                 guard readiness == .ready else { throw Problem.notReady(readiness) }
                 if arguments.boolean("writes") == true, let fault = diskFault() { throw Problem.cannotStore(fault) }
-                return .json(.ok, ByteBuffer(string: #"{"ready":true,"message":"Node is ready"}"#))
+                let cutOff: String = isCutOff() ? #","cut_off":true"# : ""
+                return .json(.ok, ByteBuffer(string: #"{"ready":true,"message":"Node is ready"\#(cutOff)}"#))
             },
             Endpoint(.healthInfo(transport: transport)) { arguments in
                 // Only an admin token has a role where nobody has access.

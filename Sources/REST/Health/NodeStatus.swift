@@ -1,5 +1,6 @@
 internal import ACSAPIValues
 internal import ACSMembership
+internal import ACSNodeConfiguration
 internal import ACSOperations
 internal import ACSStore
 internal import AutoClusterSyncNode
@@ -31,6 +32,10 @@ struct NodeStatus: Sendable, Equatable {
         var obstacle: String?
         /// A digest of the collections that the member declares; `nil`: it declares none.
         var declaration: String?
+        /// The member's release; `nil`: it announces none.
+        var version: String?
+        /// `nil`: they are unknown.
+        var warnings: [Warning]?
     }
 
     var nodeName: String
@@ -54,8 +59,8 @@ struct NodeStatus: Sendable, Equatable {
     var heldBackCount: Int?
     /// What the node needs to become synced, one sentence for each.
     var syncWaits: [String] = []
-    /// See `Trouble` and `Stall`, one sentence for each.
-    var stalls: [String] = []
+    /// See `Node.warnings`.
+    var warnings: [Warning] = []
     /// Why the disk takes no writes.
     var diskFault: String?
     var recordCount = 0
@@ -89,8 +94,11 @@ extension NodeStatus {
         let linked: JSONValue? = links.isEmpty ? nil : .array(links.map(\.json))
         let waitingEdits: JSONValue? = waitingEditCount > 0 ? .integer(waitingEditCount) : nil
         let settled: JSONValue? = isSettled.map { JSONValue.boolean($0) }
+        let stalls: [String] = warnings.compactMap(\.stall)
         return .object(ifAny: [
             "node_name": .string(nodeName),
+            "version": .string(BuildInfo.version),
+            "warnings": .array(warnings.map(\.json)),
             "ready": .boolean(readiness == .ready),
             "activity": readiness == .ready ? nil : .string(readiness.message),
             "unreachable": unreachableAddress.map(JSONValue.string),
@@ -144,6 +152,8 @@ extension NodeStatus {
             "differs_since": member.differsSinceMilliseconds.map(Timestamp.format).map(JSONValue.string),
             "obstacle": member.obstacle.map(JSONValue.string),
             "declaration": member.declaration.map(JSONValue.string),
+            "version": member.version.map(JSONValue.string),
+            "warnings": member.warnings.map { JSONValue.array($0.map(\.json)) },
         ])
     }
 

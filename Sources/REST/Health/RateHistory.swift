@@ -40,11 +40,15 @@ struct RateHistory: Sendable {
 }
 
 extension Operation {
-    static let healthRates = Operation(
-        id: "health-rates", method: .get, path: "/health/rates", tag: healthTag,
-        summary: "The rates of the last five minutes",
-        answer: Answer(status: .ok, note: "Counts per second, the oldest first.", schema: rates), isAlwaysServed: true,
-        reportsHealth: true)
+    static let healthRates: Operation = {
+        var operation = Operation(
+            id: "health-rates", method: .get, path: "/health/rates", tag: healthTag,
+            summary: "The rates of the last five minutes",
+            answer: Answer(status: .ok, note: "Counts per second, the oldest first.", schema: rates),
+            isAlwaysServed: true, reportsHealth: true)
+        operation.admitsAdmin = true
+        return operation
+    }()
 
     private static let series = Schema.array(of: Schema.number.example(.number("1.4")))
     private static let rates = Schema.object(

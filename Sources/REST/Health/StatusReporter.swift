@@ -9,9 +9,6 @@ internal import TransportKit
 
 /// Collects the content of `/health/info`.
 struct StatusReporter: Sendable {
-    /// The most wrong clocks of other members that `stalls` names.
-    private static let maxClockCount: Int = 10
-
     let settings: Settings
     let parts: NodeParts
 
@@ -20,15 +17,13 @@ struct StatusReporter: Sendable {
         var members: [NodeStatus.Member]
         var isSynced: Bool
         var syncWaits: [String]
-        var stalls: [Stall]
         var holdups: [Holdup]
         var summary: TreeSummary
         var isRosterStored: Bool
         var links: [LinkStatus]
-        var longLinks: [String: Duration]
     }
 
-    /// `isForOperator`: see `CollectionStatus.all`. `showsFaults`: see `Trouble.all`.
+    /// `isForOperator`: see `CollectionStatus.all`. `showsFaults`: see `Node.warnings`.
     func report(isForOperator: Bool, showsFaults: Bool) async -> NodeStatus {
         let collections: [CollectionStatus] = await CollectionStatus.all(of: parts.node, isForOperator: isForOperator)
         let waitingEditCount: Int = parts.node.figures?.waitingEditCount ?? 0
@@ -37,11 +32,9 @@ struct StatusReporter: Sendable {
             View(
                 members: Self.members(core, moment), isSynced: core.isSynced(at: moment),
                 syncWaits: core.syncWaits(at: moment),
-                stalls: core.replication.stalls(wallMilliseconds: core.replication.confirmedMilliseconds),
                 holdups: core.replication.holdups(at: moment.time), summary: moment.summary,
                 isRosterStored: core.replication.isRosterStored,
-                links: core.membership.links.map { LinkStatus($0, from: core.membership.local) },
-                longLinks: core.membership.longLinks)
+                links: core.membership.links.map { LinkStatus($0, from: core.membership.local) })
         }
         // This is read after the view, so it covers the commit that has made the view's fingerprint.
         let isIdle: Bool = figures?.isIdle ?? false
@@ -49,21 +42,15 @@ struct StatusReporter: Sendable {
         let isSettled: Bool? = node.standsAlone ? nil : (isIdle && isRosterStored)
         let links: [LinkStatus] = view?.links ?? []
         let waitsAlone = settings.cluster == nil ? figures?.syncWaitsAlone : nil
-        let stalls: [Stall] = settings.cluster == nil ? figures?.stallsAlone ?? [] : view?.stalls ?? []
-        let troubles: [Trouble] = Trouble.all(of: parts, showsFaults: showsFaults)
-        let addresses: [String] = node.addressWaits.missing.map { "for \($0)" }
-        let clocks: [String] = (view?.members ?? []).compactMap(ClockStatus.wait).prefix(Self.maxClockCount).map(\.self)
-        let distant: [String] = settings.cluster?.profile == .lan ? Self.advice(on: view?.longLinks ?? [:]) : []
-        let declarations: [String] = await DeclarationWaits.all(of: node)
-        let stallTexts: [String] =
-            addresses + troubles.map(\.description) + clocks + distant + declarations + stalls.map(\.description)
+        let warnings: [Warning] = await node.warnings(showsFaults: showsFaults, collections: collections.map(\.figures))
         let retentionWarning: String? = settings.retentionWarning?.description
         let fingerprint = (view?.summary ?? figures?.summary)?.fingerprint
-        let clock: ClockStatus? = ClockStatus(of: node).flatMap { $0.troubles.isEmpty ? nil : $0 }
+        let clock: ClockStatus? = ClockStatus(of: node).flatMap { $0.warnings.isEmpty ? nil : $0 }
         var members: [NodeStatus.Member] = view?.members ?? [alone(fingerprint)]
-        if case .wrong(let lead)? = clock?.state, let own = members.firstIndex(where: { $0.name == settings.nodeName })
-        {
-            members[own].clockOffset = .milliseconds(lead)
+        if let own = members.firstIndex(where: { $0.name == settings.nodeName }) {
+            members[own].clockOffset = clock?.ownError
+            members[own].version = BuildInfo.version
+            members[own].warnings = warnings
         }
         return NodeStatus(
             nodeName: settings.nodeName, readiness: readiness,
@@ -73,7 +60,7 @@ struct StatusReporter: Sendable {
             members: members, todoCount: figures?.todoCount, fingerprint: fingerprint,
             gc: figures.map { GCStatus($0, holdups: view?.holdups ?? $0.holdupsAlone, warning: retentionWarning) },
             heldBackCount: figures?.spoiltCount, syncWaits: view?.syncWaits ?? waitsAlone ?? [],
-            stalls: stallTexts,
+            warnings: warnings,
             diskFault: figures?.diskFault?.description, recordCount: figures?.recordCount ?? 0,
             mistypedCounts: figures?.mistypedCounts ?? [:], sharesDeclarations: node.configuration.sharesDeclarations,
             undeclared: figures?.undeclaredCollections ?? [],
@@ -98,6 +85,8 @@ struct StatusReporter: Sendable {
                 (shown.lag, shown.fingerprint) = (.zero, moment.summary.fingerprint)
                 return shown
             }
+            shown.version = member.release
+            shown.warnings = member.warnings
             shown.lastSeenMilliseconds = member.lastSeen.map { ago(now - $0) }
             shown.roundTrip = roundTrips[member.name]
             guard let peer = member.nodeID.flatMap({ peers[$0] }) else { return shown }
@@ -112,13 +101,6 @@ struct StatusReporter: Sendable {
             ).map(ago)
             return shown
         }
-    }
-
-    /// The entry of `stalls` for the longest of the links that the profile `lan` takes for failures.
-    static func advice(on longLinks: [String: Duration]) -> [String] {
-        guard let (name, time) = longLinks.max(by: { ($0.value, $0.key) < ($1.value, $1.key) }) else { return [] }
-        let milliseconds: Int = Int(time / .milliseconds(1))
-        return ["for the answers of \(name), which take \(milliseconds) ms: set cluster.profile: wan on all nodes"]
     }
 
     /// This node as the only member: it stands alone, or does not look for other nodes yet.

@@ -21,6 +21,8 @@ struct MembershipFigures: Sendable {
     var names: [NodeID: String] = [:]
     /// Living replicas that declare their collections differently.
     var otherDeclarations: Int = 0
+    /// The other members that this node has reached, by name.
+    var peers: [Member] = []
 }
 
 /// Replication's part of the metrics.
@@ -51,7 +53,7 @@ extension MembershipFigures {
             names: Dictionary(names) { first, _ in first },
             otherDeclarations: engine.livingMembers.count {
                 $0.nodeID != nil && $0.tags.values[MemberTags.Key.declaration] != declaration
-            })
+            }, peers: engine.members.filter { $0.isConfirmed && $0.name != engine.local.name })
     }
 }
 

@@ -19,7 +19,7 @@ struct NodeFigures: Sendable {
     var database: StoreFigures?
     /// `nil`: the node makes no backups by itself.
     var backup: BackupStatus?
-    var troubles: [Trouble] = []
+    var warnings: [Warning] = []
     /// `nil` until the database is read.
     var clock: ClockStatus?
     var events = EventFigures()
@@ -37,6 +37,11 @@ struct NodeFigures: Sendable {
 }
 
 extension NodeFigures {
+    /// 1 while the node has a warning of this kind; else 0.
+    func flag(of kind: WarningKind) -> (String, Int) {
+        (kind.rawValue, warnings.contains { $0.kind == kind.rawValue } ? 1 : 0)
+    }
+
     /// A copy with the current figures of every part of the node. Requests to the disk and the kernel run outside of
     /// the cooperative pool. `isForOperator`: see `CollectionStatus.all`.
     func read(_ parts: NodeParts, _ feed: EventFeed, certificateEnd: Int?, isForOperator: Bool) async -> Self {
@@ -49,7 +54,7 @@ extension NodeFigures {
         figures.replication.holdups = database?.holdupsAlone ?? []
         figures.replication.stalls = node.standsAlone ? database?.stallsAlone ?? [] : []
         figures.backup = node.backupStatus
-        figures.troubles = Trouble.all(of: parts, showsFaults: false)
+        figures.warnings = await node.warnings(showsFaults: false, collections: figures.collections.map(\.figures))
         figures.clock = ClockStatus(of: node)
         figures.isReady = parts.isServing
         figures.isSynced = database?.syncWaitsAlone == []

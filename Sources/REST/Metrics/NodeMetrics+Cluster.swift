@@ -208,7 +208,7 @@ extension NodeMetrics {
         ) { $0.membership.localHealth },
         .metric(
             "acs_membership_link", .gauge, by: ["peer", "state", "address"],
-            "1 for each other member that runs. The state is direct, only_tcp, publisher_out_of_reach, through_others or other_transport. The address is the one to open."
+            "1 for each other member that runs. The state is direct, only_tcp, publisher_out_of_reach, through_others, other_transport or other_key. The address is the one to open."
         ) { figures in
             figures.membership.links.map { Sample([$0.name, $0.state.rawValue, "\($0.address)"], 1.0) }
         },

@@ -1,3 +1,4 @@
+internal import ACSMembership
 internal import ACSNodeConfiguration
 internal import ACSOperations
 internal import ACSReplication
@@ -31,11 +32,20 @@ enum NodeMetrics {
             "Always 1. The labels name the version of this program and the transport of the node: none for a node that stands alone."
         ) { [Sample([BuildInfo.version, $0.transportKind ?? "none"], 1)] },
         .gauges(
-            "acs_trouble", by: "cause",
-            "1 while the node needs an operator: its last reload has failed (reload), its disk is nearly full (disk_space), it has crashed 3 times within an hour (restarts), its machine's clock is off (clock), or its time is unconfirmed (unconfirmed_time). status tells more."
+            "acs_warning", by: "kind", "1 while the node has a warning of this kind; else 0. status has its message."
+        ) { WarningKind.allCases.map($0.flag) },
+        .metric(
+            "acs_peer_warning", .gauge, by: ["peer", "kind"],
+            "1 for each warning that another member has last announced. The kind is unknown for a release up to 0.7.0, a Serf agent, and a member that was well and does not answer now."
         ) { figures in
-            Trouble.Cause.allCases.map { cause in (cause.rawValue, figures.troubles.count { $0.cause == cause }) }
+            figures.membership.peers.flatMap { peer in
+                (peer.warnings?.map(\.kind) ?? ["unknown"]).map { Sample([peer.name, $0], 1.0) }
+            }
         },
+        .gauges(
+            "acs_trouble", by: "cause",
+            "The same as acs_warning, for the kinds reload, disk_space, restarts, clock and unconfirmed_time."
+        ) { [WarningKind.reload, .diskSpace, .restarts, .clock, .unconfirmedTime].map($0.flag) },
         .counters(
             "prometheus_refused_series_total", by: "cause",
             "Series that are left out of this page. Always 0: every metric is declared, and has a bounded number of series."

@@ -17,7 +17,7 @@ extension RESTContract {
                 #expect(
                     info.kinds == [
                         "node_name": .text, "ready": .boolean, "synced": .boolean, "cluster_mode": .boolean,
-                        "settled": .boolean, "links": .array,
+                        "settled": .boolean, "links": .array, "version": .text, "warnings": .array,
                         "transport": .text, "member_count": .number, "members": .array, "todo_count": .number,
                         "collection": .object, "fingerprint": .text, "held_back": .number,
                     ])
@@ -35,7 +35,8 @@ extension RESTContract {
                     kinds["fingerprint"] = nil
                     // Other tests write to this cluster.
                     kinds["differs_since"] = nil
-                    #expect(kinds == ["name": .text, "addr": .text, "status": .text, "http": .text])
+                    #expect(kinds.removeValue(forKey: "warnings") == .array || member["status"] == .text("suspect"))
+                    #expect(kinds == ["name": .text, "addr": .text, "status": .text, "http": .text, "version": .text])
                     #expect(["alive", "suspect"].contains(member["status"]?.text))
                     #expect([nil, .text].contains(member["last_seen"]?.kind))
                     #expect(member["last_seen"]?.text.map(AnyJSON.isTimestamp) != false)

@@ -47,7 +47,7 @@ extension RESTContract {
                 info.kinds == [
                     "node_name": .text, "ready": .boolean, "synced": .boolean, "cluster_mode": .boolean,
                     "member_count": .number, "members": .array, "todo_count": .number, "collection": .object,
-                    "fingerprint": .text, "held_back": .number,
+                    "fingerprint": .text, "held_back": .number, "version": .text, "warnings": .array,
                 ])
             #expect(info["node_name"] == .text("contract") && info["cluster_mode"] == .boolean(false))
             #expect(info["member_count"] == .number(1))

@@ -1,11 +1,10 @@
 internal import ACSAPIValues
 internal import ACSCommands
 internal import ACSOperations
-internal import ACSREST
-internal import ACSReplication
 internal import ACSRuntime
+internal import AutoClusterSyncNode
 
-/// The part of `status` about the sizes and limits of collections.
+/// The part of `status` about the sizes of collections.
 struct CollectionsText {
     private typealias Cell = TextTable.Cell
 
@@ -20,8 +19,7 @@ struct CollectionsText {
         if collections.contains(where: { $0.integer("age") != nil && $0.integer("records") == nil }) {
             lines.append("Sizes of collections with access need node.http.tokens_file, or the URL of node.http.admin.")
         }
-        let warnings: [String] = collections.flatMap(Self.warnings).map { terminal.paint($0, .warning) }
-        return warnings.isEmpty ? lines : lines + [""] + warnings
+        return lines
     }
 
     private static func row(_ collection: JSONObject) -> [Cell] {
@@ -35,20 +33,6 @@ struct CollectionsText {
             Cell(collection.string("name")), Cell(count), Cell(collection.integer("bytes").map(size)),
             Cell(age ?? "not yet"), Cell(reach, history.boolean("cut_short") == true ? .warning : .plain),
         ]
-    }
-
-    private static func warnings(_ collection: JSONObject) -> [String] {
-        let (name, history): (String, JSONObject) = (collection.string("name") ?? "", collection.object("history"))
-        var lines: [String] = []
-        if history.boolean("cut_short") == true, let reach = history.integer("reach") {
-            lines.append("\(name): an undo reaches back only \(reach.ageText); raise history_size")
-        }
-        if let count = collection.integer("crowded_records"), count > 0, let most = collection.integer("most_entries") {
-            lines.append(
-                "\(name): \(count.counted("record")) with up to \(most) of \(RecordLimits.standard.entryCount) entries; old ones go once a node has met all replicas"
-            )
-        }
-        return lines
     }
 
     /// In the units of `history_size`.

@@ -9,7 +9,7 @@ internal import ArgumentParser
 /// Shows the cluster as one node sees it.
 struct StatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration.ofOperator(
-        "status", "Shows the members, their fingerprints and lag, and what waits.",
+        "status", "Shows the members, their fingerprints and lag, and all warnings.",
         """
         LINK is how the node reaches a member. \
         RTT is the round trip to it. LAG is the age of its oldest change that the node lacks. CLOCK is how far its \

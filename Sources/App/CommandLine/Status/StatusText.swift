@@ -1,7 +1,6 @@
 internal import ACSAPIValues
 internal import ACSCommands
 internal import ACSOperations
-internal import ACSREST
 internal import ACSRuntime
 internal import AutoClusterSyncNode
 
@@ -16,14 +15,10 @@ struct StatusText {
     let terminal: Terminal
 
     var lines: [String] {
-        var table = TextTable("MEMBER", "ADDRESS", "STATE", "LINK", "RTT", "LAG", "CLOCK", "FINGERPRINT")
+        var table = TextTable("MEMBER", "ADDRESS", "STATE", "LINK", "RTT", "LAG", "CLOCK", "VERSION", "FINGERPRINT")
         for member in members { table.add(row(member)) }
-        let waiting = waiting.map { "  " + terminal.paint($0) }
-        let head: [String] =
-            [heading, ""] + table.takeLines(for: terminal) + isolation.map { terminal.paint($0, .bad) }
         let collections: [String] = CollectionsText(collections: info.objects("collections"), terminal: terminal).lines
-        let notes: [String] = collections + (declarations + retention).map { terminal.paint($0, .warning) } + backup
-        return head + notes + ["", waiting.isEmpty ? "Nothing waits." : terminal.paint("Waiting:", .strong)] + waiting
+        return [heading, ""] + table.takeLines(for: terminal) + collections + backup + [""] + warnings
     }
 
     private var links: LinksText { LinksText(info: info) }
@@ -68,7 +63,7 @@ struct StatusText {
         return [
             Cell(Self.name(member)), Cell(member.string("addr").flatMap { $0.isEmpty ? nil : $0 }),
             Cell(state, styles[state] ?? .faint), linkCell,
-        ] + times + [fingerprint(member)]
+        ] + times + [Cell(member.string("version")), fingerprint(member)]
     }
 
     /// Membership calls every member `left` that has said farewell. One that is still a replica has only stopped.
@@ -86,99 +81,36 @@ struct StatusText {
         return Cell("\(short) differs since \(Self.date(since))", .warning)
     }
 
-    private var isolation: [String] {
-        var lines: [String] = links.advice
-        let cutOff: JSONObject = info.object("cut_off")
-        if let since = cutOff.string("since"), let count = cutOff.integer("unshared_writes") {
-            let isBound: Bool = cutOff.boolean("at_least") == true
-            let writes: String = (isBound ? "at least " : "") + count.counted("write")
-            let clause: String = isBound && count == 0 ? "" : ", with \(writes) that no other node is known to have"
-            lines.append("Cut off from all other replicas since \(Self.date(since))\(clause).")
-        }
-        let names: [String] = info.strings("dial_out_only").map {
-            $0 == info.string("node_name") ? "\($0) (this node)" : $0
-        }
-        if !names.isEmpty {
-            lines += ["Can only dial out: \(names.joined(separator: ", ")).", Isolation.dialOutRemedy + "."]
-        }
-        return lines.isEmpty ? [] : [""] + lines
-    }
-
-    /// What differs from this node's declarations of collections: other nodes, stored values, and tables.
-    private var declarations: [String] {
-        let own = members.first { $0["name"] == info["node_name"] }?["declaration"]
-        // Serf agents have no fingerprint or lag, and neither have members that are down.
-        let replicas: [JSONObject] = members.filter { $0["fingerprint"] != nil || $0["lag"] != nil }
-        let others = replicas.filter { $0["declaration"] != own }.map(Self.name)
-        let mistyped = info.object("mistyped")
-        let lines =
-            (others.isEmpty ? [] : ["Other declarations of collections: \(others.joined(separator: ", "))"])
-            + mistyped.pairs.map { name, _ in
-                "\(name): \((mistyped.integer(name) ?? 0).counted("value")) of another type, shown as null"
-            }
-        // A replica that is down may have got other declarations since this node has met it.
-        let running: Set<String> = Set(replicas.filter { $0.string("status") == "alive" }.map(Self.name))
-        let areAllEqual: Bool = others.isEmpty && running.isSuperset(of: info.object("collection").strings("roster"))
-        let advice: String =
-            areAllEqual ? "declare it, or see 'auto-cluster-sync drop'" : "other nodes may declare and use it"
-        let outside: [String] =
-            info.strings("undeclared").map { "Held, but not declared: \($0); \(advice)" }
-            + info.strings("set_aside").map {
-                "Rows of another program were set aside: check and drop the table '\($0)'"
-            }
-            + info.strings("dropped").map { "Dropped, since the node could not write with it: \($0)" }
-        return (lines + outside).isEmpty ? [] : [""] + lines + outside
-    }
-
-    private var retention: [String] {
-        info.object("collection").string("warning").map { ["", "Check the configuration: \($0)"] } ?? []
-    }
-
     private var backup: [String] {
         guard info["backup"] != nil else { return [] }
         let backup: JSONObject = info.object("backup")
         let last: String? = backup.number("age").map {
             "Last good backup: \((Int64(exactly: $0) ?? 0).ageText) ago, \(backup.string("file") ?? "")"
         }
-        let fault: [String] = backup.string("fault").map { [terminal.paint("Backups are held up: \($0)", .bad)] } ?? []
-        return ["", terminal.paint(last ?? "No good backup yet.", last == nil ? .warning : .plain)] + fault
+        return ["", terminal.paint(last ?? "No good backup yet.", last == nil ? .warning : .plain)]
     }
 
-    private var waiting: [String] {
-        var lines = info.string("disk_fault").map { ["all writes, for the disk: \($0)"] } ?? []
-        lines += info.strings("waits_for").map { "the sync of this node, for \($0)" } + info.strings("stalls")
-        for member in members {
-            guard let lag = member.number("lag"), lag >= Self.notableSeconds else { continue }
-            let cause = member.string("obstacle").map { ": \($0)" } ?? ""
-            lines.append("changes of \(Self.name(member)), for \(Self.time(lag))\(cause)")
+    /// The node's own, and then those of the other members.
+    private var warnings: [String] {
+        guard info["warnings"] != nil else { return warningsOfOldRelease }
+        let others: [JSONObject] = members.filter { $0["name"] != info["node_name"] && state(of: $0) != "left" }
+        let messages: [String] = ([info] + others).flatMap { $0.objects("warnings") }.compactMap {
+            $0.string("message")
         }
-        if let count = info.integer("waiting_edits"), count > 0 {
-            lines.append("about \(count.counted("write")) by SQL, to be taken over and replicated")
-        }
-        let gc = info.object("collection")
-        // Nodes up to 0.5.0 have no retention, and do not tell.
-        let isOverdue: Bool = gc.boolean("overdue") ?? true
-        let counts = [
-            (info.integer("held_back"), "held-back row", "for a repair: another program has made the data invalid"),
-            (
-                gc.integer("rescued"), "rescued row",
-                "for a decision: see 'auto-cluster-sync rescued'"
-            ),
-            (isOverdue ? gc.integer("tombstones") : nil, "tombstone", "for the next garbage collection"),
-        ]
-        for case (let count?, let noun, let purpose) in counts where count > 0 {
-            lines.append("\(count.counted(noun)), \(purpose)")
-        }
-        guard isOverdue else { return lines }
-        for holdup in gc.objects("held_up_by") {
-            let (cause, since) = (holdup.string("cause") ?? "", Self.date(holdup.string("since") ?? ""))
-            lines.append("the garbage collection of tombstones, for \(Self.name(holdup)): \(cause) since \(since)")
-        }
-        if gc.objects("held_up_by").contains(where: { $0.string("cause") == "down" }) {
-            lines.append(
-                "freeing the disk space of deleted and expired records, until all members run at the same time")
-        }
-        return lines
+        let unknown: String = others.filter { $0["warnings"] == nil }.map(Self.name).joined(separator: ", ")
+        let last: [String] =
+            unknown.isEmpty ? [] : [terminal.paint("The warnings of \(unknown) are unknown.", .warning)]
+        guard !messages.isEmpty else { return unknown.isEmpty ? ["No warnings."] : last }
+        return [terminal.paint("Warnings:", .strong)] + messages.map { "  " + terminal.paint($0, .warning) } + last
+    }
+
+    /// A node up to 0.7.0 has no list, and tells only what it waits for.
+    private var warningsOfOldRelease: [String] {
+        let waits: [String] =
+            info.strings("waits_for").map { "for \($0)" } + info.strings("stalls")
+            + (info.string("disk_fault").map { ["for the disk: \($0)"] } ?? [])
+        let note: String = "The warnings are unknown: the node's release is before 0.8.0. Its own 'status' shows more."
+        return ([note] + links.advice + waits.map { "Waiting \($0)" }).map { terminal.paint($0, .warning) }
     }
 
     /// A timestamp of the API without its milliseconds.

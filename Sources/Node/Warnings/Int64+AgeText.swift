@@ -1,3 +1,5 @@
+internal import ACSStore
+
 extension Int64 {
     /// These seconds in the largest unit that has passed twice.
     package var ageText: String {
@@ -7,4 +9,7 @@ extension Int64 {
         }
         return "\(self / unit.seconds) \(unit.noun)s"
     }
+
+    /// These milliseconds since 1970 as a timestamp of the API, in whole seconds.
+    var dateText: String { Timestamp.format(self).prefix { $0 != "." } + "Z" }
 }

@@ -1,14 +1,13 @@
-internal import ACSCluster
+package import ACSCluster
 internal import ACSMembership
 internal import ACSReplication
 internal import ACSStore
-internal import AutoClusterSyncNode
 
 // The sentences of `waits_for` in `/health/info`.
 
 extension NodeCore {
     /// What keeps this node from a proof that it is synced.
-    func syncWaits(at moment: Moment) -> [String] {
+    package func syncWaits(at moment: Moment) -> [String] {
         let load: String? = replication.syncProgress(moment.summary).map {
             "the first sync, which has \($0.rowCount) of \($0.totalCount) rows"
         }
@@ -19,7 +18,9 @@ extension NodeCore {
 
 extension StoreFigures {
     /// The same for a node that stands alone. It can compare itself with no other replica of its roster.
-    var syncWaitsAlone: [String] { self.holdupsAlone.map { Awaited.replica($0.replica.name).sentence { _ in .down } } }
+    package var syncWaitsAlone: [String] {
+        self.holdupsAlone.map { Awaited.replica($0.replica.name).sentence { _ in .down } }
+    }
 }
 
 extension MissingSeed {
@@ -52,6 +53,8 @@ extension Awaited {
             case .cutOff: "the member \(name), which is down or out of reach: evict it only if it is gone for good"
             case .oneWay, .throughOthers: "the member \(name), which is out of reach"
             case .otherTransport: "the member \(name), which seems to have another transport"
+            case .otherKey: "the member \(name), which seems to have another cluster key"
+            case .unmet: "the member \(name), which is down or out of reach, and may never have started"
             case .replaced: "the old database of \(name)"
             case .outdated: "the member \(name), whose release is before 0.4.0: \(Absence.outdated.remedy(for: "it"))"
             }
