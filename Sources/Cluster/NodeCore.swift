@@ -434,6 +434,7 @@ package struct NodeCore: Sendable {
                 if case .nameConflict(let conflict) = event, conflict.claimant.nodeID == membership.local.nodeID {
                     replication.suspectCopy(at: conflict.claimant.address)
                 }
+                if case .copyFound = event { replication.noteCopy(at: moment.time) }
                 if case .leftCluster = event { out.append(.farewellSaid) }
             }
         }

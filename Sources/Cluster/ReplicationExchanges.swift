@@ -300,7 +300,8 @@ struct ReplicationExchanges: Sendable {
         }
         var walking = Walking(
             WalkResponder(
-                node: node, isSynced: engine.isSynced, wallMilliseconds: UInt64(clamping: engine.confirmedMilliseconds),
+                node: node, isSynced: engine.isSynced,
+                wallMilliseconds: UInt64(clamping: engine.sweepableMilliseconds(at: moment.time)),
                 heads: engine.storedHeads(for: leader, at: moment.time), rosterNamesAll: engine.rosterNamesAll,
                 editLagMilliseconds: heldSince.map { engine.edits.lagMilliseconds(at: $0) } ?? 0, limit: walkLimit))
         let turn = try walking.received(open)

@@ -108,7 +108,7 @@ struct CompactionTests {
         }
         let merged: UserRecord = sides[0].merged(with: sides[1]).merged(with: start)
         #expect(merged.tags == StringSet(["new 1", "new 2", "stays"]) && merged.stock == 12 && merged.entryCount == 5)
-        #expect(sides[0].conflicts(with: sides[1]).isEmpty && !start.mayLoseElement(in: merged))
+        #expect(sides[0].conflicts(with: sides[1]).isEmpty && !start.mayLoseElement(in: merged, on: start.life.origin))
     }
 
     @Test("a copy of a disk counts once, whatever its clock, until its twin has eight later shares", arguments: [8, 9])
@@ -161,6 +161,10 @@ struct CompactionTests {
         }
         #expect(versions[0].entries == versions[1].entries)
         #expect(versions.map { $0.merged(with: added).tags } == [StringSet(["c"]), StringSet(["c"])])
+        // Only the writer knows that the cut is later than its own last write.
+        let merged: UserRecord = versions[0].merged(with: added)
+        #expect(added.mayLoseElement(in: merged, on: added.latestStamp.origin))
+        #expect(!added.mayLoseElement(in: merged, on: NodeID(99)))
     }
 
     @Test("a removal of version 4 keeps its element out, and a copy in doubt is rescued")
@@ -170,7 +174,8 @@ struct CompactionTests {
         let later: UserRecord = try Self.writer(2, at: 3).write(.edit(adding: ["b"]), to: removed)
         let merged: UserRecord = try #require(later.compacted(upTo: Self.always, .eager)).merged(with: stale)
         #expect(removed.wireVersion == 4 && merged.wireVersion == 5 && merged.tags == StringSet(["b"]))
-        #expect(stale.mayLoseElement(in: merged) && !removed.mayLoseElement(in: merged))
+        let node = stale.life.origin
+        #expect(stale.mayLoseElement(in: merged, on: node) && !removed.mayLoseElement(in: merged, on: node))
         let other: UserRecord = try Writer(1, at: 5).write(.edit(removing: ["x", "y"]), to: stale)
         #expect(try #require(other.compacted(upTo: Self.always, .eager)).merged(with: removed).tags == StringSet())
     }
@@ -189,7 +194,8 @@ struct CompactionTests {
         let compacted: UserRecord = try #require(later.compacted(upTo: Self.always, .eager))
         let evicted: UserRecord = try Self.writer(4, at: 2).write(.edit(adding: ["ann"]), to: start)
         #expect(compacted.merged(with: replaced).tags == StringSet(["eve"]), "no removed element returns")
-        #expect(evicted.mayLoseElement(in: compacted.merged(with: evicted)), "the price: ann is only rescued")
+        let merged: UserRecord = compacted.merged(with: evicted)
+        #expect(evicted.mayLoseElement(in: merged, on: evicted.latestStamp.origin), "the price: ann is only rescued")
     }
 
     @Test(

@@ -23,13 +23,30 @@ extension UserRecord {
         return Set(old.entries).isSuperset(of: entries.filter { !$0.dropsEntries }) && lastingBytes == old.lastingBytes
     }
 
-    /// Whether `merged` drops an element of this version that its compaction may not have seen.
-    func mayLoseElement(in merged: UserRecord) -> Bool {
-        guard !isDeleted, merged.notes.contains(where: { $0.suffix.isEmpty && $0.isCut }) else { return false }
+    /// Whether `merged` drops an element that its compaction may not have seen. This version is stored on `node`.
+    func mayLoseElement(in merged: UserRecord, on node: NodeID) -> Bool {
+        guard !isDeleted, merged.hasNotes else { return false }
+        let forked: [ArraySlice<UInt8>] = setsCutByCopy(of: node, in: merged)
+        guard !forked.isEmpty || merged.notes.contains(where: { $0.suffix.isEmpty && $0.isCut }) else { return false }
         let dropped = DroppedEntries(merged.notes)
+        func isInDoubt(_ element: Field) -> Bool {
+            guard dropped.cuts(element, of: element.stamp.origin) else { return dropped.cuts(element, of: nil) }
+            return element.stamp.origin == node && forked.contains(element.fieldName)
+        }
         return entries.contains {
             $0.isElement && $0.life >= merged.since && merged.entries.shown($0.name) == nil && $0.value != .null
-                && dropped.cuts($0, of: nil) && !dropped.cuts($0, of: $0.stamp.origin)
+                && isInDoubt($0)
+        }
+    }
+
+    /// The sets whose cut of `node` is later than that node's last write here. So a copy of its database has written too.
+    private func setsCutByCopy(of node: NodeID, in merged: UserRecord) -> [ArraySlice<UInt8>] {
+        merged.notes.compactMap { (entry: Field) -> ArraySlice<UInt8>? in
+            guard let note = EntryNote(entry), note.kind == .cut, note.node == node, !notes.contains(entry) else {
+                return nil
+            }
+            let seen: (noted: [NodeID?: Stamp], unnoted: [NodeID?: Stamp]) = seenWrites(to: note.field)
+            return entry.stamp > seen.unnoted[node] ?? seen.noted[node] ?? .least ? note.field : nil
         }
     }
 

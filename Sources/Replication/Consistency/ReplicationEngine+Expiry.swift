@@ -1,4 +1,4 @@
-internal import Transport
+package import Transport
 
 /// Decides when expired records become tombstones. See DESIGN.md, "Expiry".
 extension ReplicationEngine {
@@ -38,8 +38,14 @@ extension ReplicationEngine {
     /// A sweep costs a walk with each replica.
     private static let sweepPause: Duration = .seconds(2)
 
-    /// The time up to which peers may sweep this node's records. A donor tells it.
+    /// See `WallReading.confirmedMilliseconds`.
     package var confirmedMilliseconds: Int64 { gc.confirmedMilliseconds }
+
+    /// The time up to which any node may sweep this node's records. A donor tells it. It is 0 while a copy of the database
+    /// runs: that may have renewals and elements under this node's id, of any age, which nobody else has.
+    package func sweepableMilliseconds(at now: EngineInstant) -> Int64 {
+        copies.hasCopy(at: now) && uses(.copyHold) ? 0 : gc.confirmedMilliseconds
+    }
 
     /// Call this before each input. Milliseconds since 1970; `nil`: no record has a time to live.
     package mutating func noteExpiry(_ earliest: Int64?) { sweep.nextExpiry = earliest }
@@ -64,7 +70,7 @@ extension ReplicationEngine {
 
     /// Returns the time up to which the store is to sweep now, or else the peers to walk with.
     mutating func advanceSweep(at now: EngineInstant) -> (upTo: Int64?, open: [ReplicationPeer]) {
-        let time: Int64 = gc.confirmedMilliseconds
+        let time: Int64 = sweepableMilliseconds(at: now)
         guard let earliest = sweep.nextExpiry, isSynced || maySweepUnsynced || !uses(.sweepProof), uses(.sweep),
             earliest <= Self.sweepLimit(time), case let rank = sweepRank, rank == 0 || uses(.comparedUntil)
         else {

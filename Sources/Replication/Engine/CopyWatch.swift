@@ -16,6 +16,7 @@ struct CopyWatch: Sendable {
     /// Tried in turn. The first one is next, or under way.
     private var suspects: [(address: PeerAddress, misses: Int)] = []
     private var earlierHeardAt: EngineInstant?
+    private var heardAt: EngineInstant?
 
     init(start: UInt64, seed: UInt64) { seniority = start &<< 16 | seed & 0xffff }
 
@@ -34,9 +35,14 @@ struct CopyWatch: Sendable {
         if isCopy || misses < Self.maxMisses { suspects.append((address, isCopy ? 0 : misses + 1)) }
     }
 
-    mutating func heard(seniority other: UInt64, at now: EngineInstant) {
-        if other < seniority { earlierHeardAt = now }
+    /// `other` is `nil` for a copy that has answered without telling when it started.
+    mutating func heard(seniority other: UInt64?, at now: EngineInstant) {
+        heardAt = now
+        if let other, other < seniority { earlierHeardAt = now }
     }
+
+    /// Whether another node with this id runs, even one that does not serve.
+    func hasCopy(at now: EngineInstant) -> Bool { heardAt.map { now - $0 < Self.memory } ?? false }
 
     func isLater(at now: EngineInstant) -> Bool { earlierHeardAt.map { now - $0 < Self.memory } ?? false }
 }

@@ -98,7 +98,7 @@ package struct ReplicationConfiguration: Hashable, Sendable {
 
     /// A rule that the simulator can switch off. Its `Mechanism` of the same name describes it.
     package enum Switch: String, Sendable {
-        case deltas, recentRoots, startLimit, quietReceivers, wholeBatches
+        case deltas, recentRoots, startLimit, quietReceivers, wholeBatches, copyHold
         case floorDoubt, witnesses, copyWatch, toldHeads, firstPeer, emptyStart, bulkLoad, resume, loneLoad
         case tokenWait, tokenWalks, catchUp, confirmations, sweep, sweepProof, clockHold, comparedUntil
         case knownCluster, wholeLoad, earlierStarts, commonVersion, fragments, confirmingWalks, relayedConfirmations

@@ -74,6 +74,9 @@ extension ReplicationEngine {
     /// A node with this node's id may run at this address.
     package mutating func suspectCopy(at address: PeerAddress) { copies.suspect(address) }
 
+    /// A node with this node's id has answered.
+    package mutating func noteCopy(at now: EngineInstant) { copies.heard(seniority: nil, at: now) }
+
     /// A peer opens a walk.
     package mutating func noteOpened(_ open: WalkMessage.Open, at now: EngineInstant) {
         if open.node == own.id.origin {

@@ -143,7 +143,7 @@ package struct Fence: Sendable {
         -> Bool
     {
         guard let stored = stored.record, let row = row.record, let merged = merged.record else { return false }
-        if stored.mayLoseElement(in: merged) { return true }
+        if stored.mayLoseElement(in: merged, on: node) { return true }
         if !row.marks.isEmpty, state.floor != awaited, stored.mayBeAlive(at: wall),
             stored.losesOldValues(to: row, in: merged, isOld: { awaited.covers($0) })
         {

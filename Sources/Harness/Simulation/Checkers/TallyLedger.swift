@@ -8,6 +8,8 @@ struct TallyLedger {
         let tally: Tally
         /// The record after the write; `nil`: the outcome is unknown.
         fileprivate(set) var record: UserRecord?
+        /// Its database was new or restored, and had not joined yet.
+        fileprivate(set) var isOutside: Bool = false
         /// The registers that were acknowledged, and have not gone with a disk.
         fileprivate(set) var promised: [UserRecord.Field] = []
 
@@ -37,13 +39,13 @@ struct TallyLedger {
         return tally
     }
 
-    mutating func note(_ write: ClientWrite, _ result: DatabaseResult, isAcknowledged: Bool) {
+    mutating func note(_ write: ClientWrite, _ result: DatabaseResult, isAcknowledged: Bool, isOutside: Bool) {
         guard let tally = write.tally else { return }
         if case .refused = result.outcome, result.attempts.isEmpty {
             for key in write.batch + [write.key] { entries[key]?[tally.amount] = nil }
         }
         guard case .written(let row, _) = result.outcome, let record = row.record, !record.isDeleted else { return }
-        var entry: Entry = Entry(tally: tally, record: record)
+        var entry: Entry = Entry(tally: tally, record: record, isOutside: isOutside)
         if isAcknowledged { entry.promised = [entry.count, entry.element].compactMap { $0 } }
         entries[row.key.text]?[tally.amount] = entry
     }

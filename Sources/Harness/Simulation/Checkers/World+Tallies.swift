@@ -58,7 +58,9 @@ extension World {
             guard let write = register(entry), entry.promised.contains(write), write.life >= ends.possible,
                 !shown.contains(where: { $0.map { $0.stamp >= write.stamp } ?? true })
             else { continue }
-            if let excuse = graveyard.excuse(for: key, life: write.life) ?? excuse(forCut: write, of: record) {
+            let isOutside: Bool = entry.isOutside || dismissed.contains(write.stamp.origin)
+            let cut: Excuse? = isOutside ? excuse(forCut: write, of: record) : nil
+            if let excuse = graveyard.excuse(for: key, life: write.life) ?? cut {
                 excuses.exempt(.init(key: key, stamp: write.stamp), excuse)
             } else {
                 violate(.counter, "\(key) lacks the count or the element of \(write.stamp)")
@@ -66,11 +68,11 @@ extension World {
         }
     }
 
-    /// A compaction has not waited for a dismissed node. Its addition may go, but only into a rescued copy.
+    /// A compaction waits for no node outside the cluster. Such a node's addition may go, but only into a rescued copy.
     private func excuse(forCut write: UserRecord.Field, of record: UserRecord) -> Excuse? {
         guard write.value != .null, record.entries.contains(where: \.isCut) else { return nil }
         let isRescued: Bool = lives.rescued[record.key.text]?.contains { $0.entries.contains(write) } == true
-        return isRescued && dismissed.contains(write.stamp.origin) ? .rescued : nil
+        return isRescued ? .rescued : nil
     }
 
     /// An increment counts once, unless the assignment has seen it. It may be lost if a delete has ended its life.

@@ -88,6 +88,8 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case startHold
     /// Of two open nodes with one id, the later one stops serving.
     case copyWatch
+    /// No sweep begins while a node knows that a copy of its database runs.
+    case copyHold
     /// An open node stops serving when the cluster has given its name to another node.
     case lostName
     /// A new node follows its own seeds, not a cluster that calls its address first.

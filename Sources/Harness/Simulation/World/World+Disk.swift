@@ -247,7 +247,7 @@ extension World {
         if case .shifted(let rows) = result.outcome { return noteShift(of: rows) }
         if case .sweep = result.work { return noteSweep(result, on: node) }
         guard case .write(let write) = result.work else { return }
-        tallies.note(write, result, isAcknowledged: isAcknowledged)
+        tallies.note(write, result, isAcknowledged: isAcknowledged, isOutside: !node.isMember || node.formerIDs != [])
         repeats.note(write, result, isAcknowledged: isAcknowledged, isDiskDamaged: node.disk.isDamaged)
         if case .refused(let row?) = result.outcome { checkRefusal(of: write, over: row, on: node) }
         for (row, before) in result.attempts { noteTrace(of: row, over: before, isAcknowledged: false) }
