@@ -99,10 +99,10 @@ class Desk:
         (self.folder / "bin" / NAME).symlink_to(program)
         (self.folder / PACKAGE.name).hardlink_to(PACKAGE)
 
-    def type(self, script: str) -> str:
+    def type(self, script: str, seconds: float = PATIENCE) -> str:
         print(f"$ {script.strip()}", flush=True)
         script = f"PATH={self.folder}/bin:$PATH\n{script}"
-        return run("bash", "-ec", script, cwd=self.folder, stdin=subprocess.DEVNULL, timeout=PATIENCE)
+        return run("bash", "-ec", script, cwd=self.folder, stdin=subprocess.DEVNULL, timeout=seconds)
 
     def init(self, command: str, transport: str) -> list[str]:
         """Writes the folders with TLS, and returns the printed commands."""
@@ -317,12 +317,18 @@ def released() -> str:
     return run(PROJECT / "scripts/build-released", RELEASE).splitlines()[-1]
 
 
-def set_up_release(program: str, hosts: list[Machine], transport: str) -> Desk:
-    """With the release's own package, `init` and manual."""
-    [commit] = re.findall(rf"(?m)^{RELEASE}\s+(\w+)", (PROJECT / "Tests/Releases/releases.txt").read_text())
+def make_released_package(program: str, version: str) -> pathlib.Path:
+    """Leaves the release's files in WORK/old."""
+    [commit] = re.findall(rf"(?m)^{version}\s+(\w+)", (PROJECT / "Tests/Releases/releases.txt").read_text())
     run("git", "archive", "--prefix=old/", "-o", WORK / "old.tar", commit, cwd=PROJECT)
     run("tar", "-xf", "old.tar", cwd=WORK)
-    make_package(WORK / "old", program, RELEASE, SHARED / "old.deb")
+    make_package(WORK / "old", program, version, SHARED / "old.deb")
+    return SHARED / "old.deb"
+
+
+def set_up_release(program: str, hosts: list[Machine], transport: str) -> Desk:
+    """With the release's own package, `init` and manual."""
+    make_released_package(program, RELEASE)
     desk = Desk("desk", program)
     init, _, install = blocks(f"{WORK}/old/docs/deploy.md", "A new cluster")
     commands = desk.init_shop(init, transport)

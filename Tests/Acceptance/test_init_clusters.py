@@ -226,7 +226,7 @@ def test_a_refused_addition_names_its_cause_and_changes_no_file() -> None:
         before = desk.type(LISTING)
         many = ",".join(f"h{number}" for number in range(253))
         for arguments, status, cause in [
-            ("shop", 1, "--hosts"), ("shop --hosts c,A", 1, "exists already"), ("shop --hosts c+d", 2, "hub"),
+            ("shop --hosts c,A", 1, "exists already"), ("shop --hosts c+d", 2, "hub"),
             ("shop --hosts c --transport zmq", 1, "for a new cluster"), ("shop --hub c", 2, "no hub"),
             ("shop --hosts 127.0.0.2", 2, "loopback"), ("firm --hosts a+c", 1, "exists already"),
             ("firm --hub c --hosts d", 2, "the hub a"), ("firm --hosts c,taken", 1, "exists"),

@@ -25,7 +25,7 @@ FAULT_SUITES: set[str] = {
 SEED_SUITES: set[str] = {f"SimulationTests.{name}Tests" for name in ["Crowd", "Detection", "Meeting", "VirtualDisk"]}
 LONG_SUITES: set[str] = FAULT_SUITES | SEED_SUITES
 # These files wait for minutes, so they begin first.
-SLOW_FILES: set[str] = {"test_drill.py", "test_links.py", "test_model.py", "test_sites.py"}
+SLOW_FILES: set[str] = {"test_drill.py", "test_links.py", "test_model.py", "test_sites.py", "test_wireguard.py"}
 # The tests of these files share one lock. The wait for it must not count against the time limit of a job.
 MACHINE_FILES: set[str] = {f"test_{name}.py" for name in ["drill", "image", "package", "package_reload", "sites"]}
 # The start of the test program takes longer than most suites, so several suites of a module share one.
@@ -177,7 +177,7 @@ def measured(build: Path) -> Iterator[Job]:
 
 def exhaustive(_: Path) -> Iterator[Job]:
     # These need the network, which no suite has. Tests run these releases beside the present program.
-    for line in ["scripts/make-test-root", "scripts/build-released 0.5.0", "scripts/build-released 0.6.0"]:
+    for line in ["scripts/make-test-root", *(f"scripts/build-released {each}" for each in ["0.5.0", "0.6.0", "0.7.0"])]:
         yield Job(line, Kind.PREPARATION, line.split())
     for script in ["scripts/check-traces", "scripts/check-documentation"]:
         yield Job(script, Kind.BACKGROUND, [script])

@@ -11,6 +11,7 @@ from .nodes import ROOT as PROJECT, Failure
 CACHE = PROJECT / ".build/debian"
 ROOT = CACHE / "root"
 PACKAGES = "ca-certificates,libsqlite3-0,libzmq5,libsodium23,systemd,iproute2,wireguard-tools,wireguard-go"
+PACKAGES += ",nftables,openssh-server"
 # A file system in memory, which only the test sees. The machines can read SHARED, at /mnt.
 WORK = pathlib.Path("/run/check")
 SHARED = WORK / "shared"
@@ -20,6 +21,7 @@ ENTER = "nsenter --mount --pid --net --uts --ipc --root --wd --target"
 ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "DEBIAN_FRONTEND": "noninteractive"}
 HOSTS = "127.0.0.1 localhost\n192.0.2.1 a\n192.0.2.2 b\n192.0.2.3 c\n"
 SSH = f"""#!/bin/sh
+while [ "$1" = -o ]; do shift 2; done
 exec env -i PATH={ENVIRONMENT["PATH"]} {ENTER} "$(cat "{WORK}/$1/pid")" /bin/sh -c "$2"
 """
 

@@ -4,12 +4,16 @@ All shops have the same private addresses. Without WireGuard in the kernel, wg-q
 """
 
 import json
+import pathlib
+import shutil
+import struct
+import time
 from typing import Any
 
 import pytest
 
 from .namespaces import denial, hosts_denial
-from .nodes import run
+from .nodes import ROOT, require, run
 
 HUB: str = "office.example"
 HUB_ADDRESS: str = "192.0.2.1"
@@ -23,6 +27,16 @@ table ip router {
 """
 
 
+# Before the kernel joins fragments. No ICMP message tells the sender.
+NARROW_PATH: str = """
+table ip narrow {
+    chain path { type filter hook prerouting priority -450; ip length > 1400 drop; ip frag-off & 0x3fff != 0 drop; }
+}
+"""
+# What WireGuard adds to the seconds since 1970, for the timestamp of a handshake.
+TAI64_BASE: int = 0x400000000000000A
+
+
 def ip(*commands: str) -> None:
     for command in commands:
         run("ip", *command.split())
@@ -33,6 +47,34 @@ def skip_without_tunnels() -> None:
         pytest.skip(f"needs named network namespaces: {cause}")
     if cause := denial("sh", "-c", "ip link add probe type wireguard 2>/dev/null || true <>/dev/net/tun"):
         pytest.skip(f"needs WireGuard in the kernel, or a tunnel device: {cause}")
+
+
+def make_clock_of_1970(folder: pathlib.Path, seen_as: pathlib.Path) -> dict[str, str]:
+    """Writes a wg-quick whose handshakes are from 1970, and returns the environment that gives a node this time.
+
+    No namespace has a wall clock of its own, and Go bypasses a preloaded library. So this takes a copy of wireguard-go
+    with another epoch, also where the kernel has WireGuard. The host sees `folder` at the path `seen_as`.
+    """
+    seconds: int = int(time.time()) - 10
+    program: bytes = pathlib.Path(shutil.which("wireguard-go") or "wireguard-go").read_bytes()
+    epoch, earlier = struct.pack("<Q", TAI64_BASE), struct.pack("<Q", TAI64_BASE - seconds)
+    script: str = pathlib.Path("/usr/bin/wg-quick").read_text()
+    place: str = "# ~~ function override insertion point ~~"
+    require(epoch in program and place in script, "this wireguard-go or wg-quick cannot be given another time")
+    folder.mkdir(exist_ok=True)
+    (folder / "wireguard-go").write_bytes(program.replace(epoch, earlier))
+    (folder / "wg-quick").write_text(script.replace(place, f'add_if() {{ {seen_as}/wireguard-go "$INTERFACE"; }}'))
+    for name in "wireguard-go", "wg-quick":
+        (folder / name).chmod(0o755)
+    run("cc", "-shared", "-fPIC", "-o", folder / "clock.so", ROOT / "Tests/ProcessTests/Shims/clock.c", "-ldl")
+    (folder / "offset").write_bytes(struct.pack("q", -1_000 * seconds))
+    return {"LD_PRELOAD": f"{seen_as}/clock.so", "CLOCK_OFFSET_FILE": f"{seen_as}/offset"}
+
+
+def reaches(host: str, address: str, port: int) -> bool:
+    """Whether a program on the host gets a TCP connection within two seconds."""
+    knock: str = f"if timeout 2 bash -c ': </dev/tcp/{address}/{port}'; then echo yes; fi"
+    return bool(run("ip", "netns", "exec", host, "sh", "-c", knock))
 
 
 class Internet:
@@ -72,6 +114,14 @@ class Internet:
 
     def set_link(self, shop: str, is_up: bool) -> None:
         ip(f"link set {self.port(shop)} {'up' if is_up else 'down'}")
+
+    def change_address(self, shop: str, number: int) -> None:
+        """The shop's router restarts, and gets another public address."""
+        ip(f"-n {shop}-router address flush dev wan", f"-n {shop}-router address add 192.0.2.{number}/24 dev wan")
+
+    def narrow(self, shop: str) -> None:
+        """The shop's path takes 1,400 bytes, and no fragments."""
+        run("ip", "netns", "exec", f"{shop}-router", "nft", "-f", "-", text=NARROW_PATH)
 
     def throttle(self, shop: str, rate: str | None) -> None:
         """Limits both directions of the shop's link, to a rate such as 64kbit."""

@@ -34,6 +34,7 @@ class Machine(Node):
         self.has_battery = True
         self.filler: Filler | None = None
         (self.home / "sockets").mkdir(parents=True)
+        (self.home / "wireguard").mkdir()
         (self.home / "hosts").write_text(names)
         (self.home / "clock").write_bytes(bytes(8))
         self.environment = {"LD_PRELOAD": str(CLOCK_LIBRARY), "CLOCK_OFFSET_FILE": str(self.home / "clock")}
@@ -76,7 +77,8 @@ class Machine(Node):
 
     def start_tunnel(self) -> None:
         mounts = f"mount --bind {self.home}/hosts /etc/hosts; mount --bind {self.home}/sockets /run/wireguard"
-        run("ip", "netns", "exec", self.name, "sh", "-ec", f"{mounts}; wg-quick up {self.folder}/wg0.conf")
+        mounts += f"; mount --bind {self.home}/wireguard /etc/wireguard"
+        run("ip", "netns", "exec", self.name, "sh", "-ec", f"{mounts}; {self.folder}/tunnel")
 
     def end_tunnel(self) -> None:
         ip(f"-n {self.name} link delete wg0")

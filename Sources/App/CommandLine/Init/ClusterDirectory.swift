@@ -13,12 +13,16 @@ struct ClusterDirectory {
         let newHosts: [String]
         /// The old hosts whose tunnels have changed, the hub first.
         let changedHosts: [String]
+        /// Whether old folders had the scripts of another release.
+        let wasOutdated: Bool
         /// The host whose files were copied.
         let model: String
         let hasHub: Bool
         /// Those of a new host.
         let settings: Settings
     }
+
+    static let updateAdvice: String = "Without options, init renews the scripts"
 
     let path: String
     /// The names of the folders, sorted.
@@ -37,7 +41,21 @@ struct ClusterDirectory {
         self.hosts = hosts
     }
 
-    /// Writes the folders of the new hosts. In the old folders it replaces only `first.db` and `wg0.conf`.
+    /// Brings the scripts and tunnels up to this release, and prepares new keys. Returns whether a file has changed.
+    func update(renewing renewed: [String]) throws -> Bool {
+        var tunnels: Tunnels? = try readTunnels()
+        guard tunnels != nil || renewed.isEmpty else {
+            throw CommandFailure(
+                "--renew: \(path) has no hub, and so no WireGuard keys; see docs/security.md#changing-the-key")
+        }
+        for host in renewed { try tunnels?.renewKey(of: host) }
+        return try FileChanges.make { changes in
+            let hasNewScripts: Bool = try renewScripts(hub: tunnels?.hub.host, &changes)
+            return try !replace(tunnels, &changes).isEmpty || hasNewScripts
+        }
+    }
+
+    /// Writes the folders of the new hosts. In the old folders it replaces only `first.db`, `wg0.conf` and the scripts.
     func add(_ list: HostList) throws -> Addition {
         let old: Tunnels? = try readTunnels()
         let newHosts: [String] = try newHosts(in: list, hub: old?.hub.host)
@@ -47,9 +65,6 @@ struct ClusterDirectory {
         let model: String = old?.sites.first?.host ?? hosts[0]
         let settings: Settings = try folder(model).settings()
         guard let cluster = settings.cluster else { throw CommandFailure("\(folder(model).path) has no cluster") }
-        let changed: [Tunnel] = (tunnels?.all ?? []).filter {
-            hosts.contains($0.host) && old?[$0.host]?.text != $0.text
-        }
         return try FileChanges.make { changes in
             let first: [UInt8]? = try firstDatabase(of: model, cluster: cluster.name, members: hosts + newHosts)
             let written: [Settings] = try newHosts.map { host in
@@ -62,31 +77,68 @@ struct ClusterDirectory {
                 files[HostFolder.firstDatabase] = first
                 try changes.createFolder(folder(host).path)
                 for (name, content) in files { try changes.create(folder(host).path + name, content) }
-                try folder(host).createScripts(for: host, cluster: cluster.name, &changes)
+                try folder(host).createScripts(for: host, cluster: cluster.name, hub: old?.hub.host, &changes)
                 return try checkedSettings(of: placement, model: model)
             }
-            for tunnel in changed { try changes.replace(folder(tunnel.host).path + Tunnel.fileName, tunnel.text.utf8) }
+            let wasOutdated: Bool = try renewScripts(hub: old?.hub.host, &changes)
+            let changed: [String] = try replace(tunnels, &changes)
             // An old host that loses its disk has to wait for the new ones too.
             for host in hosts where folder(host).has(HostFolder.firstDatabase) {
                 if let first { try changes.replace(folder(host).path + HostFolder.firstDatabase, first) }
             }
             return Addition(
-                newHosts: newHosts, changedHosts: changed.map(\.host), model: model, hasHub: old != nil,
+                newHosts: newHosts, changedHosts: changed, wasOutdated: wasOutdated, model: model, hasHub: old != nil,
                 settings: written[0])
         }
     }
 
+    /// Whether all nodes run on this machine.
+    var isLocal: Bool { hosts.allSatisfy(HostList.isLoopback) }
+
+    var rolloutScript: String { HostFolder(of: nil, in: path).path + InstallScript.fileName }
+
     private func folder(_ host: String) -> HostFolder { HostFolder(of: host, in: path) }
+
+    /// Returns whether any script was another.
+    private func renewScripts(hub: String?, _ changes: inout FileChanges) throws -> Bool {
+        let results: [Bool] = try hosts.map { try folder($0).renewScripts(for: $0, hub: hub, &changes) }
+        guard !isLocal else { return results.contains(true) }
+        return try changes.replace(rolloutScript, RolloutScript.text.utf8, mode: 0o700) || results.contains(true)
+    }
+
+    /// Returns the old hosts whose files were other, the hub first. A site that is locked out does not count.
+    private func replace(_ tunnels: Tunnels?, _ changes: inout FileChanges) throws -> [String] {
+        guard let tunnels else { return [] }
+        return try tunnels.all.filter { hosts.contains($0.host) }.filter { tunnel in
+            try changes.replace(folder(tunnel.host).path + Tunnel.fileName, tunnel.text.utf8)
+                && (tunnel.isHub || tunnels.hub.hasPeer(named: tunnel.host))
+        }.map(\.host)
+    }
+
+    /// The ports of a host's node. Its configuration may need files or variables that only the host has, so this reads lines.
+    private func ports(of host: String) throws -> [UInt16] {
+        let lines: [String] = try folder(host).read(HostFolder.configuration).text.components(separatedBy: "\n")
+        let ports: [UInt16] = lines.compactMap { line in
+            let words: [Substring] = line.prefix { $0 != "#" }.split { " :\"'".contains($0) }
+            guard let key = words.first, ["bind_addr", "publish_addr", "port"].contains(key) else { return nil }
+            return words.last.flatMap { UInt16($0) }
+        }
+        return Tunnel.clusterPorts + ports
+    }
 
     private func readTunnels() throws -> Tunnels? {
         let all: [Tunnel] = try hosts.filter { folder($0).has(Tunnel.fileName) }.map { host in
             let text: String = try folder(host).read(Tunnel.fileName).text
-            do { return try Tunnel(host: host, text: text) } catch {
+            let ports: [UInt16] = try ports(of: host)
+            do { return try Tunnel(host: host, text: text, ports: ports) } catch {
                 throw CommandFailure("\(folder(host).path + Tunnel.fileName): \(error)")
             }
         }
         guard !all.isEmpty else { return nil }
-        guard let tunnels = Tunnels(all) else { throw CommandFailure("\(path) lacks the folder of its hub") }
+        let model: Tunnel = all.first { !$0.isHub } ?? all[0]
+        guard let tunnels = Tunnels(all, ports: try ports(of: model.host)) else {
+            throw CommandFailure("\(path) lacks the folder of its hub")
+        }
         return tunnels
     }
 
@@ -101,10 +153,11 @@ struct ClusterDirectory {
             let found: [String] = site.filter { host in hosts.contains { $0.lowercased() == host.lowercased() } }
             // An old site may be named beside a new neighbour.
             guard found.count < site.count, found.allSatisfy({ hosts.contains($0) && $0 != hub }) else {
-                throw CommandFailure("\(known), so \(found.joined(separator: "+")) exists already")
+                throw CommandFailure(
+                    "\(known), so \(found.joined(separator: "+")) exists already. \(Self.updateAdvice)")
             }
         }
-        guard list.isLocal == hosts.allSatisfy(HostList.isLoopback) else {
+        guard list.isLocal == isLocal else {
             throw ValidationError("--hosts: other hosts cannot reach a loopback address, and \(known)")
         }
         return list.sites.joined().filter { !hosts.contains($0) }
@@ -126,7 +179,8 @@ struct ClusterDirectory {
         var files: [String: [UInt8]] = [:]
         for name in try FileManager.default.contentsOfDirectory(atPath: source.path) where words.contains(name[...]) {
             // A node that `start` has run keeps its data in the folder.
-            let isOwn: Bool = name.hasSuffix(".db") || ["start", "install", "node.log", "node.pid"].contains(name)
+            let isOwn: Bool =
+                name.hasSuffix(".db") || ["start", "install", "tunnel", "node.log", "node.pid"].contains(name)
             guard !isOwn, !ConfigurationFile.isPipe(source.path + name) else { continue }
             let isSecret: Bool = secrets.contains { $0 == name || $0.hasSuffix("/" + name) }
             files[name] = isSecret ? Array(HostFolder.newToken().utf8) : try source.read(name).bytes

@@ -36,7 +36,7 @@ struct ClusterFiles {
     /// Writes all files with new secrets, and returns the settings of the first node. Replaces nothing.
     func write(declaration: String?) throws -> Settings {
         let key: String = try ClusterKey.random().base64
-        var tunnels: Tunnels? = try hosts.hub.map { try Tunnels(hub: $0) }
+        var tunnels: Tunnels? = try hosts.hub.map { try Tunnels(hub: $0, ports: Tunnel.clusterPorts + [port]) }
         for site in hosts.sites { try tunnels?.connect(site) }
         let common: [String: String] = newSecrets()
         return try FileChanges.make { changes in
@@ -58,8 +58,12 @@ struct ClusterFiles {
                     try changes.create(folder.path + name, text.utf8)
                 }
                 if let first { try changes.create(folder.path + HostFolder.firstDatabase, first) }
-                try folder.createScripts(for: host, cluster: name, &changes)
+                try folder.createScripts(for: host, cluster: name, hub: hosts.hub, &changes)
                 return try folder.settings()
+            }
+            if !hosts.isLocal {
+                let script: String = HostFolder(of: nil, in: directory).path + InstallScript.fileName
+                try changes.create(script, RolloutScript.text.utf8, mode: 0o700)
             }
             return settings[0]
         }

@@ -37,8 +37,13 @@ struct FileChanges {
         try Array(content).withUnsafeBytes { try $0.write(to: descriptor, named: path) }
     }
 
-    mutating func replace(_ path: String, _ content: some Sequence<UInt8>) throws {
-        try create(path + Self.draftSuffix, content)
+    /// Also makes a file that is missing. Returns whether the content is new.
+    @discardableResult
+    mutating func replace(_ path: String, _ content: some Sequence<UInt8>, mode: mode_t = 0o600) throws -> Bool {
+        let bytes: [UInt8] = Array(content)
+        guard FileManager.default.contents(atPath: path) != Data(bytes) else { return false }
+        try create(path + Self.draftSuffix, bytes, mode: mode)
         replaced.append(path)
+        return true
     }
 }

@@ -45,11 +45,37 @@ struct HostFolder {
         return try read(name).bytes
     }
 
-    /// Writes `start`, and `install` for a host other than this machine.
-    func createScripts(for host: String?, cluster: String, _ changes: inout FileChanges) throws {
-        try changes.create(path + "start", StartScript(cluster: cluster).text.utf8, mode: 0o700)
-        guard let host, !HostList.isLoopback(host) else { return }
-        let script = InstallScript(host: host, cluster: cluster, id: String(Self.newToken().prefix(16)))
-        try changes.create(path + "install", script.text.utf8, mode: 0o700)
+    /// Writes `start`, `install` for a host other than this machine, and `tunnel` in a cluster with a hub.
+    func createScripts(for host: String?, cluster: String, hub: String?, _ changes: inout FileChanges) throws {
+        let install = InstallScript(
+            host: host ?? "localhost", cluster: cluster, id: InstallScript.newID(), hub: host == hub ? nil : hub)
+        for (name, text) in Self.scripts(with: install, hasTunnel: hub != nil) {
+            try changes.create(path + name, text.utf8, mode: 0o700)
+        }
+    }
+
+    /// Replaces the scripts by those of this release. Returns whether any was another.
+    func renewScripts(for host: String, hub: String?, _ changes: inout FileChanges) throws -> Bool {
+        let install = try InstallScript(renewing: self, host: host, hub: host == hub ? nil : hub)
+        return try Self.scripts(with: install, hasTunnel: hub != nil).map { name, text in
+            try changes.replace(path + name, text.utf8, mode: 0o700)
+        }.contains(true)
+    }
+
+    private static func scripts(with install: InstallScript, hasTunnel: Bool) -> [String: String] {
+        var scripts: [String: String] = [StartScript.fileName: StartScript(cluster: install.cluster).text]
+        if !HostList.isLoopback(install.host) { scripts[InstallScript.fileName] = install.text }
+        if hasTunnel { scripts[TunnelScript.fileName] = TunnelScript.text }
+        return scripts
+    }
+
+    /// Throws unless a node with this backup would belong to the cluster of `first.db`.
+    func check(backup: String) throws {
+        guard try FirstDatabase(path: backup) == FirstDatabase(path: path + Self.firstDatabase) else {
+            throw CommandFailure(
+                "the backup is of another cluster than first.db, so its node would stay apart. Install without "
+                    + "--restore, and the node fetches all data. For a new cluster, see docs/backup.md#all-hosts-are-lost"
+            )
+        }
     }
 }

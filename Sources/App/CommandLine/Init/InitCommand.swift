@@ -16,13 +16,13 @@ struct InitCommand: ParsableCommand {
         """
         Each host gets a folder with its configuration, the cluster key, API tokens, the declaration, and two scripts: \
         'install' runs the node with the Debian package, and 'start' without it. Only you can read them. Nothing is \
-        started or copied to a host.
+        started or copied to a host. The directory's own 'install' runs that of each host.
 
         With --hub, the hosts connect through WireGuard, so only the hub needs a public address. Each host then has \
         tokens of its own.
 
         In the directory of a cluster, it adds hosts. They get the settings of an old one. In the old folders it replaces \
-        only first.db and wg0.conf.
+        only first.db, wg0.conf and the scripts. Without options, it brings these up to this release.
 
         With --from it takes the options of 'declare', and repeats them in the printed import. From a backup it takes \
         the declarations, and the printed commands restore the data. A .yaml or .yml file becomes the declarations.
@@ -67,6 +67,13 @@ struct InitCommand: ParsableCommand {
         help: ArgumentHelp(
             "The time between a node's backups. (default: \(defaultBackupInterval))", valueName: "duration"))
     var backupInterval: String?
+    @Option(
+        name: CommandLineNames.both("renew"),
+        help: ArgumentHelp(
+            "In the directory of a cluster with a hub: give these hosts new WireGuard keys.", valueName: "a,b"))
+    var renewed: String?
+    /// For `install --restore`, in the folder of one host.
+    @Option(name: .customLong("check-backup"), help: .private) var backup: String?
     @OptionGroup var result: ResultOptions
 
     private var hostList: HostList { HostList(hub: hub, hosts: hosts) }
@@ -83,6 +90,7 @@ struct InitCommand: ParsableCommand {
             throw ValidationError("--backup-interval: expected 1s to 365d, such as 6h")
         }
         try hostList.validate()
+        if renewed != nil, !hostList.all.isEmpty { throw ValidationError("--renew takes neither --hosts nor --hub") }
         if let collection { try DeclareCommand.check(name: collection) }
         if source == nil, let readingOption { throw ValidationError("\(readingOption) needs --from") }
         if let source, source == "-" || ConfigurationFile.isPipe(source) {
@@ -91,7 +99,8 @@ struct InitCommand: ParsableCommand {
     }
 
     func run() throws {
-        let lines: [String] = try ClusterDirectory(directory).map(addHosts) ?? writeCluster()
+        if let backup { return try HostFolder(of: nil, in: directory).check(backup: backup) }
+        let lines: [String] = try ClusterDirectory(directory).map(change) ?? writeCluster()
         let commands: [JSONValue] = lines.filter { !$0.isEmpty && !$0.hasPrefix("#") }.map(JSONValue.string)
         try result.show(
             lines: lines.map { Terminal.output.paint($0, $0.hasPrefix("#") ? .plain : .strong) },
@@ -99,20 +108,26 @@ struct InitCommand: ParsableCommand {
     }
 
     /// Returns the steps that remain.
-    private func addHosts(to cluster: ClusterDirectory) throws -> [String] {
+    private func change(_ cluster: ClusterDirectory) throws -> [String] {
         let given: KeyValuePairs<String, Bool> = [
             "--transport": transport != nil, "--from": source != nil, "--port": port != nil,
             "--backup-interval": backupInterval != nil,
         ]
         if let option = given.first(where: { $0.value })?.key {
             throw CommandFailure(
-                "\(option) is for a new cluster, and \(directory) has one, whose settings new hosts get")
+                "\(option) is for a new cluster, and \(directory) has one, whose settings new hosts get. "
+                    + ClusterDirectory.updateAdvice)
+        }
+        if hostList.all.isEmpty {
+            let names: [String] = HostList(hub: nil, hosts: renewed).all
+            return cluster.steps(afterUpdate: try cluster.update(renewing: names), renewing: names)
         }
         return cluster.steps(after: try cluster.add(hostList), of: hostList)
     }
 
     /// Returns the steps that remain.
     private func writeCluster() throws -> [String] {
+        guard renewed == nil else { throw CommandFailure("--renew: \(directory) has no cluster") }
         let transports: TransportRegistry = .current
         guard let plugin = transports.plugin(named: transport ?? transports.standard.kind) else {
             throw ValidationError("--transport: expected one of \(transports.kinds.joined(separator: ", "))")

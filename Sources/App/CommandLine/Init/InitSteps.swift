@@ -92,8 +92,10 @@ struct InitSteps {
             cluster.hosts.isLocal
                 ? "# No node starts again after a reboot. For production, name other machines in --hosts: docs/deploy.md#a-new-cluster."
                 : "# On each host, root's commands need no options. The manual is in /usr/share/doc/auto-cluster-sync.",
-        ]
+        ] + (cluster.hosts.isLocal ? [] : ["# Later, \(rollout) brings a new package or changed files to all hosts."])
     }
+
+    private var rollout: String { (HostFolder(of: nil, in: cluster.directory).path + InstallScript.fileName).shellPath }
 
     /// That of the first node.
     private var url: String { "http://\(HostAndPort(host: hosts.first ?? "127.0.0.1", port: cluster.port))" }
@@ -106,12 +108,29 @@ struct InitSteps {
 }
 
 extension ClusterDirectory {
+    private static let renewedScripts: String =
+        "# The scripts are now those of this release. For hosts without the package, see docs/upgrading.md."
+
+    /// What remains after `update`, in the form of `InitSteps`.
+    func steps(afterUpdate hasChanged: Bool, renewing renewed: [String]) -> [String] {
+        guard renewed.isEmpty else {
+            return [
+                "# The next WireGuard keys of \(renewed.joined(separator: ", ")) are in \(path). Tokens and the cluster key stay.",
+                "# A former key counts until this has reached the host and all its peers. Then copy \(path) to a safe place.",
+                "", rolloutScript.shellPath,
+            ]
+        }
+        guard hasChanged else { return ["# \(path) is up to date. To add hosts, name them with --hosts."] }
+        return [Self.renewedScripts] + (isLocal ? [] : ["", rolloutScript.shellPath + " auto-cluster-sync_*.deb"])
+    }
+
     /// What remains after `add`, in the form of `InitSteps`.
     func steps(after addition: Addition, of list: HostList) -> [String] {
         let model: String = HostFolder(of: addition.model, in: path).path
         var lines: [String] = [
             "# Added \(addition.newHosts.joined(separator: ", ")) to \(path), with the settings and the cluster key of \(model)."
         ]
+        if addition.wasOutdated { lines.append(Self.renewedScripts) }
         if addition.hasHub {
             lines += ["# Each new host has tokens of its own.", InitSteps.withoutSSH]
             if list.hasNeighbours { lines.append(InitSteps.neighbours) }

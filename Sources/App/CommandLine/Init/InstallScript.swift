@@ -1,23 +1,37 @@
+internal import ACSNodeConfiguration
+internal import Foundation
+
 /// The script that gives a host's folder to the service of the Debian package.
 struct InstallScript {
+    static let fileName: String = "install"
+    /// That of ssh. Nothing has changed on the host.
+    static let unreachedStatus: Int = 255
+
     /// A checked name or address.
     let host: String
     let cluster: String
     /// Differs for each folder, so that the files of one cluster never replace those of another.
     let id: String
+    /// The hub through whose tunnel a site is reached.
+    let hub: String?
 
     var text: String {
         #"""
         #!/bin/sh
         # Runs this folder's node under systemd: install [--here] [--restore BACKUP] [PACKAGE.deb]
-        # It reaches the host by ssh, as root or a user whose sudo asks for no password. With --here, this machine is
-        # the host. Repeat it after a change of these files. It replaces only those that it has installed itself.
+        # It reaches the host by ssh, as root or a user whose sudo asks for no password, and a site through its hub if it can.
+        # With --here, this machine is the host.
+        # Repeat it after a change of these files. It replaces only those that it has installed itself.
         set -eu
         host='\#(host)'
+        hub='\#(hub.map { $0.contains(":") ? "[\($0)]" : $0 } ?? "")'
         name=auto-cluster-sync
         etc=/etc/$name
         data=/var/lib/$name
         tunnel=/etc/wireguard/wg0.conf
+        unit=\#(TunnelScript.unitName)
+        # The checksum and the version of the last package, which any user may read.
+        receipt=/var/cache/$name.package
         # The checksums of what this folder has installed.
         record=$etc/.installed-\#(id)
 
@@ -42,6 +56,17 @@ struct InstallScript {
             find $data/ -maxdepth 1 -name 'todos.db*' -exec mv -t "$former" {} +
         }
         run_unit() { systemctl "$1" "$2" || { journalctl --unit "$2" --lines 10 --no-pager >&2; false; }; }
+        remote() {
+            set -- "$host" "$1"
+            [ -z "$address" ] || set -- -o "ProxyJump=$hub" -o "HostName=$address" -o "HostKeyAlias=$host" "$@"
+            # The connection outlasts a restart of the tunnel.
+            ssh -o ConnectTimeout=15 -o ServerAliveInterval=15 -o ServerAliveCountMax=8 "$@"
+        }
+        version="dpkg-query --show --showformat='\${Status} \${Version}' $name"
+        reach() { found=$(remote "cat $receipt 2>/dev/null; $version 2>/dev/null; true" </dev/null 2>>"$stage/.errors"); }
+        # From now on the host's cluster exists, so a later --restore must not found another.
+        note_success() { (umask 077 && touch "$folder/.installed") 2>/dev/null || true; }
+        hooks() { grep -s '^Address\|^PreUp\|^PostUp' "$1" | grep -v '%i/forwarding$\|wg show %i &&' || true; }
         stage_as() {
             [ -f "$2" ] || fail "$2 is no file; expected [--here] [--restore BACKUP] [PACKAGE.deb]"
             [ -r "$2" ] || fail "cannot read $2"
@@ -71,23 +96,47 @@ struct InstallScript {
         for file in "$folder"/*; do
             case ${file##*/} in
             first.db) stage_as files/first.db "$file" ;;
-            install | start | node.log | node.pid | *.deb | *.db | *.db[-.]*) ;;
+            install | start | wg0.conf.new | node.log | node.pid | *.deb | *.db | *.db[-.]*) ;;
             *) [ -d "$file" ] || stage_as "files/${file##*/}" "$file" ;;
             esac
         done
 
         if ! $is_here; then
+            address=
+            [ -z "$hub" ] || address=$(sed -n 's|^Address = \([0-9.]*\)/.*|\1|p' "$folder/wg0.conf")
+            # A new site is not in the tunnel yet.
+            reach || { [ -n "$address" ] && address= && reach; } || {
+                cat "$stage/.errors" >&2
+                echo "$host: ssh does not reach it" >&2
+                exit \#(Self.unreachedStatus)
+            }
+            rm "$stage/.errors"
+            # A site's link may be slow or metered.
+            if [ -e "$stage/package.deb" ]; then
+                state=$(echo "$found" | tail -n 1)
+                if echo "$found" | grep -qxF "$(sha256sum <"$stage/package.deb") $state"; then rm "$stage/package.deb"; fi
+            fi
             stage_as files/install "$0"
-            tar -chf - -C "$stage" . | ssh "$host" 'set -e; copy=$(mktemp -d -p /var/tmp); trap "rm -rf $copy" EXIT
+            [ ! -e "$folder/.installed" ] || stage_as files/.installed "$folder/.installed"
+            # The output waits in a file, so that a broken connection cannot end the work halfway.
+            status=0
+            # shellcheck disable=SC2016
+            tar -chf - -C "$stage" . | remote 'set -e; copy=$(mktemp -d -p /var/tmp); trap "rm -rf $copy" EXIT
                 cd "$copy"; tar -xof -; set -- sh files/install --here
                 [ ! -e backup.db ] || set -- "$@" --restore backup.db
                 [ ! -e package.deb ] || set -- "$@" package.deb
                 [ "$(id -u)" = 0 ] || set -- sudo -n "$@"
-                "$@"'
+                status=0; "$@" </dev/null >output 2>errors || status=1
+                cat output; cat errors >&2; exit $status' || status=$?
+            [ $status != 255 ] || fail "the connection broke, and the host has not come back"
+            [ $status = 0 ] || exit 1
+            note_success
             exit
         fi
 
         [ "$(id -u)" = 0 ] || fail "--here needs root"
+        exec 9>/run/$name-install.lock
+        flock -w 600 9 || fail "another install still runs"
         cd "$stage/files"
         must_restart=false
         for file in *; do
@@ -100,36 +149,49 @@ struct InstallScript {
             [ ! -e "$data/$file" ] || fail "$data/$file would hide the new file: move it away"
             [ ! -e "$target" ] || cmp -s "./$file" "$target" || is_recorded "$target" || is_shipped "$target" ||
                 fail "$target exists, and is not from this folder: copy it into the folder, or remove it"
-            [ "$file" = wg0.conf ] || { cmp -s "./$file" "$target" && is_recorded "$target"; } || must_restart=true
+            case $file in wg0.conf | tunnel) continue ;; esac
+            { cmp -s "./$file" "$target" && is_recorded "$target"; } || must_restart=true
         done
         if [ -e ../backup.db ] && [ -e "$record" ]; then
             is_recorded ../backup.db || fail "only a new node takes --restore: see docs/backup.md#going-back-in-time"
             rm ../backup.db
         fi
-        if [ -e ../backup.db ] && has_first; then
-            fail "--restore founds another cluster than first.db: remove that file from the folders of all hosts"
-        fi
-        PATH=/usr/bin:$PATH
-        was_synced=false
+        PATH=/usr/bin:$PATH:/usr/sbin
+        is_up() { [ -e "$record" ] && (cd / && $name probe "$@" >/dev/null 2>&1); }
+        awaited=
         # Sites may be away for days, and a hub that restarts is not synced without them.
-        if [ -e "$record" ] && [ ! -e wg0.conf ] && (cd / && $name probe --synced >/dev/null 2>&1); then was_synced=true; fi
-        [ ! -e ../package.deb ] || install_packages "$stage/package.deb"
+        if [ ! -e wg0.conf ] && is_up --synced; then awaited=synced; elif is_up; then awaited=ready; fi
+        if [ -e ../package.deb ]; then
+            install_packages "$stage/package.deb"
+            (umask 022 && echo "$(sha256sum <../package.deb) $(sh -c "$version")" >$receipt)
+        fi
         [ -x /usr/bin/$name ] || fail "the package is not installed: name its file, ${name}_VERSION_ARCH.deb"
         $name check-config config.yaml
         if [ -e wg0.conf ] && ! { command -v wg-quick && command -v ip; } >/dev/null; then
             install_packages --no-install-recommends wireguard-tools iproute2
         fi
 
+        if [ -e wg0.conf ] && grep -q '^# Ports = ' wg0.conf && ! command -v nft >/dev/null; then
+            install_packages --no-install-recommends nftables ||
+                echo "$host: without nftables, the sites reach every port of this host" >&2
+        fi
+
         if [ -e ../backup.db ]; then
+            founds=
+            if has_first; then
+                $name init . --check-backup ../backup.db
+            elif [ ! -e "$folder/.installed" ]; then
+                founds=--new-cluster
+            fi
             install -d -m 700 -o $name -g $name $data
             rm -f $data/restored.db
-            $name restore ../backup.db $data/restored.db --new-cluster >/dev/null
+            $name restore ../backup.db $data/restored.db $founds >/dev/null
             systemctl stop $name
             # The package has started a standalone node, which may have data.
             set_database_aside
             mv $data/restored.db $data/todos.db
             echo "$(sha256sum <../backup.db) backup.db" >"$record"
-            echo "$host: restored the backup. The former database is in $former."
+            echo "$host: restored the backup${founds:+ as a new cluster}. The former database is in $former."
         elif has_first && { ! has_database $data || is_unused; }; then
             install -d -m 700 -o $name -g $name $data
             draft_first $data
@@ -145,29 +207,57 @@ struct InstallScript {
         sums=$(grep -s ' backup.db$' "$record" || true; for file in *; do echo "$(sha256sum <"$file") $file"; done)
         action=
         if [ -e wg0.conf ]; then
-            # A reload changes the peers, and keeps the connections of the others.
-            action=reload-or-restart
-            [ "$(grep -s '^Address\|^PostUp' $tunnel)" = "$(grep '^Address\|^PostUp' wg0.conf)" ] || action=restart
+            # The unit follows any other change, and keeps the connections.
+            action=start
+            [ "$(hooks $tunnel)" = "$(hooks wg0.conf)" ] || action=restart
             install -d -m 700 ${tunnel%/*}
-            install -m 600 wg0.conf $tunnel
+            install -m 600 wg0.conf $tunnel.new
+            mv $tunnel.new $tunnel
             rm wg0.conf
+            cat >/etc/systemd/system/$unit <<'END'
+        \#(TunnelScript.unit)
+        END
+            chmod 644 /etc/systemd/system/$unit
         fi
         install -m 640 -g $name -- * $etc/
         echo "$sums" >"$record"
         cd /
         if [ -n "$action" ]; then
-            systemctl --quiet enable wg-quick@wg0
+            # A power cut must not leave a site with an empty file, which only a visit could mend.
+            sync $tunnel $etc/tunnel /etc/systemd/system/$unit
+            systemctl --quiet enable wg-quick@wg0 $unit
             run_unit $action wg-quick@wg0 || fail "the tunnel did not start"
+            run_unit restart $unit || fail "the tunnel did not start"
         fi
         action=start
         if $must_restart; then action=restart; fi
         run_unit $action $name || fail "the node did not start"
         # The next host may stop only after this one is back.
-        if $was_synced; then
-            $name probe --synced --wait 5m >/dev/null
-        fi
+        case $awaited in
+        synced) $name probe --synced --wait 5m >/dev/null || fail "the node is not synced again" ;;
+        ready) $name probe --wait 5m >/dev/null || fail "the node is not ready again" ;;
+        esac
+        note_success
         echo "$host: the node runs. '$name status' there tells what it waits for."
 
         """#
     }
+}
+
+extension InstallScript {
+    /// The script of a folder that this or an earlier release has written. It keeps the host, the cluster and the id.
+    init(renewing folder: HostFolder, host: String, hub: String?) throws {
+        let texts: [String] = try [Self.fileName, StartScript.fileName].filter(folder.has).map {
+            try folder.read($0).text
+        }
+        func word(after start: String) -> String? {
+            let rests: [String] = texts.flatMap { $0.components(separatedBy: start).dropFirst() }
+            return rests.first.map { rest in String(rest.prefix { !"'\"\n".contains($0) }) }
+        }
+        self.init(
+            host: word(after: "\nhost='") ?? host, cluster: word(after: "grep -qxF '  name: \"") ?? "cluster",
+            id: word(after: "\nrecord=$etc/.installed-") ?? Self.newID(), hub: hub)
+    }
+
+    static func newID() -> String { String(HostFolder.newToken().prefix(16)) }
 }

@@ -1,5 +1,7 @@
 /// The script that runs a folder's node without systemd.
 struct StartScript {
+    static let fileName: String = "start"
+
     let cluster: String
 
     /// Shell functions for both scripts, to be called in the folder. They take the directory of the node's database.

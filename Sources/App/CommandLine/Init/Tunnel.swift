@@ -5,32 +5,42 @@ internal import Transport
 
 /// One host's `wg0.conf`. It is changed line by line, so the operator's edits stay.
 ///
-/// Each line about a peer ends with `# NAME`. So one `sed` locks a site out.
+/// Each line about a peer ends with `# NAME`. So one `sed` locks a site out. The file has no hooks: comments such as
+/// `# Role = hub` tell `TunnelScript` what to do. The lines about a key that is not in use yet end with `# next # NAME`.
 struct Tunnel {
     static let fileName: String = "wg0.conf"
     static let port: UInt16 = 51820
     /// In a /24 that other VPNs are unlikely to use.
     static let hubAddress: String = "10.79.46.1"
+    static let hubLine: String = "# Role = hub"
+    static let clusterPorts: [UInt16] = [Placement.clusterPort, Placement.publishPort]
+    private static let siteLine: String = "# Role = site"
+    /// The outer packets have at most 1,360 bytes. Mobile links may drop larger ones, and their fragments too.
+    private static let mtuLine: String = "MTU = 1280"
+    /// The hook by which 0.7.0 made a hub.
     private static let forwarding: String = "PostUp = echo 1 >/proc/sys/net/ipv4/conf/%i/forwarding"
 
     let host: String
     /// Within the tunnel.
     let address: String
     private let key: WireGuardKey
+    /// The key that the host takes once all its peers know it.
+    private var nextKey: WireGuardKey?
     private var lines: [String]
 
-    /// Has a new key, and no peer.
-    init(host: String, address: String, isHub: Bool) throws {
+    /// Has a new key, and no peer. Sites may reach the `ports` of this host.
+    init(host: String, address: String, isHub: Bool, ports: [UInt16]) throws {
         self.host = host
         self.address = address
         key = try WireGuardKey()
         lines = [
             "[Interface]", "PrivateKey = \(key.privateKey)", "Address = \(address)/24", "ListenPort = \(Self.port)",
         ]
-        if isHub { lines.append(Self.forwarding) }
+        addSettings(isHub: isHub, ports: ports)
     }
 
-    init(host: String, text: String) throws {
+    /// Reads a file, and replaces the hooks of 0.7.0. `ports` counts only for such a file.
+    init(host: String, text: String, ports: [UInt16]) throws {
         let lines: [String] = text.trimmingCharacters(in: .newlines).components(separatedBy: "\n")
         func value(of name: String) -> String {
             let line: String = lines.first { $0.hasPrefix(name + " = ") } ?? ""
@@ -44,11 +54,14 @@ struct Tunnel {
         self.lines = lines
         address = parts[0]
         key = try WireGuardKey(privateKey: value(of: "PrivateKey"))
+        let next: String = value(of: "# PrivateKey")
+        nextKey = next.isEmpty ? nil : try WireGuardKey(privateKey: next)
+        if !isHub, !lines.contains(Self.siteLine) { replaceHooks(ports: ports) }
     }
 
     var text: String { lines.joined(separator: "\n") + "\n" }
 
-    var isHub: Bool { lines.contains(Self.forwarding) }
+    var isHub: Bool { lines.contains(Self.hubLine) }
 
     func hasPeer(named name: String) -> Bool { lines.contains("[Peer] # \(name)") }
 
@@ -73,23 +86,67 @@ struct Tunnel {
         setPeer(other, routing: other.isHub ? network + "0/24" : other.address + "/32", dials: true)
     }
 
+    /// Whether this file knows a key that `other` has not taken on its host yet.
+    func awaitsKey(of other: String) -> Bool { lines.contains { $0.hasSuffix(Self.nextMark(other)) } }
+
+    /// Makes the next key. The present one stays in use until `RolloutScript` replaces it.
+    mutating func prepareKey() throws {
+        let next = try WireGuardKey()
+        nextKey = next
+        lines.insert("# PrivateKey = \(next.privateKey)\(Self.nextMark(host))", at: interfaceEnd)
+    }
+
+    /// Accepts the next key of a peer too. That key gets the peer's addresses with its first handshake.
+    mutating func expectKey(of peer: Self) {
+        guard let next = peer.nextKey, !awaitsKey(of: peer.host) else { return }
+        let mark: String = " # \(peer.host)"
+        let section: [String] = lines.filter { $0.hasSuffix(mark) && !$0.hasPrefix("AllowedIPs") }
+        lines += section.map { line in
+            let setting: String =
+                line.hasPrefix("PublicKey") ? "PublicKey = \(next.publicKey)" : String(line.dropLast(mark.count))
+            return setting + Self.nextMark(peer.host)
+        }
+    }
+
+    private static func nextMark(_ host: String) -> String { " # next # \(host)" }
+
+    private var interfaceEnd: Int { lines.firstIndex { $0.hasPrefix("[Peer]") } ?? lines.endIndex }
+
+    private mutating func addSettings(isHub: Bool, ports: [UInt16]) {
+        let mtu: [String] = lines.contains { $0.hasPrefix("MTU") } ? [] : [Self.mtuLine]
+        let comments: [String] = [
+            "# The script 'tunnel' reads the comments that look like settings.", isHub ? Self.hubLine : Self.siteLine,
+            "# Ports = " + Set(ports).sorted().map { String($0) }.joined(separator: ", "),
+        ]
+        lines.insert(contentsOf: mtu + comments, at: interfaceEnd)
+    }
+
+    private mutating func replaceHooks(ports: [UInt16]) {
+        let wasHub: Bool = lines.contains(Self.forwarding)
+        let dials: [String] = lines.filter { $0.hasPrefix("PostUp = (while wg show %i ") }
+        lines.removeAll { $0 == Self.forwarding || dials.contains($0) }
+        for dial in dials {
+            let words: [Substring] = dial.split { $0 == " " || $0 == ";" }
+            guard let place = words.firstIndex(of: "endpoint"), place + 1 < words.count, let name = words.last,
+                let key = lines.firstIndex(where: { $0.hasPrefix("PublicKey = \(words[place - 1])") })
+            else { continue }
+            lines.insert("# Endpoint = \(words[place + 1]) # \(name)", at: key + 1)
+        }
+        addSettings(isHub: wasHub, ports: ports)
+    }
+
     private mutating func setPeer(_ peer: Self, routing addresses: String, dials: Bool) {
         let mark: String = " # \(peer.host)"
-        guard !lines.contains("PublicKey = \(peer.key.publicKey)\(mark)") else { return }
+        guard !lines.contains(where: { $0.hasPrefix("PublicKey = \(peer.key.publicKey) # ") }) else { return }
         lines.removeAll { $0.hasSuffix(mark) }
-        var section: [String] = ["[Peer]", "PublicKey = \(peer.key.publicKey)", "AllowedIPs = \(addresses)"]
+        var section: [String] = ["[Peer]", "PublicKey = \(peer.key.publicKey)"]
         let endpoint: String = HostAndPort(host: peer.host, port: Self.port).description
-        if dials, PeerAddress(endpoint) != nil {
-            section.append("Endpoint = \(endpoint)")
-        } else if dials {
-            // With a name as its Endpoint, wg-quick brings nothing up until that name resolves.
-            let set: String = "wg set %i peer \(peer.key.publicKey) endpoint \(endpoint)"
-            let loop: String = "while wg show %i && ! WG_ENDPOINT_RESOLUTION_RETRIES=0 \(set); do sleep 5; done"
-            let end: Int = lines.firstIndex { $0.hasPrefix("[Peer]") } ?? lines.endIndex
-            lines.insert("PostUp = (\(loop)) >/dev/null 2>&1 &\(mark)", at: end)
-        }
+        // With a name as its Endpoint, wg-quick brings nothing up until that name resolves.
+        if dials { section.append((PeerAddress(endpoint) == nil ? "# " : "") + "Endpoint = \(endpoint)") }
+        section.append("AllowedIPs = \(addresses)")
         // A router forgets a silent connection.
         if dials { section.append("PersistentKeepalive = 25") }
         lines += section.map { $0 + mark }
+        expectKey(of: peer)
     }
 }

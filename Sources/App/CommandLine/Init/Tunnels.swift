@@ -1,14 +1,22 @@
+internal import ACSCommands
+
 /// The WireGuard network of a cluster with a hub.
 struct Tunnels {
     private(set) var hub: Tunnel
     private(set) var sites: [Tunnel] = []
+    /// Those that a new host opens to the sites.
+    private let ports: [UInt16]
 
-    init(hub: String) throws { self.hub = try Tunnel(host: hub, address: Tunnel.hubAddress, isHub: true) }
+    init(hub: String, ports: [UInt16]) throws {
+        self.hub = try Tunnel(host: hub, address: Tunnel.hubAddress, isHub: true, ports: ports)
+        self.ports = ports
+    }
 
     /// `nil` if none is a hub.
-    init?(_ all: [Tunnel]) {
+    init?(_ all: [Tunnel], ports: [UInt16]) {
         guard let hub = all.first(where: \.isHub) else { return nil }
         self.hub = hub
+        self.ports = ports
         sites = all.filter { $0.host != hub.host }
     }
 
@@ -21,7 +29,7 @@ struct Tunnels {
     mutating func connect(_ named: [String]) throws {
         let hosts: [String] = named + sites.filter { site in named.contains(where: site.hasPeer) }.map(\.host)
         for host in hosts where self[host] == nil {
-            var site = try Tunnel(host: host, address: try hub.freeAddress(among: all), isHub: false)
+            var site = try Tunnel(host: host, address: try hub.freeAddress(among: all), isHub: false, ports: ports)
             site.dial(hub)
             hub.admit(site)
             sites.append(site)
@@ -29,6 +37,22 @@ struct Tunnels {
         let neighbours: [Tunnel] = sites.filter { hosts.contains($0.host) }
         for index in sites.indices where hosts.contains(sites[index].host) {
             for other in neighbours where other.host != sites[index].host { sites[index].dial(other) }
+        }
+    }
+
+    /// Gives a host its next key, and tells its peers. A renewal that is under way stays as it is.
+    mutating func renewKey(of host: String) throws {
+        guard var tunnel = self[host], tunnel.isHub || hub.hasPeer(named: host) else {
+            throw CommandFailure("--renew: the hub \(hub.host) has no site '\(host)'")
+        }
+        guard !all.contains(where: { $0.awaitsKey(of: host) && ($0.isHub || hub.hasPeer(named: $0.host)) }),
+            !tunnel.awaitsKey(of: host)
+        else { return }
+        try tunnel.prepareKey()
+        let admitted: [Int] = sites.indices.filter { hub.hasPeer(named: sites[$0].host) }
+        if tunnel.isHub { hub = tunnel } else { hub.expectKey(of: tunnel) }
+        for index in admitted {
+            if sites[index].host == host { sites[index] = tunnel } else { sites[index].expectKey(of: tunnel) }
         }
     }
 
