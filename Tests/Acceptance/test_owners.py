@@ -66,6 +66,7 @@ ROUTES: dict[str, tuple[object, tuple[int, int, int, int]]] = {
     "GET /api": (None, LISTED),
     "POST /api/_batch": ({"requests": [{"method": "DELETE", "url": "/api/notes/ann:a"}]}, OWN),
     "GET /api/_changes": (None, (401, 422, 422, 422)),
+    "GET /api/_history": (None, (401, 422, 422, 422)),
     "GET /api/_conflicts": (None, LISTED),
     "POST /api/_conflicts/dismiss": ({"collection": "notes", "id": "ann:a"}, (401, 204, 404, 204)),
     "GET /api/notes": (None, LISTED),

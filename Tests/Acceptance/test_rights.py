@@ -149,6 +149,7 @@ TABLE = [
     ("POST /api/cards/{id}/undo", {"version": "PAID"}, "401 403 403 404 404 403|404 403 200* 200*"),
     ("POST /api/cards/{id}/undo", {"version": "DELETED"}, "401 200 403|404 404 404 200 403 200 200"),
     ("GET /api/_changes?collection=cards", None, "401 403 403 403 403 403 403 200* 200*"),
+    ("GET /api/_history?collection=cards", None, LISTED),
     ("GET /api/_conflicts?collection=cards", None, "401 200 200 200 200 200 403 200 200"),
     ("POST /api/_conflicts/dismiss", {"collection": "cards", "id": ID}, "401 204 204 404 404 204 403 204 204"),
 ]

@@ -20,6 +20,28 @@ extension Node {
         return page
     }
 
+    /// A page of the records that have changed lately, and the cursor of the next one. A cursor holds only on its node:
+    /// any other text throws `beyondHistory`.
+    package func recentChanges(
+        in declaration: CollectionDeclaration, _ selection: RecentChanges.Selection, after cursor: String?
+    ) async throws(NodeError) -> (entries: [RecentChanges.Entry], next: String?) {
+        let store: Store = try servingStore
+        let limits: HistoryLimits = try declaration.historyLimits
+        let prefix: String = "\(store.nodeID)-"
+        var start: Int64?
+        if let cursor {
+            guard cursor.hasPrefix(prefix), let place = Int64(cursor.dropFirst(prefix.count)), place >= 0 else {
+                throw NodeError(.beyondHistory, "that is no cursor of this node; read the list from its start")
+            }
+            start = place
+        }
+        do {
+            let page: RecentChanges = try await store.recentChanges(
+                of: declaration.name, limits, selection, from: start, maxBytes: RecordSelection.maximumPageBytes)
+            return (page.entries, page.next.map { "\(prefix)\($0)" })
+        } catch { throw NodeError(error) }
+    }
+
     /// The name of a replica, or its id if it is none any more.
     package func name(of node: NodeID) -> String {
         guard node != store?.nodeID else { return configuration.nodeName }

@@ -24,10 +24,7 @@ struct ChangesEndpoint: Sendable {
 
     private func changes(_ arguments: Arguments) async throws -> Response {
         let caller: Caller = arguments.caller
-        guard let name = arguments.text("collection") else {
-            let fault = RequestFault(message: "expected the name of a collection", location: "query.collection")
-            throw Problem.invalid(RequestFaults(list: [fault]))
-        }
+        guard let name = arguments.text("collection") else { throw Problem.noCollectionNamed }
         guard let resource = resources.first(where: { $0.declaration.name == name }) else {
             throw Problem.noSuchCollection
         }

@@ -24,6 +24,7 @@ struct HistoryEndpoints: Sendable {
         let common: [Endpoint] = [
             consistency.around(Endpoint(.listConflicts.open(to: writers)) { try await conflicts($0, among: kept) }),
             consistency.around(Endpoint(.dismissConflicts.open(to: writers)) { try await dismiss($0) }),
+            consistency.around(Endpoint(.listRecentChanges.open(to: writers)) { try await recentChanges($0) }),
             consistency.around(ChangesEndpoint(node: node, resources: resources, lists: lists).endpoint),
             Endpoint(.undo()) { try await undoCollection($0) }, Endpoint(.compact()) { try await compact($0) },
             MigrationEndpoint(node: node, resources: resources).endpoint,
@@ -60,7 +61,7 @@ struct HistoryEndpoints: Sendable {
                 let versions: [RecordVersion] = try await node.versions(
                     of: key, in: resource.declaration, before: nil, limit: 2
                 ).versions
-                if versions.first?.mayFollowUnseenWrites == false { last = versions.compactMap(\.record).first }
+                last = versions.lastKnownRecord
             } catch { guard error.code == .notFound else { throw error } }
         }
         guard last != nil, !rights.hides(last) else { throw Problem.noSuchRecord }
@@ -108,21 +109,55 @@ struct HistoryEndpoints: Sendable {
                 page = (Array(page.versions[..<other]), nil)
             }
             cursor = page.next
-            let bytes: Int = page.versions.reduce(0) { $0 + ($1.record.map { Item.record($0).byteCount } ?? 64) }
+            let bytes: Int = page.versions.byteCount
             return Lists.Part(count: page.versions.count, bytes: bytes, isLast: limit != nil || page.next == nil) {
                 [page] in
-                let version: RecordVersion = page.versions[$0]
-                $1.writeJSON([
-                    "at": .string(Timestamp.format(version.milliseconds)),
-                    "origin": .string(node.name(of: version.origin)),
-                    "record": version.record.map(resource.json) ?? .null, "version": .string(version.name),
-                ])
+                $1.writeJSON(json(page.versions[$0], of: resource))
             }
         }
         var headers: HTTPFields = .privateJSON
         if let limit, let place = cursor {
             let cursor: String = try await node.cursor(at: place, of: key, in: resource.declaration, limit: count)
             headers.setNextPage("\(resource.location(of: key))/history?limit=\(limit)&cursor=\(cursor)")
+        }
+        return Response(status: .ok, headers: headers, body: guarded(body, of: [resource], for: arguments.caller))
+    }
+
+    private func json(_ version: RecordVersion, of resource: RecordResource) -> JSONValue {
+        [
+            "at": .string(Timestamp.format(version.milliseconds)), "origin": .string(node.name(of: version.origin)),
+            "record": version.record.map(resource.json) ?? .null, "version": .string(version.name),
+        ]
+    }
+
+    /// Shows of each record what its own history would show.
+    private func recentChanges(_ arguments: Arguments) async throws -> Response {
+        guard let name = arguments.text("collection") else { throw Problem.noCollectionNamed }
+        let resource: RecordResource = try resource(named: name, for: arguments.caller)
+        let rights = Rights(arguments.caller, resource.declaration)
+        let isDeletedOnly: Bool = arguments.boolean("deleted") == true
+        let limit: Int = arguments.integer("limit").map(Int.init) ?? Operation.defaultRecentCount
+        let selection = RecentChanges.Selection(isDeletedOnly: isDeletedOnly, limit: limit) { versions in
+            guard !rights.hasWholeHistory else { return versions }
+            guard let last = versions.lastKnownRecord, !rights.hides(last) else { return [] }
+            return Array(versions.prefix { !rights.hides($0.record) })
+        }
+        var next: String?
+        let body: ResponseBody = try await lists.body(for: arguments.client, as: arguments.caller) {
+            let page: (entries: [RecentChanges.Entry], next: String?) = try await node.recentChanges(
+                in: resource.declaration, selection, after: arguments.text("cursor"))
+            next = page.next
+            let bytes: Int = page.entries.reduce(0) { $0 + $1.versions.byteCount }
+            return Lists.Part(count: page.entries.count, bytes: bytes, isLast: true) { index, text in
+                let entry: RecentChanges.Entry = page.entries[index]
+                let versions: [JSONValue] = entry.versions.map { json($0, of: resource) }
+                text.writeJSON(["id": .string(entry.key.id), "versions": .array(versions)])
+            }
+        }
+        var headers: HTTPFields = .privateJSON
+        if let next {
+            let query: String = "collection=\(name)&deleted=\(isDeletedOnly)&limit=\(limit)&cursor=\(next)"
+            headers.setNextPage("\(basePath)\(Operation.listRecentChanges.path)?\(query)")
         }
         return Response(status: .ok, headers: headers, body: guarded(body, of: [resource], for: arguments.caller))
     }
@@ -307,6 +342,16 @@ struct HistoryEndpoints: Sendable {
 extension JSONObject {
     /// The fields to which the body of an undo confines it.
     fileprivate var undoFields: [String]? { self["fields"] == nil ? nil : strings("fields") }
+}
+
+extension [RecordVersion] {
+    /// The record of the latest version, or the one that a delete is known to have ended.
+    fileprivate var lastKnownRecord: UserRecord? {
+        first?.mayFollowUnseenWrites == false ? compactMap(\.record).first : nil
+    }
+
+    /// Their approximate memory.
+    fileprivate var byteCount: Int { reduce(0) { $0 + ($1.record.map { Item.record($0).byteCount } ?? 64) } }
 }
 
 extension Rights {

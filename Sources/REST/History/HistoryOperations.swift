@@ -18,6 +18,16 @@ extension Schema {
         .noted("Confines the undo to these declared fields. It then neither deletes a record nor brings one back.")
         .checked(documentedAs: [("minItems", 1)]) { $0 == .array([]) ? "expected at least one field" : nil }
 
+    fileprivate static func version(named name: String, of record: Schema) -> Schema {
+        object(
+            named: name,
+            [
+                .required("at", .string(format: "date-time")), .required("origin", .string()),
+                .required("record", record),
+                .required("version", .string().noted("Names this state of the record on every node.")),
+            ])
+    }
+
     /// A null counts as a missing member.
     private static func holding(_ name: String) -> JSONValue {
         let text: JSONValue = ["type": "string"]
@@ -42,6 +52,8 @@ extension Schema {
 extension Problem {
     static let beyondHistory: Problem = Problem(
         status: .gone, detail: "the history of this node does not reach so far")
+    static let noCollectionNamed: Problem = .invalid(
+        RequestFaults(list: [RequestFault(message: "expected the name of a collection", location: "query.collection")]))
 }
 
 extension RecordResource {
@@ -49,13 +61,7 @@ extension RecordResource {
     var historyOperations: (list: Operation, undo: Operation) {
         let name: String = declaration.name
         let id: Operation.Parameter = .init("id", in: .path, .recordID, "The record's id, percent-encoded.")
-        let version: Schema = .object(
-            named: "\(name).version",
-            [
-                .required("at", .string(format: "date-time")), .required("origin", .string()),
-                .required("record", .either(.null, shown)),
-                .required("version", .string().noted("Names this state of the record on every node.")),
-            ])
+        let version: Schema = .version(named: "\(name).version", of: .either(.null, shown))
         let list: Operation = Operation(
             id: "list-\(name)-versions", method: .get, path: "/api/\(name)/{id}/history", tag: "/api/\(name)",
             summary: "List the versions of a record",
@@ -84,6 +90,34 @@ extension RecordResource {
 }
 
 extension Operation {
+    static let defaultRecentCount: Int = 100
+
+    static let listRecentChanges: Operation = Operation(
+        id: "list-recent-changes", method: .get, path: "/api/_history", tag: collectionsTag,
+        summary: "List the records that have lately been changed or deleted",
+        note: "Each record comes once, by the arrival of its last change on this node, the latest first. "
+            + "It needs the rights to read and to write.",
+        parameters: [
+            .init("collection", in: .query, .string(), "A collection with `history`.", isRequired: true),
+            .init("deleted", in: .query, .boolean, "Only the records that are deleted now."),
+            .pageLimit(upTo: Int64(RecordSelection.maximumLimit), items: "records"),
+            .init("cursor", in: .query, .string(), "Take it from the `Link` header of this node's previous page."),
+        ],
+        answer: Answer(
+            status: .ok,
+            note: "Up to \(defaultRecentCount) without `limit`. A page may be short or empty although more follow.",
+            schema: .array(
+                of: .object(
+                    named: "RecentChange",
+                    [
+                        .required("id", .string()),
+                        .required(
+                            "versions",
+                            Schema.array(of: .version(named: "Version", of: .any.noted("Null for a delete.")))
+                                .noted("The first two of the record's history.")),
+                    ])), headers: [.nextPage]), errors: [.noSuchCollection, .beyondHistory]
+    ).onRecords()
+
     static let listConflicts: Operation = Operation(
         id: "list-conflicts", method: .get, path: "/api/_conflicts", tag: collectionsTag,
         summary: "List the values that have lost to concurrent writes",
