@@ -13,6 +13,7 @@ from harness.walk import new_node
 pytestmark = pytest.mark.extended
 
 TOKEN = "a-token-for-the-walk"
+WARNINGS = "#page-health [data-kind]"
 
 
 def test_the_page_is_one_file_and_reaches_no_other_host(walk):
@@ -43,8 +44,9 @@ def test_the_page_is_one_file_and_reaches_no_other_host(walk):
 def test_the_page_shows_each_member(walk):
     page, nodes = walk.first, walk.nodes
     page.expect("the page names its node", "h1", nodes[0].name)
-    page.expect("and the transport, the members and the todos", "#page-node dl",
-                "Transport udp Members alive 3 of 3 Todos 3")
+    page.expect("and the transport, the todos and the backups", "#page-node dl",
+                "Transport udp Todos 3 Last backup no schedule")
+    page.expect("and counts the members", "#page-state .good", "3 of 3 nodes")
     expect_agreement(page, nodes)
     shown = [page.members()[node.name] for node in nodes]
     check("each member has its address", [one["address"] for one in shown] == [node.address for node in nodes], shown)
@@ -53,7 +55,7 @@ def test_the_page_shows_each_member(walk):
     expect("the others have round trip, lag and clock offset",
            lambda: [figure for node in nodes[1:] for figure in page.members()[node.name]["figures"]],
            lambda figures: all(re.fullmatch(r"[-+]?[\d.]+\sm?s", figure) for figure in figures))
-    expect("nothing waits", lambda: page.shown("#page-waits li"), ["Nothing pending."])
+    expect("all are well", lambda: page.shown("#page-tally, #page-warnings"), ["3 well"])
     page.run("""window.realFetch = fetch, window.fetch = (url, options) => realFetch(url, options).then(async (one) =>
         url.endsWith("/health/info") ? new Response((await one.text()).replaceAll('"alive"', '"suspect"')) : one)""")
     expect("a suspect keeps its link", lambda: [page.members()[nodes[1].name][cell] for cell in ["state", "link"]],
@@ -61,8 +63,8 @@ def test_the_page_shows_each_member(walk):
     page.run("window.fetch = realFetch")
     expect_agreement(page, nodes)
     page.size(*TELEPHONE)
-    check("a telephone shows the first member without scrolling",
-          page.run("document.querySelector('#page-members tr').getBoundingClientRect().bottom < innerHeight"))
+    check("a telephone shows all members without scrolling",
+          page.run("document.querySelector('#page-health > :last-child').getBoundingClientRect().bottom < innerHeight"))
     page.size(*DESK)
     walk.check_quiet()
 
@@ -98,16 +100,16 @@ def test_a_member_that_differs_stands_out(walk):
             database.execute(f"{statement} WHERE todo = 'Call the plumber'")
 
     run("UPDATE todos SET created_at = 'x' || created_at")
-    walk.second.expect("a spoilt row is held back", "#page-waits", "1 row is held back: another program")
+    walk.second.expect("a spoilt row is held back", WARNINGS, "holds back 1 row: another program")
     page.expect("another node sees the difference", "#page-verdict", "1 member differs")
     shown = page.members()
     check("only that member stands out", [name for name in shown if shown[name]["standsOut"]] == [odd.name], shown)
     check("it has another emblem", shown[odd.name]["emblem"] != shown[page.node.name]["emblem"], shown)
     check("the page tells since when", is_recent(shown[odd.name]["remark"], "differs since", start), shown)
-    walk.second.expect("the node with the spoilt row lags", "#page-waits", f"Changes of {page.node.name} are missing")
+    walk.second.expect("the node with the spoilt row lags", WARNINGS, f"Changes of {page.node.name} are missing")
     page.audit("differing")
     run("UPDATE todos SET created_at = substr(created_at, 2)")
-    walk.second.expect("the repair frees the row", "#page-waits", "Nothing pending.")
+    expect("the repair frees the row", lambda: walk.second.shown("#page-tally, #page-warnings"), ["3 well"])
     expect_agreement(page, walk.nodes)
     walk.check_quiet()
 
@@ -142,8 +144,7 @@ def kill(walk):
     watcher.expect("the verdict says so", "#page-verdict", "1 member failed")
     expect("it tells when it last heard the member", lambda: watcher.members()[victim.name]["remark"],
            lambda remark: is_recent(remark, "last heard", since=killed - datetime.timedelta(seconds=10)))
-    watcher.expect("the deleted todo waits", "#page-waits", "1 tombstone waits for garbage collection.")
-    watcher.expect("the member holds that up", "#page-waits", f"{victim.name} holds up garbage collection")
+    watcher.expect("the member holds up the deleted todo", WARNINGS, f"tombstones waits for {victim.name}")
     watcher.audit("failed")
 
 
@@ -160,7 +161,7 @@ def recovery(walk):
     orphan.click("#page-cluster")
     for page in [watcher, orphan]:
         expect_agreement(page, walk.nodes)
-    expect("nothing waits any more", lambda: watcher.shown("#page-waits li"), ["Nothing pending."])
+    expect("all are well again", lambda: watcher.shown("#page-tally, #page-warnings"), ["3 well"])
     watcher.check_quiet()
     orphan.check_quiet("net::ERR_", "status of 503")
 

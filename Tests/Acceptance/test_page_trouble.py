@@ -1,18 +1,142 @@
-"""The live page in Chromium shows what waits for the operator."""
+"""The live page in Chromium shows the warnings of all members, and tells each reader when its node is cut off."""
 
+import json
+import pathlib
 import signal
+from typing import Any
 
 import pytest
-from harness.walk import Walk
+from harness.checks import MARKUP, check, expect
+from harness.live_page import IDS, TELEPHONE, LivePage, glance
+from harness.nodes import await_settled
+from harness.walk import Walk, new_node
 
 pytestmark = pytest.mark.extended
 
+GENERAL, CLERK = "the-token-of-the-operator", "the-token-of-the-clerk"
+TILES = "#page-health > li"
 
-def test_the_page_shows_a_failed_reload_until_a_good_one(walk: Walk) -> None:
-    page, node = walk.first, walk.nodes[0]
+
+def messages(info: Any) -> list[str]:
+    return [warning["message"] for warning in info["warnings"]]
+
+
+def test_all_pages_show_a_failed_reload_until_a_good_one(walk: Walk) -> None:
+    pages, node = [walk.first, walk.second], walk.nodes[1]
     good = node.configuration.read_text()
-    for text, shown in [("a: fault", "for a good reload"), (good, "Nothing pending.")]:
-        node.configuration.write_text(text)
-        node.process.send_signal(signal.SIGHUP)
-        page.expect("the page shows the result of the reload", "#page-waits", shown)
+    node.configuration.write_text("a: fault")
+    node.process.send_signal(signal.SIGHUP)
+    for page in pages:
+        page.expect("the top bar counts the warning", "#page-warnings", "1 warning")
+        check("and has nothing green", page.shown(".bar .good") == [], page.shown(".bar .good"))
+        [member] = [one for one in page.node.info()["members"] if one["name"] == node.name]
+        name, first = next(iter(page.health().items()))
+        check("its member comes first", (name, first["word"]) == (node.name, "1 warning"), page.health())
+        wanted = messages(node.info() if page.node is node else member)
+        check("with the node's words", first["warnings"] == wanted, first)
+        check("and its version", member["version"] in first["facts"], first)
+    walk.first.audit("warning")
+    node.configuration.write_text(good)
+    node.process.send_signal(signal.SIGHUP)
+    for page in pages:
+        expect("all are well again", lambda page=page: page.shown("#page-tally, #page-warnings"), ["3 well"])
     walk.check_quiet()
+
+
+def test_the_page_shows_the_last_backup_and_its_failure(stage: Any) -> None:
+    node, folder = new_node(stage, "office"), pathlib.Path(stage.directory, "disk", "backups")
+    folder.mkdir(parents=True)
+    node.settings["node"]["backup"] = {"directory": str(folder), "interval": "1s"}
+    with node.running():
+        page = LivePage(stage, node)
+        page.expect("the page has the last backup", "#page-node dl", "Last backup just now")
+        folder.parent.rename(folder.parent.with_name("away"))
+        folder.parent.write_text("no folder")
+        page.expect("a failed backup is a warning", "#page-health [data-kind]", "backup")
+        check("and nothing is green", page.shown(".bar .good, .health .good") == [])
+        page.check_quiet()
+
+
+def site(stage: Any, name: str, seeds: list[Any]) -> Any:
+    tokens = pathlib.Path(stage.directory, "clerk.tokens")
+    tokens.write_text(CLERK)
+    node = new_node(stage, name, seeds=seeds, token=GENERAL)
+    node.settings["node"]["http"]["roles"] = {"clerk": {"tokens_file": str(tokens)}}
+    node.settings["collections"] = {
+        "visits": {"fields": {"name": "string"}, "access": {"read": ["clerk"], "write": ["clerk"]}}}
+    return node.running()
+
+
+def signed_in(stage: Any, node: Any, token: str) -> LivePage:
+    page = LivePage(stage, node)
+    page.click("#page-token")
+    page.fill("#page-token", token)
+    page.press("Enter")
+    page.expect("the page is live", "#page-link .good", "Live")
+    return page
+
+
+def test_staff_and_operator_see_that_their_node_is_cut_off(stage: Any) -> None:
+    with site(stage, "office", []) as office, site(stage, "clinic", [office]) as clinic:
+        await_settled([office, clinic])
+        staff, operator = signed_in(stage, clinic, CLERK), signed_in(stage, clinic, GENERAL)
+        office.kill()
+        staff.expect("staff see the cut", "#page-banner", "This node is cut off.")
+        check("and no green word", staff.shown("#page-state, .bar .good") == ["Cut off"], staff.shown(".bar .pill"))
+        for name in ["Ann", "Ben"]:
+            staff.click("#page-record-new")
+            staff.fill("#page-field-name", name)
+            staff.press("Enter")
+            staff.expect("they go on working", "#page-grid-rows", name)
+        count = clinic.info()["cut_off"]["unshared_writes"]
+        check("the node counts these writes", count >= 2, count)
+        operator.expect("the operator sees that number", "#page-banner", f" {count} writes exist only here")
+        expect("and that the other has failed", lambda: operator.health()["office"]["word"], "failed")
+        glance(staff, "cut-off-staff")
+        glance(operator, "cut-off")
+        office.start_ready()
+        for page in [staff, operator]:
+            page.expect("the link has returned", "#page-link .good", "Live")
+            check("and the banner is gone", page.text("#page-banner") == "", page.text("#page-banner"))
+        office.stop()
+        expect("a stopped member is not well", lambda: operator.health()["office"]["word"],
+               lambda word: word in ["stopped", "down"])
+        check("and still counts", operator.shown("#page-state .good, #page-state .calm") == [])
+        clinic.kill()
+        staff.expect("staff see that their node has stopped", "#page-banner", "does not answer")
+        check("and keep their rows", len(staff.shown(IDS)) == 2)
+        staff.check_quiet("status of 401", "status of 403", "net::ERR_")
+
+
+def test_those_in_trouble_come_first_among_forty(stage: Any) -> None:
+    """The answers of one real node get 39 more members."""
+    well = {"addr": "10.9.0.2:7946", "status": "alive", "version": "0.8.0", "warnings": [],
+            "last_seen": "2020-01-02T03:04:05.000Z"}
+    others = {number: well | {"name": f"shop-{number}"} for number in range(1, 40)}
+    others[37] |= {"warnings": [{"kind": "of a later release", "message": MARKUP}], "version": MARKUP}
+    others[31] |= {"status": "failed"}
+    others[22] |= {"status": "suspect"}
+    del others[12]["warnings"], others[12]["version"]
+    with new_node(stage, "office", seeds=[]).running() as node:
+        page = LivePage(stage, node)
+        page.run(f"""window.realFetch = fetch, window.fetch = (url, options) => realFetch(url, options).then(
+            async (answer) => url.endsWith("/health/info") ? answer.json().then((info) => Response.json(
+                {{ ...info, members: [...info.members, ...{json.dumps(list(others.values()))}] }})) : answer)""")
+        expect("the page counts the members", lambda: page.shown("#page-tally .pill"),
+               ["1 failed", "1 silent", "1 with warnings", "1 unknown", "36 well"])
+        shown = page.health()
+        first = [(name, one["word"]) for name, one in shown.items()][:6]
+        check("the worst come first", first == [
+            ("shop-31", "failed"), ("shop-22", "suspect"), ("shop-37", "1 warning"), ("shop-12", "unknown"),
+            ("office", "well"), ("shop-1", "well")], first)
+        check("a message is text", shown["shop-37"]["warnings"] == [MARKUP], shown["shop-37"])
+        check("each has its last contact", shown["shop-31"]["facts"].endswith("d ago"), shown["shop-31"])
+        bottom = f"document.querySelector('{TILES}:%s').getBoundingClientRect().bottom <= innerHeight"
+        check("a desk shows all on one screen", page.run(bottom % "last-child"))
+        page.size(*TELEPHONE)
+        check("and a telephone those in trouble", page.run(bottom % "nth-child(4)"))
+        page.audit("forty")
+        page.check_quiet()
+        node.kill()
+        page.expect("the node does not answer", "#page-banner", "does not answer")
+        check("so none is known to be well", page.shown(".health .good") == [], page.shown("#page-tally"))

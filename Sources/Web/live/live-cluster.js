@@ -1,43 +1,41 @@
-// Shows /health/info: this node, the members, and the work that waits.
+// Shows /health/info: this node, and how its data compares with that of the members.
 
 import { byID, make, makeShape } from "../frame/page.js";
-import { counted, durationText, momentText, numberText, patch, pill } from "./live-view.js";
+import { isAlive, memberLink, membersOf, showMembers, statusTone } from "./live-members.js";
+import { agoText, counted, durationText, momentText, numberText, patch, pill } from "./live-view.js";
 
-const statusTones = { alive: "good", suspect: "warn", failed: "bad", down: "bad" };
-const linkWords = {
-    only_tcp: "only TCP", publisher_out_of_reach: "publisher out of reach", through_others: "through others",
-    other_transport: "other transport",
-};
 /** A smaller lag is normal under steady writes. */
 const notableLagSeconds = 1;
 /** The clocks of a cluster should agree within this time. */
 const notableOffsetSeconds = 2;
 
 export function showCluster(answer, isStale) {
-    const members = membersOf(answer).sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
-    const info = { ...answer, members };
+    const info = { ...answer, members: membersOf(answer) };
+    showMembers(answer, isStale);
     patch(byID("node"), overview(info));
     patch(byID("verdict"), isStale ? pill("calm", "Last known state") : verdict(info));
-    patch(byID("members"), members.map((member) => memberRow(member, info)));
-    patch(byID("waits"), waits(info).map(([tone, text]) => make("li", { class: tone }, text)));
+    patch(byID("members"), info.members.map((member) => memberRow(member, info)));
 }
 
-/** A tone and a few words for what this node knows of its cluster. */
+export function isCutOff({ warnings = [] }) {
+    return warnings.some(({ kind }) => kind === "cut_off");
+}
+
+export function warningCount(info) {
+    return membersOf(info).filter(({ status }) => status !== "left").flatMap(({ warnings = [] }) => warnings).length;
+}
+
+/** A tone and a few words for what this node knows of its cluster. It is green only if all members are well. */
 export function clusterState(info) {
-    const members = membersOf(info).filter(({ status }) => status !== "left");
+    const members = membersOf(info).filter(({ condition }) => condition !== "left");
     const aliveCount = members.filter(isAlive).length;
     const count = `${aliveCount} of ${members.length} nodes`;
-    const lag = Math.max(0, ...members.map((member) => member.lag ?? 0));
-    if (info.disk_fault) return ["bad", "Takes no writes"];
-    if (info.unreachable || (members.length > 1 && aliveCount <= 1)) return ["bad", "Cut off"];
-    if (members.some(({ status }) => statusTones[status] === "bad")) return ["bad", count];
-    if (faultyLinks(info).length) return ["warn", counted(faultyLinks(info).length, "faulty link")];
+    if (isCutOff(info)) return ["bad", "Cut off"];
+    if (members.some(({ condition }) => condition === "failed")) return ["bad", count];
     if (aliveCount < members.length) return ["warn", count];
-    if (!info.synced) return ["warn", "Not synced"];
-    if (info.stalls) return ["warn", "Needs attention"];
-    if (lag >= notableLagSeconds) return ["warn", `${durationText(lag)} behind`];
     if (members.some((member) => member.differs_since)) return ["plain", "Nodes differ"];
-    return members.length > 1 ? ["good", count] : ["calm", "Single node"];
+    if (members.length <= 1) return ["calm", "Single node"];
+    return [members.every(({ condition }) => condition === "well") ? "good" : "calm", count];
 }
 
 /** Changes with the declarations of the node; `undefined` if it declares nothing. */
@@ -45,32 +43,14 @@ export function declarationDigest(info) {
     return info?.members.find(({ name }) => name === info.node_name)?.declaration;
 }
 
-/** A link to the page of another member that has announced a web address. Most suspects live, so they keep theirs. */
-export function memberLink(member, info) {
-    const mayLive = isAlive(member) || member.status === "suspect";
-    const hasPage = member.name !== info.node_name && mayLive && /^https?:\/\//.test(member.http);
-    return hasPage ? make("a", { href: member.http }, member.name) : undefined;
-}
-
-/** After a restart, a node knows a member that is down only from its roster. */
-function membersOf({ members, collection, links = [] }) {
-    const met = new Set(members.map(({ name }) => name));
-    const absent = [...new Set(collection?.roster)].filter((name) => !met.has(name));
-    const states = new Map(links.map(({ name, state }) => [name, state]));
-    return [...members, ...absent.map((name) => ({ name, status: states.has(name) ? "runs" : "down" }))]
-        .map((member) => ({ ...member, linkFault: linkWords[states.get(member.name)] }));
-}
-
 function faultyLinks({ links = [] }) {
     return links.filter(({ advice }) => advice);
 }
 
-function toneOf(member) {
-    return member.linkFault ? "warn" : statusTones[member.status] ?? "calm";
-}
-
-function isAlive(member) {
-    return member.status === "alive";
+function backupFact({ backup }) {
+    if (!backup) return make("span", { class: "calm" }, "no schedule");
+    const text = backup.age === undefined ? "none yet" : agoText(backup.age);
+    return make("span", { class: Boolean(backup.fault) && "warn", title: backup.fault ?? backup.file }, text);
 }
 
 function overview(info) {
@@ -79,15 +59,15 @@ function overview(info) {
         make("div", {}, make("small", {}, "This node"), make("h1", {}, info.node_name)),
         make("dl", {},
             fact("Transport", info.transport ?? "none"),
-            fact("Members alive", `${info.members.filter(isAlive).length} of ${info.members.length}`),
             ...(info.record_count ? [fact("Records", numberText(info.record_count))] : []),
-            fact("Todos", info.todo_count === undefined ? "–" : numberText(info.todo_count))),
+            fact("Todos", info.todo_count === undefined ? "–" : numberText(info.todo_count)),
+            fact("Last backup", backupFact(info))),
     ];
 }
 
 function verdict(info) {
     const others = info.members.filter(({ name, status }) => name !== info.node_name && status !== "left");
-    const failed = others.filter(({ status }) => statusTones[status] === "bad");
+    const failed = others.filter(({ condition }) => condition === "failed");
     const differing = others.filter((member) => member.differs_since);
     const prints = others.map((member) => member.fingerprint).filter(Boolean);
     if (!others.length) return pill("calm", "This node is alone");
@@ -108,11 +88,11 @@ function memberRow(member, info) {
     };
     return make("tr", {},
         make("th", { scope: "row" }, memberLink(member, info) ?? member.name, make("small", {}, member.addr)),
-        make("td", {}, pill(toneOf(member), member.status)),
+        make("td", {}, pill(statusTone(member), member.status)),
         figure("Round trip", member.rtt),
         figure("Lag", member.lag, notableLagSeconds),
         figure("Clock offset", member.clock_offset, notableOffsetSeconds, "+"),
-        make("td", {}, fingerprintView(member, info)));
+        make("td", {}, fingerprintView(member, info), member.obstacle && make("small", {}, member.obstacle)));
 }
 
 function fingerprintView(member, info) {
@@ -147,27 +127,4 @@ function emblem(print) {
     return makeShape("svg", { viewBox: "0 0 7 7", "aria-hidden": "true" },
         makeShape("rect", { width: 7, height: 7, fill: `oklch(0.55 0.13 ${hue})` }),
         makeShape("path", { d: squares, fill: "white" }));
-}
-
-/** A tone and a sentence for each kind of pending work. */
-function waits(info) {
-    const { overdue = true, rescued = 0 } = info.collection ?? {};
-    const { tombstones = 0, held_up_by: holdups = [] } = (overdue && info.collection) || {};
-    const lagging = info.members.filter((member) => member.lag >= notableLagSeconds);
-    const pending = [
-        info.unreachable && ["bad", `No other node reaches this node at ${info.unreachable}.`],
-        info.disk_fault && ["bad", `This node takes no writes: ${info.disk_fault}.`],
-        ...(info.stalls ?? []).map((stall) => ["warn", `Waiting: ${stall}.`]),
-        ...faultyLinks(info).map(({ advice }) => ["warn", `${advice}.`]),
-        !info.synced && ["warn", "The first synchronisation is not finished."],
-        ...lagging.map(({ name, lag, obstacle }) => ["warn",
-            `Changes of ${name} are missing here for ${durationText(lag)}${obstacle ? `: ${obstacle}` : ""}.`]),
-        info.held_back && ["warn",
-            `${counted(info.held_back, "row is", "rows are")} held back: another program has made the data invalid.`],
-        tombstones && ["plain", `${counted(tombstones, "tombstone waits", "tombstones wait")} for garbage collection.`],
-        ...holdups.map(({ name, cause, since }) => (
-            ["warn", `${name} holds up garbage collection: ${cause} since ${momentText(since)}.`])),
-        rescued && ["warn", `${counted(rescued, "rescued row waits", "rescued rows wait")} for an operator.`],
-    ].filter(Boolean);
-    return pending.length ? pending : [["good", "Nothing pending."]];
 }

@@ -11,6 +11,7 @@ export const tabTokens = new TabTokens(apiRoot);
 export const todoEvents = "/events";
 
 const pollMilliseconds = 1000;
+const probeMilliseconds = 3000;
 /** A browser has six HTTP/1.1 connections to a node for all of its pages. Requests need the other two. */
 const maximumStreams = 4;
 
@@ -95,6 +96,7 @@ export class NodeLink extends EventTarget {
     #turn = new StreamTurn(() => (this.#turn.isMine ? this.#wake() : this.#closeStream()));
     #wake = () => {};
     #ratesDue = 0;
+    #probeDue = 0;
     isLive = false;
 
     /** `state` is the document of the page. */
@@ -103,7 +105,10 @@ export class NodeLink extends EventTarget {
         if (state) tabTokens.set("node");
         this.#headers = bearer(tabTokens.get("node"));
         const contact = state || this.hasToken ? "connecting" : "locked";
-        /** `contact` is connecting, answering, away or locked. `heardAt` is the time of `info`. */
+        /**
+         * `contact` is connecting, answering, away or locked. `heardAt` is the time of `info`. A locked page learns
+         * only its `probe`: ready, cut off, not ready or away.
+         */
         this.health = { contact, info: state?.info, rates: state?.rates, heardAt: Date.now() };
     }
 
@@ -199,6 +204,18 @@ export class NodeLink extends EventTarget {
             this.#openStream();
             if (!this.isLive && !this.#followed.isRefused) this.#emit("records");
         }
+        if (performance.now() >= this.#probeDue) this.#probe();
+        this.#emit("health");
+    }
+
+    async #probe() {
+        this.#probeDue = Infinity;
+        const probe = await this.request("GET", "/health/ready").then(
+            ({ value }) => (value?.cut_off ? "cut off" : "ready"),
+            // A proxy may keep the route to itself, which tells nothing of the node.
+            ({ status }) => (status < 500 ? undefined : status === 503 ? "not ready" : "away"));
+        this.#probeDue = performance.now() + probeMilliseconds;
+        this.health = { ...this.health, probe };
         this.#emit("health");
     }
 

@@ -1,25 +1,30 @@
 // Builds the live page, and shows the state of the contact with the node.
 
-import { byID, embeddedDocument, onShortcut } from "../frame/page.js";
-import { clusterState, memberLink, showCluster } from "./live-cluster.js";
+import { byID, embeddedDocument, make, onShortcut } from "../frame/page.js";
+import { clusterState, isCutOff, showCluster, warningCount } from "./live-cluster.js";
+import { memberLink } from "./live-members.js";
 import { apiRoot, bearer, NodeLink, tabTokens } from "./live-node.js";
 import { showRates } from "./live-rates.js";
 import { RecordTabs } from "./live-record-tabs.js";
-import { momentText, notice, onSubmit, patch, pill, speak } from "./live-view.js";
+import { counted, momentText, notice, onSubmit, patch, pill, speak } from "./live-view.js";
 
 function showHealth(node) {
-    const { contact, info, rates } = node.health;
+    const { contact, info, rates, probe } = node.health;
     const [isLocked, wasLocked] = [contact === "locked", !byID("lock").hidden];
+    const isKnown = !isLocked && contact !== "away" && Boolean(info);
     const [tone, word] = contactWord(node);
-    const [clusterTone, clusterWords] = isLocked || contact === "away" || !info
-        ? ["calm", "Cluster unknown"] : clusterState(info);
-    const alarm = (tone === "bad" && word) || (clusterTone === "bad" && clusterWords);
+    const [clusterTone, clusterWords] = isKnown ? clusterState(info)
+        : isLocked && probe === "cut off" ? ["bad", "Cut off"] : ["calm", "Cluster unknown"];
+    const warnings = isKnown && warningCount(info) > 0 && counted(warningCount(info), "warning");
+    const alarm = (tone === "bad" && word) || (clusterTone === "bad" && clusterWords) || warnings;
     document.title = [alarm, info?.node_name, "auto-cluster-sync"].filter(Boolean).join(" · ");
     patch(byID("name"), info?.node_name ?? location.host);
     patch(byID("state"), pill(clusterTone, clusterWords));
+    patch(byID("warnings"), warnings && make("a", { href: "#/" }, pill("warn", warnings)));
     // A live stream from a node in trouble is no good news.
-    patch(byID("link"), pill(tone === "good" && ["bad", "warn"].includes(clusterTone) ? "calm" : tone, word));
-    patch(byID("banner"), !isLocked && banner(node.health));
+    const isInTrouble = warnings || ["bad", "warn"].includes(clusterTone) || (isLocked && !probe);
+    patch(byID("link"), pill(tone === "good" && isInTrouble ? "calm" : tone, word));
+    patch(byID("banner"), isLocked ? lockedBanner(probe) : banner(node.health));
     byID("lock").hidden = !isLocked;
     byID("content").hidden = isLocked || !info;
     byID("content").classList.toggle("stale", contact === "away");
@@ -28,8 +33,10 @@ function showHealth(node) {
     if (rates) showRates(rates);
 }
 
-function contactWord({ health: { contact, info }, isLive }) {
+function contactWord({ health: { contact, info, probe }, isLive }) {
     if (contact === "locked") {
+        if (probe === "away") return ["bad", "No answer"];
+        if (probe === "not ready") return ["warn", "Not ready"];
         if (isLive) return ["good", "Live"];
         return document.body.classList.contains("on-collection") ? ["plain", "Polling"] : ["calm", "Locked"];
     }
@@ -37,6 +44,22 @@ function contactWord({ health: { contact, info }, isLive }) {
     if (info && !info.ready) return ["warn", "Not ready"];
     if (isLive) return ["good", "Live"];
     return contact === "connecting" ? ["calm", "Connecting"] : ["plain", "Polling"];
+}
+
+/** For a reader who may not see the cluster. */
+function lockedBanner(probe) {
+    if (probe === "away") return banner({ contact: "away" });
+    return probe === "cut off" && notice("bad", "This node is cut off.",
+        "What you save stays here until the link returns, and the changes of other nodes are missing.");
+}
+
+function cutOffBanner({ node_name: name, cut_off: cut }) {
+    if (!cut) return lockedBanner("cut off");
+    const { since, unshared_writes: count, at_least: mayBeMore } = cut;
+    const bound = mayBeMore ? "At least " : "";
+    const writes = count > 0 ? `${bound}${counted(count, "write exists", "writes exist")} only here.`
+        : mayBeMore ? "Writes from before its start may exist only here." : "No write exists only here.";
+    return notice("bad", `${name} is cut off since ${momentText(since)}.`, writes);
 }
 
 function banner({ contact, info, heardAt }) {
@@ -47,7 +70,8 @@ function banner({ contact, info, heardAt }) {
         return notice("bad", `${info.node_name} does not answer.`,
             `The page shows the state of ${momentText(heardAt)}, and reconnects by itself.`, others);
     }
-    return !info.ready && notice("warn", `${info.node_name} is not ready:`, `${info.activity}.`, others);
+    if (!info.ready) return notice("warn", `${info.node_name} is not ready:`, `${info.activity}.`, others);
+    return isCutOff(info) && cutOffBanner(info);
 }
 
 function startPage(state) {

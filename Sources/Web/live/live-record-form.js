@@ -99,18 +99,18 @@ export class RecordForm {
     #unconfirmed;
 
     /** `history` is the `RecordHistory`. `onWritten` gets the answer, and the ids after a delete. */
-    constructor(history, onWritten) {
-        this.onWritten = onWritten;
+    constructor(history, onWritten, onOpen) {
+        Object.assign(this, { onWritten, onOpen });
         onSubmit("record-form", () => this.#save());
         byID("record-fields").addEventListener("input", () => this.#showHints());
         byID("record-body").addEventListener("click", (event) => {
-            if (event.target.closest("a") && !event.ctrlKey && !event.metaKey && !this.#leave()) event.preventDefault();
+            if (event.target.closest("a") && !event.ctrlKey && !event.metaKey && !this.leave()) event.preventDefault();
         });
         keepDraft("record", () => this.#hasDraft);
         byID("record-delete").addEventListener("click", () => this.#delete());
         byID("record-cancel").addEventListener("click", () => byID("record").close());
         byID("record-history").addEventListener("click", () => {
-            if (this.#leave()) history.open(this.#requests, this.#record.id);
+            if (this.leave()) history.open(this.#requests, this.#record.id);
         });
     }
 
@@ -130,6 +130,7 @@ export class RecordForm {
         this.#showReferrers();
         patch(byID("record-expiry"), expiryText(collection, record));
         patch(byID("record-fault"));
+        patch(byID("record-conflicts"));
         patch(byID("record-delete"), "Delete");
         byID("record-delete").hidden = !record;
         byID("record-history").hidden = !record || !collection.history;
@@ -138,6 +139,12 @@ export class RecordForm {
         // The keyboard of a telephone would cover a record that the reader only wants to see.
         const first = !record && this.#fields.find(({ rule }) => !rule.isFixed)?.element;
         (first || byID("record-title")).focus();
+        this.onOpen();
+    }
+
+    /** `undefined` for a new record. */
+    get id() {
+        return this.#record?.id;
     }
 
     get #hasDraft() {
@@ -145,7 +152,7 @@ export class RecordForm {
     }
 
     /** Closes the form unless it has a draft. Returns whether it is closed. */
-    #leave() {
+    leave() {
         if (this.#hasDraft) patch(byID("record-fault"), "Save or cancel your changes first.");
         else byID("record").close();
         return !byID("record").open;

@@ -2,9 +2,28 @@
 
 import { button, byID, make } from "../frame/page.js";
 import { statedValue } from "./live-record-fields.js";
-import { durationText, onSubmit, patch, speak, timeElement } from "./live-view.js";
+import { recordName } from "./live-record-names.js";
+import { durationText, patch, speak, timeElement } from "./live-view.js";
 
 const versionsPerPage = 20;
+
+/** What was done, where and when. Without an `earlier` version, the reader may only lack the right to see it. */
+export function versionLine({ at, origin, record }, earlier) {
+    const isFirst = earlier ? !earlier.record : Math.abs(Date.parse(at) - Date.parse(record?.created_at)) < 1000;
+    const deed = !record ? "Deleted" : isFirst ? "Created" : earlier ? "Changed" : "Written";
+    return [make("b", {}, deed), ` on ${origin} `, timeElement(at)];
+}
+
+/** The entries of a `dl` for the changed fields; for all fields if there is no version `before`. */
+export function fieldRows({ fields, ttl }, record, before) {
+    const rules = Object.entries({ ...fields, ...(ttl && { expires_at: { type: "timestamp" } }) });
+    const changed = rules.filter(([name]) => !before || JSON.stringify(before[name]) !== JSON.stringify(record[name]));
+    return changed.map(([name, { type }]) => [
+        make("dt", {}, name),
+        make("dd", {}, before ? [make("del", {}, statedValue(before[name], type)), " → "] : undefined,
+            statedValue(record[name], type)),
+    ]);
+}
 
 export class RecordHistory {
     #requests;
@@ -15,22 +34,23 @@ export class RecordHistory {
     /** `onWritten` gets the answer to an undo. */
     constructor(onWritten) {
         this.onWritten = onWritten;
-        onSubmit("history-form", () => this.#show(byID("history-id").value));
         byID("history-older").addEventListener("click", () => this.#read());
         byID("history-close").addEventListener("click", () => byID("history").close());
     }
 
-    /** Without `id`, the reader types one, which may be that of a deleted record. */
-    open(requests, id = "") {
+    /** Of the record that was shown last. */
+    get id() {
+        return this.#shown?.id;
+    }
+
+    /** The record may be deleted. */
+    open(requests, id) {
         this.#requests = requests;
-        const { name, history, fields } = requests.collection;
+        const { history, fields } = requests.collection;
         const hasCounter = Object.values(fields).some(({ type }) => type === "counter");
-        patch(byID("history-title"), `History in ${name}`);
         patch(byID("history-note"), `This node keeps old versions for up to ${durationText(history)}. `,
             `An undo is a new write of the whole record${hasCounter ? ", and sets its counters back too" : ""}.`);
-        byID("history-id").value = id;
         byID("history").showModal();
-        byID("history-id").focus();
         this.#show(id);
     }
 
@@ -38,7 +58,7 @@ export class RecordHistory {
         this.#shown = { id, versions: [] };
         patch(byID("history-fault"));
         this.#draw();
-        if (id) return this.#read();
+        return this.#read();
     }
 
     async #read() {
@@ -63,7 +83,7 @@ export class RecordHistory {
         try {
             this.onWritten(await this.#requests.undo(id, version));
             if (id !== this.#shown.id) return;
-            byID("history-id").focus();
+            byID("history-close").focus();
             await this.#show(id);
             speak("Undone.");
         } catch (fault) {
@@ -80,30 +100,19 @@ export class RecordHistory {
     }
 
     #draw() {
-        const { versions, next } = this.#shown;
-        patch(byID("history-versions"), versions.map(({ at, origin, record, version }, index) => {
-            const earlier = versions[index + 1];
-            const deed = !record ? "Deleted" : earlier?.record ? "Changed" : earlier ? "Created" : "Written";
+        const { id, versions, next } = this.#shown;
+        const { collection } = this.#requests;
+        const name = recordName(collection, versions.find(({ record }) => record)?.record);
+        patch(byID("history-title"), "Versions of ", make("bdi", {}, name ?? id));
+        patch(byID("history-versions"), versions.map((entry, index) => {
+            const [{ record, version }, earlier] = [entry, versions[index + 1]];
             return make("li", { "data-key": `${version} ${index === 0}` },
                 make("header", {},
-                    make("span", {}, make("b", {}, deed), ` on ${origin} `, timeElement(at)),
+                    make("span", {}, versionLine(entry, earlier)),
                     index === 0 ? make("span", { class: "note" }, "latest")
                         : button("Undo to here", () => this.#undo(version))),
-                record ? this.#changes(record, earlier?.record) : undefined);
+                record ? make("dl", {}, fieldRows(collection, record, earlier?.record)) : undefined);
         }));
         byID("history-older").hidden = !next;
-    }
-
-    /** All fields if there is no version `before`. */
-    #changes(record, before) {
-        const { fields, ttl } = this.#requests.collection;
-        const rules = Object.entries({ ...fields, ...(ttl && { expires_at: { type: "timestamp" } }) });
-        const changed = rules.filter(([name]) =>
-            !before || JSON.stringify(before[name]) !== JSON.stringify(record[name]));
-        return make("dl", {}, changed.map(([name, { type }]) => [
-            make("dt", {}, name),
-            make("dd", {}, before ? [make("del", {}, statedValue(before[name], type)), " → "] : undefined,
-                statedValue(record[name], type)),
-        ]));
     }
 }

@@ -52,6 +52,14 @@ export function recordURL(collection, id) {
     return collection.isView ? matchesURL(collection, "id", id) : `#/${collection.name}/${encodeURIComponent(id)}`;
 }
 
+/** The name of a record, and its id. Only a record that `exists` has a link. */
+export function namedRecord(collection, id, record, exists) {
+    const name = recordName(collection, record);
+    const title = make("bdi", {}, name ?? id);
+    return make("span", { class: "named" }, exists ? make("a", { href: recordURL(collection, id) }, title) : title,
+        name && [" ", make("small", {}, make("bdi", {}, id))]);
+}
+
 /** What a cell says for a reference. The column's `target` is `undefined` if the reader may not read it. */
 export function referenceText(record, { name, target }) {
     return recordName(target, record._expand?.[name]) ?? valueText(record[name]);

@@ -120,11 +120,12 @@ export class RecordRequests {
         return this.#send("POST", `${this.#path(id)}/undo`, { version });
     }
 
-    /** The latest `conflicts`, and whether the node `hasMore`. */
-    async conflicts(limit) {
-        const query = new URLSearchParams({ collection: this.collection.name, limit });
-        const { value, headers } = await this.#send("GET", `/api/_conflicts?${query}`);
-        return { conflicts: value, hasMore: nextCursor(headers) !== null };
+    /** A page of `entries`, each with an `id` and its last two `versions`, and the cursor `next`. */
+    async recentChanges(deleted, limit, cursor) {
+        const collection = this.collection.name;
+        const query = new URLSearchParams({ collection, deleted, limit, ...(cursor && { cursor }) });
+        const { value, headers } = await this.#send("GET", `/api/_history?${query}`);
+        return { entries: value, next: nextCursor(headers) };
     }
 
     dismiss(id, field) {

@@ -1,18 +1,27 @@
 // The list of collections and views beside the page. A narrow screen has it behind a button.
 
 import { byID, make } from "../frame/page.js";
+import { conflictCountText } from "./live-conflict-watch.js";
 import { tabTokens } from "./live-node.js";
 import { patch } from "./live-view.js";
+
+function conflictBadge(list) {
+    const title = conflictCountText(list);
+    return list.conflicts.length > 0
+        && make("span", { class: "badge warn", role: "img", title, "aria-label": title }, title.split(" ")[0]);
+}
 
 export class Sidebar {
     #collections = [];
     #shown;
 
-    constructor(access) {
+    /** `watch` is the `ConflictWatch`. */
+    constructor(access, watch) {
+        this.watch = watch;
         byID("menu").addEventListener("click", () => this.#open(byID("menu").ariaExpanded !== "true"));
         addEventListener("click", ({ target }) => target.closest("#page-menu, #page-find") || this.#open(false));
         addEventListener("keydown", ({ key }) => key === "Escape" && this.#open(false));
-        byID("find").addEventListener("input", () => this.#draw());
+        byID("find").addEventListener("input", () => this.draw());
         byID("find").addEventListener("keydown", ({ key }) => {
             if (key === "Enter") byID("collections").querySelector("a")?.click();
         });
@@ -37,7 +46,7 @@ export class Sidebar {
         byID("sign-out").hidden = !isSignedIn;
         byID("ask").hidden = !offer;
         patch(byID("ask"), offer);
-        this.#draw();
+        this.draw();
         if (hasMoved) byID("collections").querySelector("[aria-current]")?.scrollIntoView({ block: "nearest" });
     }
 
@@ -46,15 +55,17 @@ export class Sidebar {
         byID("tabs").classList.toggle("open", isOpen);
     }
 
-    #draw() {
+    draw() {
         const wanted = byID("find").value.trim().toLowerCase();
         const found = this.#collections.filter(({ name }) => name.toLowerCase().includes(wanted));
-        const link = ({ name }) =>
-            make("a", { href: `#/${name}`, title: name, "aria-current": name === this.#shown?.name && "page" }, name);
+        const link = ({ name }) => make("a",
+            { href: `#/${name}`, title: name, "aria-current": name === this.#shown?.name && "page" },
+            make("span", {}, name), conflictBadge(this.watch.of({ name })));
         const group = (title, members) => members.length > 0 && [make("h2", {}, title), members.map(link)];
         patch(byID("collections"),
             group("Collections", found.filter(({ isView }) => !isView)),
             group("Views", found.filter(({ isView }) => isView)),
             wanted && found.length === 0 && make("p", { class: "note" }, "No name matches."));
+        byID("menu").classList.toggle("warn", this.#collections.some((one) => this.watch.of(one).conflicts.length > 0));
     }
 }

@@ -3,6 +3,7 @@
 import { button, byID, make } from "../frame/page.js";
 import { ScrollingList } from "./live-list.js";
 import { todoEvents } from "./live-node.js";
+import { RecordChanges } from "./live-record-changes.js";
 import { RecordConflicts } from "./live-record-conflicts.js";
 import { valueNodes } from "./live-record-fields.js";
 import { RecordFilters } from "./live-record-filters.js";
@@ -56,21 +57,23 @@ export class RecordTable {
     /** The first result gets the focus when it comes. */
     #isLeavingSearch = false;
 
-    constructor(node, access) {
+    /** `watch` is the `ConflictWatch`. */
+    constructor(node, access, watch) {
         Object.assign(this, { node, access, list: new ScrollingList(this, byID("grid"), byID("grid-rows")) });
         const onWritten = (answer, deletedIDs) => this.showWritten(answer, deletedIDs);
         this.selection = new RecordSelection(this);
         this.switches = new RecordSwitches(this);
         this.history = new RecordHistory(onWritten);
-        this.conflicts = new RecordConflicts(node, onWritten);
-        this.form = new RecordForm(this.history, onWritten);
+        this.changes = new RecordChanges(this.history, onWritten);
+        this.form = new RecordForm(this.history, onWritten, () => this.conflicts.draw());
+        this.conflicts = new RecordConflicts(watch, this.form, this.history, onWritten);
         // Only the node can tell the place of a record in any order, so its events are not applied one by one.
         node.on("records", () => this.list.loader.refresh());
         node.on("health", () => this.#retry());
         byID("record-new").addEventListener("click", () => this.#create());
         byID("schema-open").addEventListener("click", () => showSchema(this.collection, node.health.info));
         byID("schema-close").addEventListener("click", () => byID("schema").close());
-        byID("history-open").addEventListener("click", () => this.history.open(this.requests));
+        byID("history-open").addEventListener("click", () => this.changes.open(this.requests));
         byID("csv").addEventListener("click", () => this.#download());
         byID("search").addEventListener("keydown", (event) => {
             this.#isLeavingSearch = ["ArrowDown", "Enter"].includes(event.key) && !event.isComposing;
@@ -111,8 +114,9 @@ export class RecordTable {
         try {
             const record = await requests.find(id);
             if (location.hash !== hash) return;
-            if (record) this.form.open(requests, record);
-            else this.#remark(notice("warn", title, "The record is missing, or your token may not read it."));
+            if (record) return this.form.open(requests, record);
+            const versions = requests.collection.history && button("Versions", () => this.history.open(requests, id));
+            this.#remark(notice("warn", title, "The record is missing, or your token may not read it. ", versions));
         } catch (fault) {
             this.#remark(notice("bad", title, this.access.explain(requests.collection, "read", fault)));
         }
@@ -140,8 +144,9 @@ export class RecordTable {
         const reason = "Fewer nodes have confirmed the write than the collection asks for.";
         const [id, isOne] = [deletedIDs[0], deletedIDs.length === 1];
         const deleted = isOne ? `${quoted(id)} is deleted.` : `${counted(deletedIDs.length, "record")} are deleted.`;
-        const undo = isOne && this.collection?.history !== undefined
-            && button("Undo in its history", () => this.history.open(this.requests, id));
+        const undo = this.collection?.history !== undefined && (isOne
+            ? button("Undo in its history", () => this.history.open(this.requests, id))
+            : button("Show deleted records", () => this.changes.open(this.requests, true)));
         this.#remark(status === 202 && notice("warn", "Saved on this node.", reason),
             deletedIDs.length > 0 && notice("plain", deleted, undo));
         this.selection.drop(id);

@@ -2,6 +2,7 @@
 
 import { button, byID } from "../frame/page.js";
 import { declarationDigest } from "./live-cluster.js";
+import { ConflictWatch } from "./live-conflict-watch.js";
 import { RecordAccess } from "./live-record-access.js";
 import { Sidebar } from "./live-record-sidebar.js";
 import { RecordTable } from "./live-record-table.js";
@@ -25,8 +26,12 @@ export class RecordTabs {
     constructor(node) {
         this.node = node;
         this.access = new RecordAccess(node, () => this.#choose());
-        this.table = new RecordTable(node, this.access);
-        this.sidebar = new Sidebar(this.access);
+        this.watch = new ConflictWatch(node, this.access, () => {
+            this.sidebar.draw();
+            this.table.conflicts.draw();
+        });
+        this.table = new RecordTable(node, this.access, this.watch);
+        this.sidebar = new Sidebar(this.access, this.watch);
         const mayDeclare = Boolean(declarationDigest(node.health.info)) || node.hasToken || this.access.hasToken;
         const hasSidebar = mayDeclare || node.health.contact !== "locked";
         document.body.classList.toggle("is-landing", location.hash ? location.hash !== "#/" && hasSidebar : mayDeclare);
@@ -45,9 +50,13 @@ export class RecordTabs {
         // A locked page has no health, so only a new stream tells it that the declarations may have changed.
         node.on("query", () => before === "locked" && this.access.read());
         addEventListener("hashchange", () => {
-            for (const name of ["record", "schema", "history"]) byID(name).close();
+            for (const name of ["record", "schema", "history", "changes", "conflicts"]) byID(name).close();
             this.#hasOpened = false;
             this.#choose();
+        });
+        // The URL still names a record that was missing when a link led to it. So the link makes no `hashchange` now.
+        addEventListener("click", ({ target }) => {
+            if (target.closest(".named a")?.hash === location.hash) dispatchEvent(new Event("hashchange"));
         });
         byID("record").addEventListener("close", () => {
             // This event comes late. By then a link may have led to another record.
@@ -87,6 +96,7 @@ export class RecordTabs {
             : wanted && [`${wanted} is not shown.`, `${reason}, or there is no such collection. `];
         patch(byID("denied"), denial ? notice("warn", ...denial, ask("Enter a token")) : undefined);
         document.body.classList.toggle("on-collection", Boolean(shown));
+        this.watch.follow(collections);
         this.table.show(shown, new URLSearchParams(query));
         if (!shown || shown.isView || !id || this.#hasOpened) return;
         this.#hasOpened = true;

@@ -94,6 +94,18 @@ export function momentText(moment) {
     return (Math.abs(Date.now() - date) < 20 * 3600_000 ? timeFormat : dayFormat).format(date);
 }
 
+export function agoText(seconds) {
+    if (seconds < 60) return "just now";
+    const [size, unit] = seconds >= 2 * 86400 ? [86400, "d"] : seconds >= 2 * 3600 ? [3600, "h"] : [60, "min"];
+    return `${numberText(Math.floor(seconds / size))}\u00a0${unit} ago`;
+}
+
+/** A moment that the browser's clock has not reached shows as it is, since one of the two clocks is wrong. */
+export function ageText(moment) {
+    const seconds = (Date.now() - Date.parse(moment)) / 1000;
+    return seconds > -60 ? agoText(seconds) : momentText(moment);
+}
+
 export function timeElement(moment) {
     const date = new Date(moment);
     const day = date.toDateString() === new Date().toDateString() ? "" : `${dayFormat.format(date)} `;

@@ -40,6 +40,14 @@ class LivePage(Tab):
                 remark: cells[5].querySelector("small").textContent, standsOut: !!cells[5].querySelector(".warn"),
             }]))""")
 
+    def health(self):
+        """The tile of each member, by its name, in the order of the page."""
+        return dict(self.run("""[...document.querySelectorAll("#page-health > li")].map((tile) => [
+            tile.querySelector("b").textContent, {
+                word: tile.querySelector("p span").textContent, facts: tile.querySelector("small").textContent,
+                warnings: [...tile.querySelectorAll("[data-kind]")].map((one) => one.textContent),
+            }])"""))
+
     def focus(self):
         """The name of the control that has the focus."""
         return self.run("""(({ ariaLabel, labels, innerText }) => ariaLabel ?? labels?.[0]?.innerText ?? innerText)

@@ -10,7 +10,7 @@ def new_node(stage, name, seeds=None, token=None):
     """A node that is not started yet. Without `seeds` it stands alone. Empty `seeds` start a new cluster."""
     node = Node(pathlib.Path(tempfile.mkdtemp(dir=stage.directory)), name)
     node.token = node.settings["node"]["http"]["token"] = token
-    node.settings["node"]["database"]["collection_interval"] = 1
+    node.settings["node"]["database"] |= {"collection_interval": 1, "tombstone_retention": 1}
     if seeds is None:
         del node.settings["node"]["transport"], node.settings["cluster"]
     else:
