@@ -62,6 +62,29 @@ tests:
         eval_time: 5m
         exp_samples: [{ labels: '{job="bad"}', value: 1 }]
 
+  - name: PeerWarns
+    interval: 1m
+    input_series:
+      - { series: 'acs_peer_warning{instance="office", peer="bad", kind="cannot_store"}', values: 1x9 }
+      - { series: 'acs_peer_warning{instance="north", peer="bad", kind="cannot_store"}', values: 1x9 }
+      - { series: 'acs_peer_warning{instance="office", peer="old", kind="unknown"}', values: 1x9 }
+      - { series: 'acs_peer_warning{instance="office", peer="mended", kind="reload"}', values: 1x3 stale }
+    promql_expr_test:
+      - expr: count by (peer) (ALERTS{alertname="PeerWarns", alertstate="firing"})
+        eval_time: 7m
+        exp_samples: [{ labels: '{peer="bad"}', value: 1 }]
+
+  - name: RoleWithoutTokens
+    interval: 1m
+    input_series:
+      - { series: 'acs_warning{instance="bad", kind="role_without_tokens"}', values: 1x9 }
+      - { series: 'acs_warning{instance="mended", kind="role_without_tokens"}', values: 1x3 0x5 }
+      - { series: 'acs_warning{instance="behind", kind="lag"}', values: 1x9 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="RoleWithoutTokens", alertstate="firing"})
+        eval_time: 7m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+
   - name: LinkFaulty
     interval: 1m
     input_series:

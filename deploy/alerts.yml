@@ -39,6 +39,23 @@ groups:
           summary: "The cluster {{ $labels.job }} has failed members: {{ $value }}."
           description: "`auto-cluster-sync status` names them. Start each one, or evict it if it is gone for good."
 
+      # One node tells of all sites, also of those that Prometheus does not reach.
+      - alert: PeerWarns
+        expr: max by (job, peer, kind) (acs_peer_warning{kind!="unknown"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.peer }} has the warning {{ $labels.kind }}."
+          description: "`auto-cluster-sync status` on that node has the details."
+
+      - alert: RoleWithoutTokens
+        expr: acs_warning{kind="role_without_tokens"} > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has no token for a role that the declarations name."
+          description: "`auto-cluster-sync status` with an admin token names the role. Give the node a token for it, and reload."
+
       - alert: LinkFaulty
         expr: acs_membership_link{state!="direct"} == 1
         for: 2m
@@ -47,6 +64,7 @@ groups:
           summary: "The link from {{ $labels.instance }} to {{ $labels.peer }} is {{ $labels.state }}."
           description: >-
             {{ if eq $labels.state "other_transport" }}Give all nodes the same transport, and evict none.
+            {{- else if eq $labels.state "other_key" }}Give both nodes the present cluster key.
             {{- else }}Open {{ $labels.address }} in the firewalls.{{ end }} `auto-cluster-sync status` has the details.
 
       # Declarations differ while a change is rolled out.
