@@ -14,6 +14,7 @@ import pytest
 from harness.clients import Client, Record
 from harness.files import query
 from harness.nodes import ROOT, Node, await_settled, eventually, executable, run, start_cluster
+from harness.provocations import await_shown
 
 MINUTE = 60
 HOUR = 3_600
@@ -94,7 +95,7 @@ class Machine(Node):
     def await_status(self, *words: str) -> str:
         eventually(f"{self.name} tells of {words}", lambda: all(each in self.stalls() for each in words), pause=0.1)
         text = run(executable(), "status", "--url", self.url)
-        assert all(each in text for each in words) and "Nothing waits" not in text
+        assert all(each in text for each in words) and "No warnings" not in text
         return text
 
     def await_calm(self) -> None:
@@ -191,6 +192,7 @@ def test_a_boot_a_year_ahead_loses_no_order_history_or_backup(shop: Shop, tmp_pa
     till.boot(YEAR)
     till.await_status("expired records, old history and old backups", "leapt 365 days ahead")
     assert 'acs_trouble{cause="unconfirmed_time"} 1' in till.metrics()
+    await_shown(till, ["unconfirmed_time"])
     eventually("new backups rotate", lambda: seen.update(set(folder.glob("*.db")) - old) or len(seen) >= 4)
     till.stop()
     assert max(old).exists() and len(list(folder.glob("*.db"))) <= len(old) + 2

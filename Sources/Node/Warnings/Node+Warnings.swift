@@ -51,7 +51,7 @@ extension Node {
         let program: ProgramState? = programState.value()
         let found: [Warning?] = [
             store?.diskFault.map { Warning(.cannotStore, "This node takes no writes: \($0.description)") },
-            diskSpaceWarning, restartWarning, ownLaggard.map { Self.warning(.declarations, [$0], reason: $0.reason) },
+            diskSpaceWarning, restartWarning, ownLaggard.map(Self.warning(ofOwn:)),
             program.flatMap { roleWarning(having: $0.rolesWithTokens, showsNames: showsFaults) },
             backupStatus?.fault.map { Warning(.backup, "Backups are held up: \($0)") },
             program.flatMap { Self.reloadWarning($0.reloadFaults, showsFaults: showsFaults) },
@@ -139,12 +139,20 @@ extension Node {
         }
         let others: [Laggard] = await laggards.filter { $0.name != configuration.nodeName }
         let groups: [String: [Laggard]] = Dictionary(grouping: others, by: \.reason)
-        return lost + groups.sorted { $0.key < $1.key }.map { Self.warning(.otherDeclarations, $1, reason: $0) }
+        return lost
+            + groups.sorted { $0.key < $1.key }.map { reason, replicas in
+                Warning(.otherDeclarations, waitingFor: Self.confirmation(by: replicas, reason: reason))
+            }
     }
 
-    private static func warning(_ kind: WarningKind, _ laggards: [Laggard], reason: String) -> Warning {
-        let names: String = Warning.list(laggards.map(\.name)) ?? ""
-        return Warning(kind, waitingFor: "\(names) to confirm the shared declarations: \(reason)")
+    private static func warning(ofOwn laggard: Laggard) -> Warning {
+        Warning(
+            .declarations, "This node has not followed the shared declarations: \(laggard.reason)",
+            stall: "for \(confirmation(by: [laggard], reason: laggard.reason))")
+    }
+
+    private static func confirmation(by laggards: [Laggard], reason: String) -> String {
+        "\(Warning.list(laggards.map(\.name)) ?? "") to confirm the shared declarations: \(reason)"
     }
 
     // MARK: - The data

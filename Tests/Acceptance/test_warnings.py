@@ -1,0 +1,241 @@
+"""A node has one list of warnings. /health/info, `status` and the metrics show it, on the node and on its peers."""
+
+import json
+import pathlib
+import re
+import signal
+
+import pytest
+from harness.checks import Stage
+from harness.clients import cluster
+from harness.live_page import LivePage
+from harness.nodes import (
+    ROOT,
+    Endpoint,
+    Node,
+    await_settled,
+    build_released,
+    eventually,
+    executable,
+    run,
+    start_cluster,
+)
+from harness.provocations import (
+    PROVOCATIONS,
+    await_shown,
+    await_well,
+    member,
+    metric_kinds,
+    office_and_till,
+    provoke,
+    reload,
+    status,
+    warnings,
+    without_numbers,
+)
+from test_init import new_desk
+
+HOSTS: list[str] = [f"127.0.0.{number}" for number in range(1, 4)]
+# These need hosts of their own, a node without peers, or a long wait.
+PROVOKED_ELSEWHERE: dict[str, str] = {
+    "other_key": "this file",
+    "link": "test_links.py",
+    "unconfirmed_time": "test_clocks.py",
+    "waiting_edits": "test_no_room.py",
+    "dial_out_only": "AddressTests.swift",
+    "unreachable": "AddressTests.swift",
+    "long_link": "WarningTests.swift",
+}
+
+
+@pytest.mark.isolated("net")
+def test_the_main_kinds_show_until_their_causes_end(tmp_path: pathlib.Path) -> None:
+    names = "full_disk bad_file wrong_clock lost_backup_folder crashes own_declarations old_backup role_of_the_office"
+    with office_and_till(tmp_path) as sites:
+        provoke(sites, names.split(), await_shown)
+
+
+@pytest.mark.extended
+@pytest.mark.isolated("net")
+def test_each_kind_shows_everywhere_and_on_the_page(tmp_path: pathlib.Path) -> None:
+    with office_and_till(tmp_path, "zmq") as sites, Stage(None) as stage:
+        pages = {node.name: LivePage(stage, node) for node in [sites.office, sites.till]}
+
+        def await_on_page(node: Node, kinds: list[str], of: Node | None) -> None:
+            def are_shown() -> bool:
+                found = [each for each in warnings(node, of) or [] if each["kind"] in kinds]
+                shown = pages[node.name].health().get((of or node).name, {}).get("warnings", [])
+                texts = {without_numbers(each["message"]) for each in found}
+                return {each["kind"] for each in found} == set(kinds) and texts <= set(map(without_numbers, shown))
+
+            if kinds:
+                eventually(f"the page of {node.name} shows {kinds}", are_shown, pause=0.2)
+
+        provoke(sites, list(PROVOCATIONS), await_shown, await_on_page)
+
+
+@pytest.mark.isolated("net")
+def test_the_office_names_a_till_with_a_full_disk_with_the_profile_wan(tmp_path: pathlib.Path) -> None:
+    with office_and_till(tmp_path, "zmq", "wan") as sites:
+        with PROVOCATIONS["full_disk"].cause(sites):
+            await_shown(sites.office, ["cannot_store"], of=sites.till)
+            assert sites.till.request("POST", "/api/notes", {})[0] == 507
+            assert "The node till takes no writes" in status(sites.office)
+        await_well([sites.office, sites.till])
+
+
+def test_each_kind_is_provoked_and_in_the_manual() -> None:
+    with cluster(1, {}) as [node]:
+        kinds = re.findall(r'^acs_warning{kind="(\w+)"}', node.metrics(), re.MULTILINE)
+    provoked = {kind for each in PROVOCATIONS.values() for kind in each.announced + each.local + each.of_office}
+    assert set(kinds) == provoked | set(PROVOKED_ELSEWHERE)
+    manual = (ROOT / "docs/troubleshooting.md").read_text()
+    assert [kind for kind in kinds if f"`{kind}`" not in manual] == []
+
+
+def test_a_member_that_does_not_answer_is_not_well() -> None:
+    with cluster(3, {}) as [office, well, troubled]:
+        reload(troubled, "a-secret: in a bad file")
+        await_shown(office, ["reload"], of=troubled)
+        assert "secret" not in json.dumps(office.info()) and warnings(office, of=well) == []
+        assert member(office, well.name)["version"] == office.info()["version"]
+        assert office.info()["version"] in run(executable(), "--version")
+        for node in [well, troubled]:
+            node.process.send_signal(signal.SIGSTOP)
+        await_shown(office, ["member_down", "cut_off"])
+        assert warnings(office, of=well) is None and metric_kinds(office, of=well) == {"unknown"}
+        assert f"The warnings of {well.name} are unknown." in status(office)
+        await_shown(office, ["reload"], of=troubled)
+
+
+def test_a_stranger_learns_only_that_the_node_is_cut_off() -> None:
+    ready = {"ready": True, "message": "Node is ready"}
+    with cluster(2, {}) as [office, till]:
+        till.stop()
+        till.token = till.settings["node"]["http"]["token"] = "the-token-of-the-operator"
+        till.start()
+        await_settled([office, till])
+        stranger = Endpoint(till.port, "stranger")
+        assert stranger.request("GET", "/health/info")[0] == 401
+        eventually("the till has contact", lambda: stranger.ask("GET", "/health/ready") == ready)
+        office.stop()
+        eventually("it is cut off", lambda: stranger.ask("GET", "/health/ready") == ready | {"cut_off": True})
+
+
+def test_only_operators_see_which_role_has_no_token(tmp_path: pathlib.Path) -> None:
+    node, tokens = Node(tmp_path, "till"), tmp_path / "tokens"
+    tokens.write_text("")
+    node.settings["collections"] = {"sales": {"fields": {}, "access": {"read": ["cashier"], "write": ["cashier"]}}}
+    node.settings["node"]["http"] |= {
+        "token": None,
+        "admin_token": "the-token-of-the-operator",
+        "roles": {"cashier": {"tokens_file": str(tokens)}},
+    }
+    admin = Endpoint(node.port, "admin", "the-token-of-the-operator")
+    with node.running():
+        await_shown(node, ["role_without_tokens"])
+        assert "cashier" not in status(node) and "cashier" in json.dumps(admin.ask("GET", "/health/info")["warnings"])
+        tokens.write_text("the-token-of-the-cashier")
+        reload(node)
+        await_well([node])
+
+
+def test_the_admin_token_reads_the_rates() -> None:
+    tokens = {"token": "the-token-of-the-clients", "admin_token": "the-token-of-the-operator"}
+    with cluster(1, {}) as [node]:
+        node.stop()
+        node.settings["node"]["http"] |= tokens
+        node.start_ready()
+        assert node.request("GET", "/health/rates")[0] == 401
+        assert "requests" in Endpoint(node.port, "admin", tokens["admin_token"]).ask("GET", "/health/rates")
+
+
+@pytest.mark.exhaustive
+def test_a_node_of_the_release_before_the_list_is_unknown(tmp_path: pathlib.Path) -> None:
+    released = build_released("0.7.0")
+    with Node(tmp_path, "office") as office, Node(tmp_path, "till") as till:
+        for node, program in [(office, executable()), (till, released)]:
+            node.settings["cluster"]["seeds"] = [office.address, till.address]
+            node.start(program)
+        await_settled([office, till])
+        assert warnings(office, of=till) is None and metric_kinds(office, of=till) == {"unknown"}
+        assert member(office, "till")["version"] == "0.7.0"
+        assert "The warnings of till are unknown." in status(office)
+        assert "No warnings" not in status(office) + status(till)
+        reload(office, "a: fault")
+        eventually("the old program tells", lambda: "good reload" in run(released, "status", "--url", office.url))
+        await_settled([office, till])
+
+
+@pytest.mark.isolated("net")
+def test_a_new_cluster_has_no_warning_and_no_word_of_eviction(transport: str) -> None:
+    with new_desk() as desk:
+
+        def command(words: str, host: str) -> str:
+            return desk.type(f"auto-cluster-sync {words} --url {host}:8080 --token-file firm/{host}/tokens")
+
+        desk.type(f"auto-cluster-sync init firm --hosts {','.join(HOSTS)} --transport {transport}")
+        desk.type("sed -i 's/^cluster:/&\\n  join_timeout: 1/' firm/*/config.yaml")
+        desk.type(f"firm/{HOSTS[0]}/start")
+        command("probe --wait 60", HOSTS[0])
+        texts = [command("status", HOSTS[0])]
+        assert f"no contact with {HOSTS[1]}, {HOSTS[2]}" in texts[0]
+        for host in HOSTS[1:]:
+            desk.type(f"firm/{host}/start")
+        for host in HOSTS:
+            command("probe --synced --wait 60", host)
+            texts.append(command("status", host))
+
+        def is_settled(host: str) -> bool:
+            texts.append(command("status", host))
+            roster = json.loads(command("status --json", host))["collection"]["roster"]
+            return "No warnings." in texts[-1] and roster == HOSTS
+
+        eventually("all are well", lambda: all(map(is_settled, HOSTS)), pause=0.2)
+        for text in [*texts, desk.type("cat firm/*/node.log")]:
+            assert "evict" not in text and "old database" not in text, text
+
+
+@pytest.mark.isolated("net")
+def test_a_new_host_with_the_old_key_says_so(transport: str) -> None:
+    with new_desk() as desk:
+        office, till = HOSTS[:2]
+
+        def command(words: str, host: str = office) -> str:
+            return desk.type(f"auto-cluster-sync {words} --url {host}:8080 --token-file firm/{host}/admin-tokens")
+
+        desk.type(f"auto-cluster-sync init firm --hosts {office} --transport {transport}")
+        desk.type(f"firm/{office}/start; auto-cluster-sync -keygen > new.key")
+        command("probe --synced --wait 60")
+        [old] = json.loads(command("keys list --json"))["members"][0]["keys"]
+        new = command("keys add new.key").split()[3]
+        command(f"keys use {new}")
+        assert "the folders of 'init'" in command(f"keys remove {old}")
+        desk.type(f"auto-cluster-sync init firm --hosts {till}; firm/{till}/start")
+        eventually("the till says so", lambda: "may have an old cluster key" in command("status", till), pause=0.2)
+        options = f"--url {till}:8080 --token-file firm/{till}/tokens"
+        probe = desk.type(f"auto-cluster-sync probe --wait 0 --synced {options}", status=1)
+        assert "cluster key" in probe and "evict" not in probe + command("status", till) + command("status")
+
+
+def test_nothing_advises_evicting_a_member_that_runs_with_another_key(tmp_path: pathlib.Path, transport: str) -> None:
+    key, other = (run(executable(), "-keygen").strip() for _ in range(2))
+    with (
+        Node(tmp_path, "office", transport, key) as office,
+        Node(tmp_path, "north", transport, key) as north,
+        Node(tmp_path, "till", transport, key) as till,
+    ):
+        start_cluster([office, north, till], executable())
+        office.add("Open at nine")
+        await_settled([office, north, till])
+        till.stop()
+        till.settings["cluster"] |= {"encrypt_key": other, "join_timeout": 1}
+        till.start_ready()
+        await_shown(till, ["other_key"])
+        await_shown(office, ["link"])
+        assert "Another cluster key answers for" in status(office)
+        eventually("nobody advises it", lambda: "evict" not in status(till) + status(office), pause=0.2)
+        till.stop()
+        till.settings["cluster"]["encrypt_key"] = key
+        till.start_ready()
+        await_well([office, north, till])
