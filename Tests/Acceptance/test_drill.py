@@ -275,6 +275,12 @@ def lose_all_and_restore(old: Desk, hosts: list[Machine], transport: str) -> Non
     desk.follow(commands[:1])
     desk.await_equal()
     assert [desk.ask(host.name, "/api/products/tea")[1]["stock"] for host in hosts] == [18] * 3
+    # These folders have no first.db. Still, a new disk must not found a third cluster.
+    for action in Machine.destroy, Machine.boot, Machine.wait_for_boot:
+        action(hosts[2])
+    desk.type(f"shop/c/install --restore ../new.db {NAME}_*.deb")
+    desk.await_equal()
+    assert desk.ask("c", "/api/products/tea")[1]["stock"] == 18
 
 
 def test_a_new_cluster_is_operated_lost_and_restored(control_group: object, transport: str) -> None:

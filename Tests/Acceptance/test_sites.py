@@ -206,6 +206,14 @@ def add_a_role(firm: Firm) -> None:
     assert os.path.exists(f"/proc/{firm.machines['south'].systemd()}/root/run/hook")
 
 
+def spoil_a_tunnel(firm: Firm) -> None:
+    """The new file would cut the shop off, below the ssh that brings it."""
+    firm.perform("cp firm/east/wg0.conf good.conf", "sed -i 's|0/24|200/32|' firm/east/wg0.conf")
+    output = firm.fail_at(1, "firm/install")
+    assert "has the former again" in output and "stopped at east" in output and "north-1: " not in output
+    firm.perform("cp good.conf firm/east/wg0.conf", "firm/east/install")
+
+
 def renew_keys(firm: Firm) -> None:
     def keys(host: str) -> set[str]:
         """Those that the running tunnel has or accepts."""
@@ -222,8 +230,9 @@ def renew_keys(firm: Firm) -> None:
     former = before - keys(HUB)
     assert len(former) == 2 and not any(former & keys(host) for host in hosts)
     assert "# next" not in firm.desk.type(f"cat firm/{{{','.join(hosts)}}}/wg0.conf")
-    firm.sell("north-1", "renewed")
-    firm.await_sale("renewed", *hosts)
+    firm.sell("north-1", "first", note="renewed")
+    for host in hosts:
+        eventually("the sale arrives", lambda host=host: "renewed" in str(firm.ask(host, "GET /api/sales/first")))
 
 
 def suffer_three_faults(firm: Firm) -> None:
@@ -340,7 +349,7 @@ def replace_the_disk_of_the_office(firm: Firm) -> None:
     firm.sell("south", "later")
     firm.await_sale("later", HUB)
     before = sales()
-    assert len(before) == 47
+    assert len(before) == 46
     # The same data, as another cluster.
     shutil.copy(office.root / "root/monday.db", firm.desk.folder)
     firm.desk.type(f"{NAME} restore monday.db other.db --new-cluster")
@@ -377,8 +386,11 @@ def test_the_office_runs_its_shops_without_a_visit(released: str, control_group:
         finish_the_upgrade(firm)
         for host in "south", "east":
             follows_the_office(firm, host)
-        add_a_role(firm)
-        renew_keys(firm)
+        # These take minutes, and are the same for each transport.
+        if transport == "udp":
+            add_a_role(firm)
+            spoil_a_tunnel(firm)
+            renew_keys(firm)
         reboot_a_till_offline(firm)
         suffer_three_faults(firm)
         replace_the_disk_of_the_office(firm)

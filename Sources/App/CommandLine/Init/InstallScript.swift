@@ -4,6 +4,8 @@ internal import Foundation
 /// The script that gives a host's folder to the service of the Debian package.
 struct InstallScript {
     static let fileName: String = "install"
+    /// The script leaves this file in a folder whose cluster exists.
+    static let markName: String = ".installed"
     /// That of ssh. Nothing has changed on the host.
     static let unreachedStatus: Int = 255
 
@@ -60,13 +62,28 @@ struct InstallScript {
             set -- "$host" "$1"
             [ -z "$address" ] || set -- -o "ProxyJump=$hub" -o "HostName=$address" -o "HostKeyAlias=$host" "$@"
             # The connection outlasts a restart of the tunnel.
-            ssh -o ConnectTimeout=15 -o ServerAliveInterval=15 -o ServerAliveCountMax=8 "$@"
+            ssh -o ConnectTimeout=15 -o ServerAliveInterval=15 -o ServerAliveCountMax=12 "$@"
         }
         version="dpkg-query --show --showformat='\${Status} \${Version}' $name"
         reach() { found=$(remote "cat $receipt 2>/dev/null; $version 2>/dev/null; true" </dev/null 2>>"$stage/.errors"); }
         # From now on the host's cluster exists, so a later --restore must not found another.
-        note_success() { (umask 077 && touch "$folder/.installed") 2>/dev/null || true; }
+        note_success() { (umask 077 && touch "$folder/\#(Self.markName)") 2>/dev/null || true; }
         hooks() { grep -s '^Address\|^PreUp\|^PostUp' "$1" | grep -v '%i/forwarding$\|wg show %i &&' || true; }
+        start_tunnel() {
+            install -d -m 700 ${tunnel%/*} && install -m 600 "$1" $tunnel.new &&
+                sync $tunnel.new $etc/tunnel /etc/systemd/system/$unit && mv $tunnel.new $tunnel &&
+                run_unit "$2" wg-quick@wg0 && run_unit restart $unit
+        }
+        # A refusal is an answer too.
+        reaches_hub() {
+            network=$(sed -n 's|^Address = \([0-9.]*\)\.[0-9]*/.*|\1|p' $tunnel)
+            knock=": </dev/tcp/$network.1/\#(Placement.publishPort) && echo refused"
+            [ -n "$hub" ] && LC_ALL=C timeout 3 bash -c "$knock" 2>&1 | grep -q refused
+        }
+        await_hub() {
+            for _ in $(seq "$1"); do if reaches_hub; then return 0; else sleep 2; fi; done
+            [ "$1" = 0 ]
+        }
         stage_as() {
             [ -f "$2" ] || fail "$2 is no file; expected [--here] [--restore BACKUP] [PACKAGE.deb]"
             [ -r "$2" ] || fail "cannot read $2"
@@ -117,7 +134,7 @@ struct InstallScript {
                 if echo "$found" | grep -qxF "$(sha256sum <"$stage/package.deb") $state"; then rm "$stage/package.deb"; fi
             fi
             stage_as files/install "$0"
-            [ ! -e "$folder/.installed" ] || stage_as files/.installed "$folder/.installed"
+            [ ! -e "$folder/\#(Self.markName)" ] || stage_as files/\#(Self.markName) "$folder/\#(Self.markName)"
             # The output waits in a file, so that a broken connection cannot end the work halfway.
             status=0
             # shellcheck disable=SC2016
@@ -180,7 +197,7 @@ struct InstallScript {
             founds=
             if has_first; then
                 $name init . --check-backup ../backup.db
-            elif [ ! -e "$folder/.installed" ]; then
+            elif [ ! -e "$folder/\#(Self.markName)" ]; then
                 founds=--new-cluster
             fi
             install -d -m 700 -o $name -g $name $data
@@ -204,34 +221,41 @@ struct InstallScript {
         fi
         rm -f first.db
 
+        former_sum=
         sums=$(grep -s ' backup.db$' "$record" || true; for file in *; do echo "$(sha256sum <"$file") $file"; done)
-        action=
-        if [ -e wg0.conf ]; then
+        [ ! -e wg0.conf ] || mv wg0.conf ..
+        install -m 640 -g $name -- * $etc/
+        # This one stays if the new one fails.
+        if [ -e ../wg0.conf ] && [ -e $tunnel ]; then former_sum="$(sha256sum <$tunnel) wg0.conf"; fi
+        printf '%s\n' "$sums" ${former_sum:+"$former_sum"} >"$record"
+        cd /
+        fault=
+        if [ -e "$stage/wg0.conf" ]; then
             # The unit follows any other change, and keeps the connections.
             action=start
-            [ "$(hooks $tunnel)" = "$(hooks wg0.conf)" ] || action=restart
-            install -d -m 700 ${tunnel%/*}
-            install -m 600 wg0.conf $tunnel.new
-            mv $tunnel.new $tunnel
-            rm wg0.conf
+            [ "$(hooks $tunnel)" = "$(hooks "$stage/wg0.conf")" ] || action=restart
+            tries=0
+            if [ -e $tunnel ] && ! cmp -s "$stage/wg0.conf" $tunnel; then
+                cp $tunnel "$stage/former.conf"
+                if reaches_hub; then tries=18; fi
+            fi
             cat >/etc/systemd/system/$unit <<'END'
         \#(TunnelScript.unit)
         END
             chmod 644 /etc/systemd/system/$unit
-        fi
-        install -m 640 -g $name -- * $etc/
-        echo "$sums" >"$record"
-        cd /
-        if [ -n "$action" ]; then
-            # A power cut must not leave a site with an empty file, which only a visit could mend.
-            sync $tunnel $etc/tunnel /etc/systemd/system/$unit
             systemctl --quiet enable wg-quick@wg0 $unit
-            run_unit $action wg-quick@wg0 || fail "the tunnel did not start"
-            run_unit restart $unit || fail "the tunnel did not start"
+            if ! { start_tunnel "$stage/wg0.conf" $action && await_hub $tries; }; then
+                fault="the tunnel did not start"
+                # Otherwise only a visit could mend it.
+                if [ -e "$stage/former.conf" ] && start_tunnel "$stage/former.conf" restart; then
+                    fault="the tunnel does not work with the new wg0.conf, so it has the former again"
+                fi
+            fi
         fi
         action=start
         if $must_restart; then action=restart; fi
         run_unit $action $name || fail "the node did not start"
+        [ -z "$fault" ] || fail "$fault"
         # The next host may stop only after this one is back.
         case $awaited in
         synced) $name probe --synced --wait 5m >/dev/null || fail "the node is not synced again" ;;
