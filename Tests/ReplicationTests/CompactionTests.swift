@@ -111,6 +111,21 @@ struct CompactionTests {
         #expect(sides[0].conflicts(with: sides[1]).isEmpty && !start.mayLoseElement(in: merged, on: start.life.origin))
     }
 
+    @Test("a summed correction stays out, also with the earlier life that a stale copy gives it")
+    func correctionOfEarlierLife() throws {
+        let (first, second) = (try Self.writer(1, at: 1).create(), try Self.writer(2, at: 2).create())
+        func correction(at time: Int64, life: Stamp) -> UserRecord.Field {
+            let stamp = Stamp(time: HybridTime(milliseconds: time, counter: 0), origin: Stamp.least.origin)
+            let name = UserRecord.EntryKind.share.name(Product.stock, UInt64(time))
+            return UserRecord.Field(name: name, value: FieldValue(.integer(-1)), stamp: stamp, life: life)
+        }
+        let stale = first.merged(with: second).writing([], entries: [correction(at: 3, life: first.life)])
+        let whole = stale.writing([], entries: [3, 4].map { correction(at: $0, life: second.life) })
+        let summed: UserRecord = try #require(whole.compacted(upTo: Self.always, .eager))
+        #expect(summed.entryCount == 1 && summed.stock == -2)
+        #expect(summed.merged(with: stale) == summed)
+    }
+
     @Test("a copy of a disk counts once, whatever its clock, until its twin has eight later shares", arguments: [8, 9])
     func copiedDisk(startCount: Int) throws {
         let created: UserRecord = try Self.writer(1, at: 1).create()

@@ -29,7 +29,11 @@ struct DroppedEntries {
             guard entry.isTemporaryShare else { return false }
             replacement = EntryNote(.sum, entry.fieldName, entry.stamp.origin)
         }
-        return notes[replacement]?.contains { $0.entry.life == entry.life && entry.stamp <= $0.entry.stamp } == true
+        // A node that knew fewer executions has given a correction an earlier life than it has in the sum.
+        return notes[replacement]?.contains {
+            entry.stamp <= $0.entry.stamp
+                && (entry.life == $0.entry.life || entry.life < $0.entry.life && entry.isCorrection)
+        } == true
     }
 
     /// Whether the cut of this node drops the element.
