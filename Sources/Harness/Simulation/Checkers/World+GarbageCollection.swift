@@ -139,11 +139,11 @@ extension World {
     }
 
     private func noteLives(of key: RowKey, on node: SimulatedNode) {
-        guard let stored = node.replica.rows[key.text]?.record,
-            stored.fields.contains(where: { $0.life != stored.presence.stamp })
-        else { return }
+        guard let stored = node.replica.rows[key.text]?.record else { return }
+        let lives: [Stamp] = (stored.fields + stored.entries).map { $0.life }
+        guard lives.contains(where: { $0 != stored.presence.stamp }) else { return }
         let create = Graveyard.Create(key: key.text, stamp: stored.presence.stamp)
-        graveyard.mergedLives[create, default: []].formUnion(stored.fields.map { $0.life })
+        graveyard.mergedLives[create, default: []].formUnion(lives)
     }
 
     private func isBuried(_ create: Graveyard.Create, on node: SimulatedNode) -> Bool {

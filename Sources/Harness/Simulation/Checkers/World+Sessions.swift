@@ -141,7 +141,8 @@ extension World {
         }
         for other in present {
             guard let theirs = other.replica.rows[record.key.text]?.record, theirs.presence == record.presence,
-                case let merged = record.merged(with: theirs), merged.isAlive(at: trueMilliseconds),
+                case let merged = record.merged(with: theirs), merged.renewalStamp != record.renewalStamp,
+                merged.isAlive(at: trueMilliseconds),
                 merged.renewalStamp.flatMap({ sessions.renewals[$0] }) ?? .max < life?.end ?? expiry
             else { continue }
             let isOld: Bool = other.isCopy || [node, other].contains { excuses.isRewound($0.nodeID) }
