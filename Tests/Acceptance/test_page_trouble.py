@@ -17,6 +17,10 @@ GENERAL, CLERK = "the-token-of-the-operator", "the-token-of-the-clerk"
 TILES = "#page-health > li"
 
 
+def announced(node: Any, name: str) -> Any:
+    return next(member for member in node.info()["members"] if member["name"] == name)
+
+
 def messages(info: Any) -> list[str]:
     return [warning["message"] for warning in info["warnings"]]
 
@@ -27,14 +31,12 @@ def test_all_pages_show_a_failed_reload_until_a_good_one(walk: Walk) -> None:
     node.configuration.write_text("a: fault")
     node.process.send_signal(signal.SIGHUP)
     for page in pages:
-        page.expect("the top bar counts the warning", "#page-warnings", "1 warning")
-        check("and has nothing green", page.shown(".bar .good") == [], page.shown(".bar .good"))
-        [member] = [one for one in page.node.info()["members"] if one["name"] == node.name]
-        name, first = next(iter(page.health().items()))
-        check("its member comes first", (name, first["word"]) == (node.name, "1 warning"), page.health())
-        wanted = messages(node.info() if page.node is node else member)
-        check("with the node's words", first["warnings"] == wanted, first)
-        check("and its version", member["version"] in first["facts"], first)
+        expect("the member comes first, with the node's words and its version",
+               lambda page=page: (list(page.health().items())[0], announced(page.node, node.name)),
+               lambda seen: seen[0][0] == node.name and seen[0][1]["warnings"] == messages(seen[1])
+               and "reload" in str(seen[0][1]["warnings"]) and seen[1]["version"] in seen[0][1]["facts"])
+        expect("the top bar counts the warning, and has nothing green",
+               lambda page=page: page.shown("#page-warnings, .bar .good"), ["1 warning"])
     walk.first.audit("warning")
     node.configuration.write_text(good)
     node.process.send_signal(signal.SIGHUP)
@@ -44,15 +46,17 @@ def test_all_pages_show_a_failed_reload_until_a_good_one(walk: Walk) -> None:
 
 
 def test_the_page_shows_the_last_backup_and_its_failure(stage: Any) -> None:
-    node, folder = new_node(stage, "office"), pathlib.Path(stage.directory, "disk", "backups")
-    folder.mkdir(parents=True)
-    node.settings["node"]["backup"] = {"directory": str(folder), "interval": "1s"}
+    node = new_node(stage, "office")
+    disk, mount, broken = (pathlib.Path(stage.directory, name) for name in ["disk", "mount", "broken"])
+    (disk / "backups").mkdir(parents=True)
+    mount.symlink_to(disk)
+    broken.write_text("no folder")
+    node.settings["node"]["backup"] = {"directory": str(mount / "backups"), "interval": "1s"}
     with node.running():
         page = LivePage(stage, node)
         page.expect("the page has the last backup", "#page-node dl", "Last backup just now")
-        folder.parent.rename(folder.parent.with_name("away"))
-        folder.parent.write_text("no folder")
-        page.expect("a failed backup is a warning", "#page-health [data-kind]", "backup")
+        broken.replace(mount)
+        page.expect("a failed backup is a warning", "#page-health [data-kind=backup]", "Backups")
         check("and nothing is green", page.shown(".bar .good, .health .good") == [])
         page.check_quiet()
 

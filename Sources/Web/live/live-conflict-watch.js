@@ -7,6 +7,7 @@ const conflictsPerRead = 100;
 const conflictPollMilliseconds = 5000;
 /** The node also goes through the dismissed conflicts. So a pause lasts this many times as long as a slow read. */
 const conflictPauseFactor = 30;
+const longestConflictPauseMilliseconds = 60_000;
 const noConflicts = { conflicts: [], hasMore: false };
 
 export function conflictCountText({ conflicts, hasMore }) {
@@ -83,7 +84,8 @@ export class ConflictWatch {
         }
         // The time of a request without an answer tells nothing of the node's work.
         const work = this.fault && !this.fault.status ? 0 : performance.now() - start;
-        this.#dueAt = performance.now() + Math.max(conflictPollMilliseconds, work * conflictPauseFactor);
+        const pause = Math.min(work * conflictPauseFactor, longestConflictPauseMilliseconds);
+        this.#dueAt = performance.now() + Math.max(conflictPollMilliseconds, pause);
         this.onChange();
     }
 
