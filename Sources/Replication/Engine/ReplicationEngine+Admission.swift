@@ -77,6 +77,9 @@ extension ReplicationEngine {
     /// A node with this node's id has answered.
     package mutating func noteCopy(at now: EngineInstant) { copies.heard(seniority: nil, at: now) }
 
+    /// Whether another node with this node's id runs, even one that does not serve.
+    package func hasCopy(at now: EngineInstant) -> Bool { copies.hasCopy(at: now) }
+
     /// A peer opens a walk.
     package mutating func noteOpened(_ open: WalkMessage.Open, at now: EngineInstant) {
         if open.node == own.id.origin {

@@ -7,7 +7,8 @@ extension ReplicationEngine {
         guard !rows.isEmpty else { return [] }
         let effects = own.number(rows, maxBatchBytes: maxBatchBytes).flatMap { send($0, skipping: []) }
         stats.sentRows += rows.count
-        unshared.noteCommit(rowCount: rows.count, head: own.head, at: now)
+        // A receipt belongs to the write beside it.
+        unshared.noteCommit(rowCount: max(1, rows.count { !Receipt.isKey($0.key) }), head: own.head, at: now)
         // A heartbeat tells the head soon, in case the last message of a burst is lost.
         own.hastenHeartbeat(to: now + configuration.tailHeartbeatDelay)
         return effects

@@ -19,6 +19,11 @@ extension ReplicationEngine {
         Set(peers.map(\.nodeID).filter { isSilent($0, at: now) })
     }
 
+    /// How long ago the last heartbeat of this peer came; `nil`: none has come.
+    package func heartbeatAge(of node: NodeID, at now: EngineInstant) -> Duration? {
+        isHeard(node) ? table.state(node).report.silence(at: now) : nil
+    }
+
     var outdatedNames: [String] { table.versions.outdated.compactMap(gc.keeper.name(of:)).sorted() }
 
     /// Why the replica with this name is no peer, as far as this node can tell.
