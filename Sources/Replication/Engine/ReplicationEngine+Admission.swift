@@ -77,8 +77,8 @@ extension ReplicationEngine {
     /// A node with this node's id has answered.
     package mutating func noteCopy(at now: EngineInstant) { copies.heard(seniority: nil, at: now) }
 
-    /// Whether another node with this node's id runs, even one that does not serve.
-    package func hasCopy(at now: EngineInstant) -> Bool { copies.hasCopy(at: now) }
+    /// Whether another node with this node's id runs, even one that has never served.
+    package func seesCopy(at now: EngineInstant) -> Bool { copies.seesCopy(at: now) }
 
     /// A peer opens a walk.
     package mutating func noteOpened(_ open: WalkMessage.Open, at now: EngineInstant) {

@@ -125,7 +125,7 @@ extension ReplicationEngine {
         guard walk.reason != .copy else {
             // Another node may have the address by now, and may have refused todos.
             gc.admission.walkEnded(with: node)
-            copies.tried(isCopy: result == .failure(.refused(.sameNode)))
+            copies.tried(isCopy: result == .failure(.refused(.sameNode)), at: now)
             return nil
         }
         if !table.has(node) { walks.forget(node) }
