@@ -24,6 +24,10 @@ final class MemberService: Sendable {
         var isCutOff: Bool = false
         /// Whether the node is not synced. That does not count while many nodes join, and each has enough to gossip.
         var lacksSync: Bool = false
+        /// Whether no majority of the replicas is in reach.
+        var lacksMajority: Bool = false
+        /// See `ReplicationEngine.seesCopy`.
+        var seesCopy: Bool = false
     }
 
     /// The part of a member's tags that changes while it runs.
@@ -161,7 +165,9 @@ final class MemberService: Sendable {
         let tags: [String: String] = hooks.tags(watch.address)
         // Each change raises the incarnation, by which a node would displace the one whose name or identity it has.
         if driver == nil || ![.closed(.copy), .closed(.nameTaken)].contains(gate.readiness) {
-            let found: Set<WarningKind> = hooks.warningKinds().union(contact.value.lacksSync ? [.notSynced] : [])
+            var found: Set<WarningKind> = hooks.warningKinds()
+            if contact.value.lacksSync { found.insert(.notSynced) }
+            if contact.value.seesCopy { found.insert(.copy) }
             announcer.update { $0.note(found, at: clock.engine.now) }
         }
         return Announcement(tags: tags, warnings: announcer.value.kinds)
@@ -174,7 +180,10 @@ final class MemberService: Sendable {
                     unreachableAddress: core.membership.isUnreachable ? core.membership.local.address : nil,
                     silence: core.silence(at: moment.time), isCatchingUp: core.replication.isCatchingUp,
                     isCutOff: core.replication.isCutOff,
-                    lacksSync: !core.isSynced(at: moment) && !core.membership.isInRush)
+                    lacksSync: !core.isSynced(at: moment) && !core.membership.isInRush,
+                    lacksMajority: core.replication.stalls(wallMilliseconds: core.replication.confirmedMilliseconds)
+                        .contains { $0.work == .majority },
+                    seesCopy: core.replication.seesCopy(at: moment.time))
             }
             if let gone = goneAddress.value { found.unreachableAddress = gone }
             contact.value = found

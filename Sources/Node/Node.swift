@@ -55,6 +55,9 @@ public final class Node: Sendable {
     let survey: CollectionSurvey = CollectionSurvey()
     /// See `watchProgram`.
     let programState: LockedBox<@Sendable () -> ProgramState?> = LockedBox({ nil })
+    /// See `watchHistories`.
+    let hasShortHistory: LockedBox<Bool> = LockedBox(false)
+    let findings: LockedBox<RecentFindings> = LockedBox(RecentFindings())
     private let settings: NodeSettings
     private let scrubPasses = AtomicCount()
     private let isOpening = AtomicFlag()
@@ -86,6 +89,8 @@ public final class Node: Sendable {
     package var isolation: Isolation { get async { await parts?.member?.isolation ?? Isolation() } }
     /// `isolation.isCutOff` as of the last second, without a wait for the core.
     package var isCutOff: Bool { parts?.member?.contact.value.isCutOff == true }
+    /// Whether the node has had the warning `no_majority` in the last second.
+    package var lacksMajority: Bool { parts?.member?.contact.value.lacksMajority == true }
     /// The passes of the scrub that have ended.
     package var scrubPassCount: Int { scrubPasses.value }
     /// Whether clients may read and write the store.
@@ -133,6 +138,7 @@ public final class Node: Sendable {
             addressWaits.noteNewDatabase()
         }
         logger.note(store.outsideChanges)
+        findings.update { $0.note(store.outsideChanges, at: SecondTick.now) }
         beganEmpty.set(store.summary.count == 0)
         await readDeclarations(from: store)
         async let _ = watchDeclarations(in: store)
@@ -149,6 +155,7 @@ public final class Node: Sendable {
             let member = MemberService(
                 settings, cluster, network: network, keys: keys, store: store, clock: clock, hooks: hooks,
                 logger: logger)
+            async let _ = watchHistories(in: store)
             publish(Parts(store, member))
             try await member.run()
         } else {
@@ -195,9 +202,7 @@ public final class Node: Sendable {
             tags[DeclarationKeeper.tag] = keeper.follows ? keeper.obstacle.value.rawValue : nil
             return tags
         }
-        hooks.warningKinds = { [weak self] in
-            Set((self?.ownWarnings(showsFaults: false) ?? []).compactMap { WarningKind(rawValue: $0.kind) })
-        }
+        hooks.warningKinds = { [weak self] in self?.announcedKinds ?? [] }
         hooks.onChanges = { [subscriptions, weak self] in
             self?.noteDeclarations(among: $0[.record])
             own.onChanges($0)
@@ -229,7 +234,10 @@ public final class Node: Sendable {
         configuration.compaction = { [compaction] in compaction }
         configuration.onCommit = hooks.onCommit
         configuration.onChanges = hooks.onChanges
-        configuration.onOutsideChanges = { [logger] in logger.note($0) }
+        configuration.onOutsideChanges = { [logger, findings] changes in
+            logger.note(changes)
+            findings.update { $0.note(changes, at: SecondTick.now) }
+        }
         configuration.slowQueryTime = min(configuration.slowQueryTime, settings.database.queryTimeout)
         let slowQueries: LockedBox<RepeatedLog> = LockedBox(RepeatedLog(interval: .seconds(60)))
         configuration.onSlowQuery = { [logger] query in

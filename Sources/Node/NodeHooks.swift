@@ -15,7 +15,7 @@ package struct NodeHooks: Sendable {
     /// The driver calls this with each event, in their order.
     package var onMembershipEvent: @Sendable (MembershipEvent) -> Void = { _ in }
 
-    /// Those of `Node.ownWarnings`.
+    /// See `Node.announcedKinds`.
     var warningKinds: @Sendable () -> Set<WarningKind> = { [] }
 
     /// Hooks that do nothing.

@@ -25,7 +25,7 @@ package struct NodeAPI: Sendable {
     package let services: [(name: String, service: any Service)]
 
     /// - Parameters:
-    ///   - certificateEnd: for the metrics, in seconds since 1970.
+    ///   - certificateEnd: for the metrics and the warnings, in seconds since 1970.
     ///   - pages: makes further endpoints, which show the health.
     package init(
         _ parts: NodeParts, tokens: HTTPTokens, limits: HTTPLimits,
@@ -37,13 +37,17 @@ package struct NodeAPI: Sendable {
         let status: StatusReporter = StatusReporter(settings: settings, parts: parts)
         parts.node.watchProgram { [weak parts] in
             let roles: Set<String> = Set(tokens.roles.filter { !$1.isEmpty }.keys)
-            return parts.map { ProgramState(reloadFaults: $0.reloadFaults, rolesWithTokens: roles) }
+            return parts.map {
+                ProgramState(
+                    reloadFaults: $0.reloadFaults, rolesWithTokens: roles, certificateEnd: certificateEnd(),
+                    loginKeys: tokens.fetcher.map { (count: $0.keyCount, age: $0.age) })
+            }
         }
         let showsFaults: Bool = wantsToken || settings.http.hasNoStrangers
         let areProbesLocal: Bool = settings.http.adminAddress?.isLoopback == true
         let health: HealthEndpoints = HealthEndpoints(
             readiness: { parts.readiness }, diskFault: { parts.node.figures?.diskFault },
-            isCutOff: { parts.node.isCutOff },
+            isCutOff: { parts.node.isCutOff }, lacksMajority: { parts.node.lacksMajority },
             status: { await status.report(isForOperator: wantsToken, showsFaults: showsFaults) }, transport: kind,
             adminStatus: { await status.report(isForOperator: true, showsFaults: true) })
         var probedHealth: HealthEndpoints = health

@@ -31,16 +31,16 @@ struct StatusTextTests {
         let expected = """
             a over udp: ready, not synced, 12.0s behind, 2 records, 1 todo
 
-            MEMBER  ADDRESS  STATE   LINK  RTT    LAG    CLOCK  VERSION  FINGERPRINT
-            a       a:1      alive   -     -      0.0ms  -      -        11111111 this node
-            b       b:1      alive   -     0.4ms  12.0s  -2.0s  0.8.0    11111111 differs since 2026-01-02T03:04:05Z
-            c\u{fffd}      c:1      failed  -     -      -      -      -        -
-            d       -        down    -     -      -      -      -        -
+            MEMBER  ADDRESS  STATE   LINK  RTT    LAG    CLOCK  FINGERPRINT                                  VERSION
+            a       a:1      alive   -     -      0.0ms  -      11111111 this node                           -
+            b       b:1      alive   -     0.4ms  12.0s  -2.0s  11111111 differs since 2026-01-02T03:04:05Z  0.8.0
+            c\u{fffd}      c:1      failed  -     -      -      -      -                                            -
+            d       -        down    -     -      -      -      -                                            -
 
             Warnings:
               Changes of b are missing.
               The node b is \u{fffd}odd.
-            The warnings of c\u{fffd}, d are unknown.
+            The warnings of c\u{fffd}, d are unknown. Only nodes in reach tell theirs, from 0.8.0 on.
             """
         #expect(StatusText(info: info, terminal: Terminal()).lines.joined(separator: "\n") == expected)
     }

@@ -1,4 +1,5 @@
 import ACSCluster
+import ACSStore
 import Testing
 import Transport
 
@@ -25,6 +26,9 @@ struct WarningTests {
             #expect(try member("none", status).warnings == nil)
             #expect(try member("backup", status).warnings?.map(\.kind) == ["backup"])
         }
+        #expect(
+            try member("restarts", .failed).warnings?[0].message
+                == "The node till last reported that it keeps restarting.")
     }
 
     @Test("A kind of a later release shows, and no other text of a member does")
@@ -60,6 +64,32 @@ struct WarningTests {
         #expect(changes(during: 100) { (5..<50).contains($0) ? [.cannotStore] : [] } == [5, 50])
         #expect(changes(during: 100) { $0 < 50 ? [.notSynced] : [] } == [10, 50])
         #expect(changes(during: 100) { $0 % 10 < 9 ? [.notSynced, .memberDown] : [] }.isEmpty)
+        #expect(changes(during: 100) { $0 < 5 || (20..<50).contains($0) ? [.waitingEdits] : [] } == [30, 50])
+    }
+
+    @Test("What the store has dropped is a warning for an hour, and damage for two")
+    func findings() {
+        var (findings, changes) = (RecentFindings(), OutsideChanges(damaged: 1))
+        changes.dropped = ["the index mine"]
+        findings.note(changes, at: .zero)
+        findings.note(OutsideChanges(edited: 1), at: .zero + .seconds(100))
+        let kinds = [3_599, 3_600, 7_200].map { findings.warnings(at: .zero + .seconds($0)).map(\.kind) }
+        #expect(kinds == [["dropped", "damaged"], ["damaged"], []])
+    }
+
+    @Test("The certificate and the login keys are warnings from the thresholds of their alerts")
+    func credentials() {
+        func state(end: Int? = nil, keys: (count: Int, age: Duration)? = nil) -> ProgramState {
+            ProgramState(reloadFaults: [], rolesWithTokens: [], certificateEnd: end, loginKeys: keys)
+        }
+        #expect(state().certificateWarning(at: 0) == nil && state().loginKeysWarning == nil)
+        #expect(state(end: 604_800).certificateWarning(at: 0) == nil)
+        #expect(state(end: 604_799).certificateWarning(at: 0)?.kind == "certificate")
+        #expect(state(end: 1).certificateWarning(at: 2_000)?.message.contains("has ended") == true)
+        for (count, seconds) in [(0, 60), (1, 3_600)] {
+            #expect(state(keys: (count, .seconds(seconds))).loginKeysWarning == nil)
+            #expect(state(keys: (count, .seconds(seconds + 1))).loginKeysWarning?.kind == "login_keys")
+        }
     }
 
     @Test("A warning that comes and goes soon stays announced, and still ends", arguments: [2, 7, 60, 250])

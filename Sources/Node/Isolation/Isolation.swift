@@ -31,7 +31,8 @@ package struct Isolation: Hashable, Sendable {
         guard core.replication.hasOtherReplicas else { return }
         let unshared: UnsharedWrites = core.replication.unshared
         let earlier: UnsharedNote? = unshared.hasCompared ? nil : earlier
-        (isCutOff, isCountComplete) = (core.replication.isCutOff, unshared.isComplete)
+        isCutOff = core.replication.isCutOff && core.closure(at: moment) != .copy
+        isCountComplete = unshared.isComplete
         unsharedCount = unshared.count + (earlier?.count ?? 0)
         // An idle peer shows the writes only with its next heartbeat.
         let pause: Duration = isCutOff ? .zero : core.replication.idleInterval ?? .zero

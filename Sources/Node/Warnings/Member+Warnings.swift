@@ -46,10 +46,11 @@ extension ACSMembership.Member {
     /// was well and does not answer now.
     package var warnings: [Warning]? {
         guard nodeID != nil, let value = tags.values[MemberTags.Key.warnings] else { return nil }
+        let subject: String = status == .failed || status == .left ? "\(name) last reported that it" : name
         let found: [Warning] = WarningTag.kinds(in: value).map { kind in
             let other: String = kind == WarningTag.more ? "more warnings" : "the warning \(kind)"
             let predicate: String = WarningKind(rawValue: kind)?.predicate ?? "has \(other): see its own status"
-            return Warning(kind: kind, message: "The node \(name) \(predicate).")
+            return Warning(kind: kind, message: "The node \(subject) \(predicate).")
         }
         return found.isEmpty && status != .alive ? nil : found
     }

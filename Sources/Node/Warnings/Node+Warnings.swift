@@ -6,24 +6,13 @@ internal import ACSRuntime
 package import ACSStore
 internal import Transport
 
-/// What only the program around a node knows of its troubles.
-package struct ProgramState: Sendable {
-    let reloadFaults: [String]
-    let rolesWithTokens: Set<String>
-
-    /// `reloadFaults`: why the last reload has failed; empty if it has not.
-    package init(reloadFaults: [String], rolesWithTokens: Set<String>) {
-        self.reloadFaults = reloadFaults
-        self.rolesWithTokens = rolesWithTokens
-    }
-}
-
 /// The one list of a node's warnings.
 extension Node {
     /// A node keeps restarting from this many crashes within an hour.
     private static let notableCrashCount: Int = 3
     private static let hourMilliseconds: Int64 = 3_600_000
     private static let maxFaultLength: Int = 1_000
+    private static let historyPause: Duration = .seconds(5)
 
     /// Each look at the warnings calls `read`, which must not block.
     package func watchProgram(_ read: @escaping @Sendable () -> ProgramState?) { programState.value = read }
@@ -46,8 +35,25 @@ extension Node {
         return WarningKind.allCases.flatMap { (byKind[$0.rawValue] ?? []).prefix(Warning.maxCount) }
     }
 
-    /// Those that a member announces, except for `notSynced`, which the core knows. It asks once a second.
-    func ownWarnings(showsFaults: Bool) -> [Warning] {
+    /// Those that a member announces, except for `notSynced` and `copy`, which the core knows. It asks once a second.
+    var announcedKinds: Set<WarningKind> {
+        let kinds: [WarningKind] = ownWarnings(showsFaults: false).compactMap { WarningKind(rawValue: $0.kind) }
+        return Set(kinds + (hasShortHistory.value ? [.historyCutShort] : []))
+    }
+
+    /// Keeps `hasShortHistory` current, also while nobody asks for the figures. An idle node that is well reads nothing.
+    func watchHistories(in store: Store) async {
+        var seen: TreeSummary?
+        while await SecondTick.next(after: Self.historyPause) {
+            let summary: TreeSummary = store.summary
+            guard isServing, summary != seen || hasShortHistory.value else { continue }
+            seen = summary
+            hasShortHistory.value = await survey.hasShortHistory(
+                among: declarations.collections.map(\.layout), in: store)
+        }
+    }
+
+    private func ownWarnings(showsFaults: Bool) -> [Warning] {
         let program: ProgramState? = programState.value()
         let found: [Warning?] = [
             store?.diskFault.map { Warning(.cannotStore, "This node takes no writes: \($0.description)") },
@@ -56,6 +62,7 @@ extension Node {
             backupStatus?.fault.map { Warning(.backup, "Backups are held up: \($0)") },
             program.flatMap { Self.reloadWarning($0.reloadFaults, showsFaults: showsFaults) },
             configuration.retentionWarning.map { Warning(.retention, "Check the configuration: \($0)") },
+            program?.certificateWarning(at: clock.milliseconds), program?.loginKeysWarning,
         ]
         let addresses: [Warning] = addressWaits.missing.map { Warning(.address, waitingFor: "\($0)") }
         return found.compactMap { $0 } + addresses + (ClockStatus(of: self)?.warnings ?? []) + rowWarnings
@@ -83,7 +90,8 @@ extension Node {
         let whole: String = faults.joined(separator: "\n").split(separator: "\n").joined(separator: "; ")
         let short: String = whole.count > maxFaultLength ? "\(whole.prefix(maxFaultLength))…" : whole
         let reason: String = showsFaults ? short : "the log has the cause"
-        return Warning(.reload, waitingFor: "a good reload, since the last one failed: \(reason)")
+        let need: String = "for a good reload, since the last one failed: \(reason)"
+        return Warning(.reload, "This node keeps what it could not reload as it was, and waits \(need)", stall: need)
     }
 
     private func roleWarning(having roles: Set<String>, showsNames: Bool) -> Warning? {
@@ -120,8 +128,10 @@ extension Node {
     private static func cutOffWarning(_ isolation: Isolation) -> Warning {
         let isBound: Bool = !isolation.isCountComplete
         let writes: String = (isBound ? "at least " : "") + Warning.count(isolation.unsharedCount, "write")
+        let none: String =
+            isBound ? ". Writes from before its start may exist only here" : ". No write exists only here"
         let clause: String =
-            isBound && isolation.unsharedCount == 0 ? "" : ", with \(writes) that no other node is known to have"
+            isolation.unsharedCount == 0 ? none : ", with \(writes) that no other node is known to have"
         let since: String = isolation.sinceMilliseconds.dateText
         return Warning(.cutOff, "This node is cut off from all other replicas since \(since)\(clause)")
     }
@@ -162,6 +172,11 @@ extension Node {
         var found: [Warning] = store.asideTables.map {
             Warning(.setAside, "Rows of another program were set aside: check and drop the table '\($0)'")
         }
+        found += findings.value.warnings(at: SecondTick.now)
+        if case let count = store.waitingEditCount, count > 0 {
+            let writes: String = Warning.count(count, "write")
+            found.append(Warning(.waitingEdits, "This node has yet to take over and replicate about \(writes) by SQL"))
+        }
         if case let count = store.rescuedCount, count > 0 {
             let rows: String = Warning.count(count, "rescued row")
             found.append(Warning(.rescued, "This node keeps \(rows) for a decision: see 'auto-cluster-sync rescued'"))
@@ -184,15 +199,6 @@ extension Node {
         found += store.mistypedCounts.filter { $1 > 0 }.sorted(by: <).map { name, count in
             Warning(
                 .mistyped, "The collection \(name) has \(Warning.count(count, "value")) of another type, shown as null")
-        }
-        found += store.outsideChanges.dropped.map {
-            Warning(
-                .dropped, "This node has dropped what another program had made, since it could not write with it: \($0)"
-            )
-        }
-        if case let count = store.waitingEditCount, count > 0 {
-            let writes: String = Warning.count(count, "write")
-            found.append(Warning(.waitingEdits, "This node has yet to take over and replicate about \(writes) by SQL"))
         }
         return found
     }

@@ -24,6 +24,17 @@ struct PeerWarnings: Sendable {
             \.name)
         areAllPresent = absent.isEmpty && living.allSatisfy { $0.status == .alive }
         if !core.isSynced(at: moment) { noteSyncWaits(core.syncWaits(at: moment)) }
+        let remedy: String = "stop one, and run 'auto-cluster-sync adopt' on its file"
+        // The members take no copy, so their absence says nothing.
+        guard core.closure(at: moment) != .copy else {
+            all.append(
+                Warning(.copy, "This node serves nobody while another one runs on a copy of its database: \(remedy)"))
+            return
+        }
+        if core.replication.seesCopy(at: moment.time) {
+            let effect: String = "which may hold up the removal of expired records on all nodes"
+            all.append(Warning(.copy, "Another node runs on a copy of this node's database, \(effect): \(remedy)"))
+        }
         noteLinks(of: core.membership)
         if isLocal { all += Self.warnings(ofLongLinks: core.membership.longLinks) }
         noteDown(absent.filter { [.down, .cutOff, .unmet].contains(core.replication.absence(of: $0)) })

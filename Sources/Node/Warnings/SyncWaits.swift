@@ -11,8 +11,10 @@ extension NodeCore {
         let load: String? = replication.syncProgress(moment.summary).map {
             "the first sync, which has \($0.rowCount) of \($0.totalCount) rows"
         }
+        // The members take no copy, so their absence says nothing.
+        let awaited: [Awaited] = closure(at: moment) == .copy ? [] : replication.awaited
         return (load.map { [$0] } ?? []) + awaitedSeeds(at: moment).map(\.sentence)
-            + replication.awaited.map { $0.sentence(replication.absence(of:)) }
+            + awaited.map { $0.sentence(replication.absence(of:)) }
     }
 }
 

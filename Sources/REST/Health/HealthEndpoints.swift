@@ -17,6 +17,8 @@ extension Schema {
             .required("ready", boolean.example(.boolean(true))),
             .required("message", string().example(.string("Node is ready"))),
             .optional("cut_off", boolean.noted("Present while the node reaches no other replica.").example(true)),
+            .optional("no_majority", boolean.noted("Present while it reaches no majority of them.").example(true)),
+            .optional("cannot_store", boolean.noted("Present while its disk takes no writes.").example(true)),
         ])
 
     static let member = object(
@@ -226,6 +228,7 @@ package struct HealthEndpoints: Sendable {
     let readiness: @Sendable () -> NodeReadiness
     var diskFault: @Sendable () -> DiskFault? = { nil }
     var isCutOff: @Sendable () -> Bool = { false }
+    var lacksMajority: @Sendable () -> Bool = { false }
     var status: @Sendable () async -> NodeStatus
     /// The kind of this node's transport; `nil` for a node that stands alone.
     var transport: String?
@@ -242,9 +245,13 @@ package struct HealthEndpoints: Sendable {
             Endpoint(.healthReady) { arguments in
                 let readiness = readiness()
                 guard readiness == .ready else { throw Problem.notReady(readiness) }
-                if arguments.boolean("writes") == true, let fault = diskFault() { throw Problem.cannotStore(fault) }
-                let cutOff: String = isCutOff() ? #","cut_off":true"# : ""
-                return .json(.ok, ByteBuffer(string: #"{"ready":true,"message":"Node is ready"\#(cutOff)}"#))
+                let fault: DiskFault? = diskFault()
+                if arguments.boolean("writes") == true, let fault { throw Problem.cannotStore(fault) }
+                let troubles: [(kind: WarningKind, isPresent: Bool)] = [
+                    (.cutOff, isCutOff()), (.noMajority, lacksMajority()), (.cannotStore, fault != nil),
+                ]
+                let flags: String = troubles.filter(\.isPresent).map { ",\"\($0.kind.rawValue)\":true" }.joined()
+                return .json(.ok, ByteBuffer(string: #"{"ready":true,"message":"Node is ready"\#(flags)}"#))
             },
             Endpoint(.healthInfo(transport: transport)) { arguments in
                 // Only an admin token has a role where nobody has access.

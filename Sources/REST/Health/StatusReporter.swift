@@ -87,7 +87,12 @@ struct StatusReporter: Sendable {
             }
             shown.version = member.release
             shown.warnings = member.warnings
-            shown.lastSeenMilliseconds = member.lastSeen.map { ago(now - $0) }
+            // Probes are rare under the profile `wan`, and in a large cluster.
+            let ages: [Duration?] = [
+                member.lastSeen.map { now - $0 },
+                member.nodeID.flatMap { core.replication.heartbeatAge(of: $0, at: moment.time) },
+            ]
+            shown.lastSeenMilliseconds = ages.compactMap { $0 }.min().map(ago)
             shown.roundTrip = roundTrips[member.name]
             guard let peer = member.nodeID.flatMap({ peers[$0] }) else { return shown }
             shown.lag = peer.lag

@@ -23,6 +23,8 @@ struct MembershipFigures: Sendable {
     var otherDeclarations: Int = 0
     /// The other members that this node has reached, by name.
     var peers: [Member] = []
+    /// This node's.
+    var name: String?
 }
 
 /// Replication's part of the metrics.
@@ -53,7 +55,8 @@ extension MembershipFigures {
             names: Dictionary(names) { first, _ in first },
             otherDeclarations: engine.livingMembers.count {
                 $0.nodeID != nil && $0.tags.values[MemberTags.Key.declaration] != declaration
-            }, peers: engine.members.filter { $0.isConfirmed && $0.name != engine.local.name })
+            }, peers: engine.members.filter { $0.isConfirmed && $0.name != engine.local.name },
+            name: engine.local.name)
     }
 }
 

@@ -1,3 +1,4 @@
+internal import ACSMembership
 internal import ACSNodeConfiguration
 internal import ACSOperations
 internal import ACSReplication
@@ -40,6 +41,19 @@ extension NodeFigures {
     /// 1 while the node has a warning of this kind; else 0.
     func flag(of kind: WarningKind) -> (String, Int) {
         (kind.rawValue, warnings.contains { $0.kind == kind.rawValue } ? 1 : 0)
+    }
+
+    /// One for each announced kind of each other member or replica. There is none for a node that is gone for good.
+    var peerWarnings: [Sample] {
+        let absent: Set<String> = Set(replication.holdups.map(\.replica.name).filter { $0 != membership.name })
+        let members: [Member] = membership.peers.filter { peer in
+            let isGone: Bool = peer.status == .left || (peer.status == .failed && peer.nodeID != nil)
+            return !isGone || absent.contains(peer.name)
+        }
+        let announced: [Sample] = members.flatMap { peer in
+            (peer.warnings?.map(\.kind) ?? ["unknown"]).map { Sample([peer.name, $0], 1.0) }
+        }
+        return announced + absent.subtracting(members.map(\.name)).sorted().map { Sample([$0, "unknown"], 1.0) }
     }
 
     /// A copy with the current figures of every part of the node. Requests to the disk and the kernel run outside of

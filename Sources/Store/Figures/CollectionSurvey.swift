@@ -48,6 +48,15 @@ package actor CollectionSurvey {
         }
     }
 
+    /// Whether `history_size` cuts the history of one of these collections short. Reads only the ends of each.
+    package func hasShortHistory(among layouts: [CollectionLayout], in store: Store) async -> Bool {
+        for layout in layouts where layout.history != nil {
+            await measureHistory(of: layout, store)
+            if findings[layout.name]?.history?.isCutShort == true { return true }
+        }
+        return false
+    }
+
     private func beginRound(_ layouts: [CollectionLayout], _ store: Store) {
         let names: Set<String> = Set(layouts.map(\.name))
         findings = findings.filter { names.contains($0.key) }

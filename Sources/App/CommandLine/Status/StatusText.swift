@@ -15,7 +15,7 @@ struct StatusText {
     let terminal: Terminal
 
     var lines: [String] {
-        var table = TextTable("MEMBER", "ADDRESS", "STATE", "LINK", "RTT", "LAG", "CLOCK", "VERSION", "FINGERPRINT")
+        var table = TextTable("MEMBER", "ADDRESS", "STATE", "LINK", "RTT", "LAG", "CLOCK", "FINGERPRINT", "VERSION")
         for member in members { table.add(row(member)) }
         let collections: [String] = CollectionsText(collections: info.objects("collections"), terminal: terminal).lines
         return [heading, ""] + table.takeLines(for: terminal) + collections + backup + [""] + warnings
@@ -63,7 +63,7 @@ struct StatusText {
         return [
             Cell(Self.name(member)), Cell(member.string("addr").flatMap { $0.isEmpty ? nil : $0 }),
             Cell(state, styles[state] ?? .faint), linkCell,
-        ] + times + [Cell(member.string("version")), fingerprint(member)]
+        ] + times + [fingerprint(member), Cell(member.string("version"))]
     }
 
     /// Membership calls every member `left` that has said farewell. One that is still a replica has only stopped.
@@ -98,8 +98,8 @@ struct StatusText {
             $0.string("message")
         }
         let unknown: String = others.filter { $0["warnings"] == nil }.map(Self.name).joined(separator: ", ")
-        let last: [String] =
-            unknown.isEmpty ? [] : [terminal.paint("The warnings of \(unknown) are unknown.", .warning)]
+        let note: String = "The warnings of \(unknown) are unknown. Only nodes in reach tell theirs, from 0.8.0 on."
+        let last: [String] = unknown.isEmpty ? [] : [terminal.paint(note, .warning)]
         guard !messages.isEmpty else { return unknown.isEmpty ? ["No warnings."] : last }
         return [terminal.paint("Warnings:", .strong)] + messages.map { "  " + terminal.paint($0, .warning) } + last
     }
