@@ -11,6 +11,7 @@ import subprocess
 import pytest
 from cryptography.hazmat.primitives.asymmetric.x25519 import X25519PrivateKey
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
+from harness.manual import blocks
 from harness.nodes import PATIENCE_SECONDS, executable
 
 HOSTS = ["office", "a", "b", "c"]
@@ -134,6 +135,28 @@ def test_a_renewal_takes_a_new_site_along_and_leaves_a_locked_out_one_behind(des
     ]:
         assert cause in desk.type(f"auto-cluster-sync init {arguments}", status)
         assert desk.type(LISTING) == listing
+
+
+def test_the_next_key_gets_the_operators_lines_too_and_a_leftover_draft_is_no_obstacle(desk: Desk) -> None:
+    own = r"Endpoint = 192.0.2.1:443\nPresharedKey = secret"
+    desk.type(f"sed -i 's/^# Endpoint = office.*/{own}/' firm/a/wg0.conf; touch firm/a/wg0.conf.new")
+    before = desk.tunnel("a").splitlines()
+    desk.type("auto-cluster-sync init firm --renew office")
+    added = [line.removesuffix(" # next # office") for line in desk.tunnel("a").splitlines()[len(before) :]]
+    assert added[2:] == ["Endpoint = 192.0.2.1:443", "PresharedKey = secret", "PersistentKeepalive = 25"]
+    desk.roll_out()
+    assert [line for line in desk.tunnel("a").splitlines() if line not in before] == [f"{added[1]} # office"]
+
+
+def test_the_manual_adds_the_first_role_and_a_further_one(desk: Desk) -> None:
+    *commands, _ = blocks("sites.md", "Upgrades, tokens and roles")[1].splitlines()
+    for role in "cashier", "buyer":
+        desk.type("\n".join(commands).replace("cashier", role))
+    for host in HOSTS:
+        desk.type(f"auto-cluster-sync check-config firm/{host}/config.yaml")
+        assert desk.type(f"grep -o '^    roles:\\|[a-z]*[.]tokens' firm/{host}/config.yaml").split() == [
+            "roles:", "buyer.tokens", "cashier.tokens",
+        ]
 
 
 def as_of_0_7_0(tunnel: str) -> str:

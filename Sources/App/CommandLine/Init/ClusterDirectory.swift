@@ -185,7 +185,6 @@ struct ClusterDirectory {
             let isSecret: Bool = secrets.contains { $0 == name || $0.hasSuffix("/" + name) }
             files[name] = isSecret ? Array(HostFolder.newToken().utf8) : try source.read(name).bytes
         }
-        if source.has(InstallScript.markName) { files[InstallScript.markName] = [] }
         files[HostFolder.configuration] = Array(placement.applied(to: text).utf8)
         return files
     }

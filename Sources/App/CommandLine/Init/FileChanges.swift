@@ -42,6 +42,8 @@ struct FileChanges {
     mutating func replace(_ path: String, _ content: some Sequence<UInt8>, mode: mode_t = 0o600) throws -> Bool {
         let bytes: [UInt8] = Array(content)
         guard FileManager.default.contents(atPath: path) != Data(bytes) else { return false }
+        // An interrupted run may have left one.
+        unlink(path + Self.draftSuffix)
         try create(path + Self.draftSuffix, bytes, mode: mode)
         replaced.append(path)
         return true

@@ -35,7 +35,7 @@ struct InitSteps {
             "# These commands need the Debian package in this directory or on the hosts, and ssh with root or sudo.",
             cluster.hosts.hub == nil ? "# For other hosts, see docs/deploy.md#without-the-package." : Self.withoutSSH,
         ]
-        let first: String = commands[0] + (backup.map { " --restore \($0)" } ?? "")
+        let first: String = commands[0] + (backup.map { " --restore \($0) --new-cluster" } ?? "")
         return notes + secrets + ["", first] + commands.dropFirst()
     }
 

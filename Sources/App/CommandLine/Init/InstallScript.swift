@@ -4,8 +4,8 @@ internal import Foundation
 /// The script that gives a host's folder to the service of the Debian package.
 struct InstallScript {
     static let fileName: String = "install"
-    /// The script leaves this file in a folder whose cluster exists.
-    static let markName: String = ".installed"
+    /// Lies in the first folder of a new cluster until its first install. It stands for `--new-cluster`, which 0.7.0 lacked.
+    static let markName: String = ".founder"
     /// That of ssh. Nothing has changed on the host.
     static let unreachedStatus: Int = 255
 
@@ -20,7 +20,7 @@ struct InstallScript {
     var text: String {
         #"""
         #!/bin/sh
-        # Runs this folder's node under systemd: install [--here] [--restore BACKUP] [PACKAGE.deb]
+        # Runs this folder's node under systemd: install [--here] [--restore BACKUP [--new-cluster]] [PACKAGE.deb]
         # It reaches the host by ssh, as root or a user whose sudo asks for no password, and a site through its hub if it can.
         # With --here, this machine is the host.
         # Repeat it after a change of these files. It replaces only those that it has installed itself.
@@ -36,6 +36,8 @@ struct InstallScript {
         receipt=/var/cache/$name.package
         # The checksums of what this folder has installed.
         record=$etc/.installed-\#(id)
+        # What a run that has failed or was interrupted leaves to the next.
+        pending=$record.pending
 
         fail() { echo "$host: $1" >&2; exit 1; }
         is_recorded() { grep -qsxF "$(sha256sum <"$1") ${1##*/}" "$record"; }
@@ -67,8 +69,9 @@ struct InstallScript {
         version="dpkg-query --show --showformat='\${Status} \${Version}' $name"
         reach() { found=$(remote "cat $receipt 2>/dev/null; $version 2>/dev/null; true" </dev/null 2>>"$stage/.errors"); }
         # From now on the host's cluster exists, so a later --restore must not found another.
-        note_success() { (umask 077 && touch "$folder/\#(Self.markName)") 2>/dev/null || true; }
-        hooks() { grep -s '^Address\|^PreUp\|^PostUp' "$1" | grep -v '%i/forwarding$\|wg show %i &&' || true; }
+        note_success() { rm -f "$folder/\#(Self.markName)" 2>/dev/null || true; }
+        note_pending() { echo "$1 $awaited" >$pending && sync $pending; }
+        hooks() { grep -s '^Address\|^DNS\|^PreUp\|^PostUp' "$1" | grep -v '%i/forwarding$\|wg show %i &&' || true; }
         start_tunnel() {
             install -d -m 700 ${tunnel%/*} && install -m 600 "$1" $tunnel.new &&
                 sync $tunnel.new $etc/tunnel /etc/systemd/system/$unit && mv $tunnel.new $tunnel &&
@@ -80,12 +83,20 @@ struct InstallScript {
             knock=": </dev/tcp/$network.1/\#(Placement.publishPort) && echo refused"
             [ -n "$hub" ] && LC_ALL=C timeout 3 bash -c "$knock" 2>&1 | grep -q refused
         }
+        # A site's first peer is its hub.
+        endpoints() { awk '/^\[Peer/ { n++ } n == 1 && sub(/^(# )?Endpoint *= */, "") { print $1 }' "$1" | tr -d '[]'; }
+        # The hub calls a site that it knows, so the tunnel works with a wrong endpoint until the next long pause.
+        dials_hub() {
+            [ "$(endpoints $tunnel)" = "$(endpoints "$stage/former.conf")" ] || for endpoint in $(endpoints $tunnel); do
+                getent ahosts "${endpoint%:*}" | awk -v port="${endpoint##*:}" '{ print $1 ":" port }'
+            done | grep -qxF "$(wg show wg0 endpoints | cut -f 2 | tr -d '[]')"
+        }
         await_hub() {
-            for _ in $(seq "$1"); do if reaches_hub; then return 0; else sleep 2; fi; done
+            for _ in $(seq "$1"); do if reaches_hub && dials_hub; then return 0; else sleep 2; fi; done
             [ "$1" = 0 ]
         }
         stage_as() {
-            [ -f "$2" ] || fail "$2 is no file; expected [--here] [--restore BACKUP] [PACKAGE.deb]"
+            [ -f "$2" ] || fail "$2 is no file; expected [--here] [--restore BACKUP [--new-cluster]] [PACKAGE.deb]"
             [ -r "$2" ] || fail "cannot read $2"
             [ ! -e "$stage/$1" ] || fail "expected one ${1%.*}, found also $2"
             ln -s "$(realpath -- "$2")" "$stage/$1"
@@ -95,20 +106,27 @@ struct InstallScript {
         trap 'rm -rf "$stage"' EXIT
         trap 'exit 130' HUP INT TERM
         is_here=false
+        founds=
         while [ $# -gt 0 ]; do
             case $1 in
             --here) is_here=true ;;
+            --new-cluster) founds=--new-cluster ;;
             --restore) shift; stage_as backup.db "${1-}" ;;
             *'*'*) ;; # A pattern that matches no file: the host may have the package.
             *) stage_as package.deb "$1" ;;
             esac
             shift
         done
+        [ -z "$founds" ] || [ -e "$stage/backup.db" ] || fail "--new-cluster needs --restore BACKUP"
         folder=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
         add="add a host with: $name init DIRECTORY --hosts NAME"
         $is_here || [ "${folder##*/}" = "$host" ] || fail "this script is for $host, but lies in $folder; $add"
         [ ! -e "$folder/wg0.conf" ] || grep -qxF "  name: \"$host\"" "$folder/config.yaml" ||
             fail "wg0.conf is for $host, but config.yaml has another node.name; $add"
+        ports=$(grep -is '^# *Ports *=' "$folder/wg0.conf" | sed 's/^# //; s/ *#.*//' | tr '\n' ';')
+        [ -z "$ports" ] || { echo "$ports" | grep -Eqx 'Ports = [0-9]+( *, *[0-9]+)* *;' &&
+            [ "$(echo "$ports" | grep -Eo '[0-9]+' | sort -n | tail -n 1)" -le 65535 ]; } ||
+            fail "wg0.conf: expected one line such as '# Ports = 7946, 7947, 8080', with commas between the ports"
         mkdir "$stage/files"
         for file in "$folder"/*; do
             case ${file##*/} in
@@ -135,12 +153,14 @@ struct InstallScript {
             fi
             stage_as files/install "$0"
             [ ! -e "$folder/\#(Self.markName)" ] || stage_as files/\#(Self.markName) "$folder/\#(Self.markName)"
+            [ -z "$founds" ] || touch "$stage/new-cluster"
             # The output waits in a file, so that a broken connection cannot end the work halfway.
             status=0
             # shellcheck disable=SC2016
             tar -chf - -C "$stage" . | remote 'set -e; copy=$(mktemp -d -p /var/tmp); trap "rm -rf $copy" EXIT
                 cd "$copy"; tar -xof -; set -- sh files/install --here
                 [ ! -e backup.db ] || set -- "$@" --restore backup.db
+                [ ! -e new-cluster ] || set -- "$@" --new-cluster
                 [ ! -e package.deb ] || set -- "$@" package.deb
                 [ "$(id -u)" = 0 ] || set -- sudo -n "$@"
                 status=0; "$@" </dev/null >output 2>errors || status=1
@@ -156,6 +176,9 @@ struct InstallScript {
         flock -w 600 9 || fail "another install still runs"
         cd "$stage/files"
         must_restart=false
+        awaited=
+        [ ! -s $pending ] || read -r must_restart awaited <$pending
+        owes_restart=$must_restart
         for file in *; do
             target=$etc/$file
             case $file in
@@ -169,16 +192,24 @@ struct InstallScript {
             case $file in wg0.conf | tunnel) continue ;; esac
             { cmp -s "./$file" "$target" && is_recorded "$target"; } || must_restart=true
         done
-        if [ -e ../backup.db ] && [ -e "$record" ]; then
-            is_recorded ../backup.db || fail "only a new node takes --restore: see docs/backup.md#going-back-in-time"
+        if [ -z "$hub" ] && [ -e wg0.conf ] && [ -e $tunnel ]; then
+            grep -qF "$(grep -o '^PrivateKey = [^ ]*' wg0.conf)" $tunnel || fail "wg0.conf has another key than the hub, \
+        which would cut off all sites. Use the newest copy of the directory. If this is it, remove $tunnel on the hub"
+        fi
+        if [ -n "$founds" ] && has_first; then
+            fail "--new-cluster founds another cluster than first.db: remove that file from the folders of all hosts"
+        fi
+        if [ -e ../backup.db ] && [ -e "$record" ] && has_database $data; then
+            is_recorded ../backup.db || fail "only a new node takes --restore: see docs/backup.md#restoring-a-node"
+            echo "$host: has restored this backup before, and keeps its database."
             rm ../backup.db
         fi
         PATH=/usr/bin:$PATH:/usr/sbin
         is_up() { [ -e "$record" ] && (cd / && $name probe "$@" >/dev/null 2>&1); }
-        awaited=
         # Sites may be away for days, and a hub that restarts is not synced without them.
-        if [ ! -e wg0.conf ] && is_up --synced; then awaited=synced; elif is_up; then awaited=ready; fi
+        if [ ! -e wg0.conf ] && is_up --synced; then awaited=synced; elif is_up; then awaited=${awaited:-ready}; fi
         if [ -e ../package.deb ]; then
+            [ -z "$awaited" ] || note_pending "$owes_restart"
             install_packages "$stage/package.deb"
             (umask 022 && echo "$(sha256sum <../package.deb) $(sh -c "$version")" >$receipt)
         fi
@@ -188,16 +219,15 @@ struct InstallScript {
             install_packages --no-install-recommends wireguard-tools iproute2
         fi
 
-        if [ -e wg0.conf ] && grep -q '^# Ports = ' wg0.conf && ! command -v nft >/dev/null; then
-            install_packages --no-install-recommends nftables ||
-                echo "$host: without nftables, the sites reach every port of this host" >&2
+        if grep -qs '^# Ports = ' wg0.conf && ! command -v nft >/dev/null; then
+            install_packages --no-install-recommends nftables || true
         fi
 
+        note_pending "$must_restart"
         if [ -e ../backup.db ]; then
-            founds=
             if has_first; then
                 $name init . --check-backup ../backup.db
-            elif [ ! -e "$folder/\#(Self.markName)" ]; then
+            elif [ -e "$folder/\#(Self.markName)" ] && [ ! -e "$record" ]; then
                 founds=--new-cluster
             fi
             install -d -m 700 -o $name -g $name $data
@@ -207,7 +237,7 @@ struct InstallScript {
             # The package has started a standalone node, which may have data.
             set_database_aside
             mv $data/restored.db $data/todos.db
-            echo "$(sha256sum <../backup.db) backup.db" >"$record"
+            echo "$(sha256sum <../backup.db) backup.db" >>"$record"
             echo "$host: restored the backup${founds:+ as a new cluster}. The former database is in $former."
         elif has_first && { ! has_database $data || is_unused; }; then
             install -d -m 700 -o $name -g $name $data
@@ -231,13 +261,17 @@ struct InstallScript {
         cd /
         fault=
         if [ -e "$stage/wg0.conf" ]; then
-            # The unit follows any other change, and keeps the connections.
+            # On a hub, the unit follows any other change, and keeps the connections.
             action=start
             [ "$(hooks $tunnel)" = "$(hooks "$stage/wg0.conf")" ] || action=restart
             tries=0
             if [ -e $tunnel ] && ! cmp -s "$stage/wg0.conf" $tunnel; then
                 cp $tunnel "$stage/former.conf"
-                if reaches_hub; then tries=18; fi
+                # A site has to show now that the file works at its next boot.
+                [ -z "$hub" ] || action=restart
+                if reaches_hub; then tries=18; elif [ -n "$hub" ]; then
+                    echo "$host: the hub's port \#(Placement.publishPort) does not answer, so a wrong wg0.conf cannot be rolled back" >&2
+                fi
             fi
             cat >/etc/systemd/system/$unit <<'END'
         \#(TunnelScript.unit)
@@ -251,16 +285,20 @@ struct InstallScript {
                     fault="the tunnel does not work with the new wg0.conf, so it has the former again"
                 fi
             fi
+            ! grep -qs '^# Ports = ' $tunnel || nft list table ip \#(TunnelScript.table) >/dev/null 2>&1 ||
+                echo "$host: nftables has no filter for the tunnel, so the sites reach every port of this host" >&2
         fi
         action=start
         if $must_restart; then action=restart; fi
         run_unit $action $name || fail "the node did not start"
+        note_pending false
         [ -z "$fault" ] || fail "$fault"
         # The next host may stop only after this one is back.
         case $awaited in
         synced) $name probe --synced --wait 5m >/dev/null || fail "the node is not synced again" ;;
         ready) $name probe --wait 5m >/dev/null || fail "the node is not ready again" ;;
         esac
+        rm $pending
         note_success
         echo "$host: the node runs. '$name status' there tells what it waits for."
 

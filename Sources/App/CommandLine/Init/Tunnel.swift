@@ -100,12 +100,14 @@ struct Tunnel {
     mutating func expectKey(of peer: Self) {
         guard let next = peer.nextKey, !awaitsKey(of: peer.host) else { return }
         let mark: String = " # \(peer.host)"
-        let section: [String] = lines.filter { $0.hasSuffix(mark) && !$0.hasPrefix("AllowedIPs") }
-        lines += section.map { line in
-            let setting: String =
-                line.hasPrefix("PublicKey") ? "PublicKey = \(next.publicKey)" : String(line.dropLast(mark.count))
-            return setting + Self.nextMark(peer.host)
+        guard let start = lines.firstIndex(of: "[Peer]" + mark) else { return }
+        // The operator's own lines may lack the mark.
+        let section: ArraySlice<String> = lines[(start + 1)...].prefix { !$0.hasPrefix("[") }
+        let settings: [String] = section.filter { !$0.isEmpty && !$0.lowercased().hasPrefix("allowedips") }.map {
+            if $0.hasPrefix("PublicKey") { return "PublicKey = \(next.publicKey)" }
+            return $0.hasSuffix(mark) ? String($0.dropLast(mark.count)) : $0
         }
+        lines += (["[Peer]"] + settings).map { $0 + Self.nextMark(peer.host) }
     }
 
     private static func nextMark(_ host: String) -> String { " # next # \(host)" }

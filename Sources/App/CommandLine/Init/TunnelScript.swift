@@ -5,6 +5,8 @@
 enum TunnelScript {
     static let fileName: String = "tunnel"
     static let unitName: String = "auto-cluster-sync-tunnel.service"
+    /// That of nftables.
+    static let table: String = "auto_cluster_sync"
 
     static let unit: String = """
         [Unit]
@@ -31,7 +33,7 @@ enum TunnelScript {
         set -eu
         PATH=$PATH:/usr/sbin:/sbin
         conf=/etc/wireguard/wg0.conf
-        table=auto_cluster_sync
+        table=\#(table)
 
         fail() { echo "tunnel: $1" >&2; exit 1; }
         setting() { sed -n "s/^$1 = \([^#]*[^# ]\).*/\1/p" "${2-$conf}"; }

@@ -1,0 +1,160 @@
+"""A host's `install --here`, with the system's folders in memory. Stand-ins replace systemd, WireGuard, nftables, the
+knock at the hub, and the commands that need a node. test_sites.py and test_drill.py run the real ones.
+"""
+
+import os
+import pathlib
+import shutil
+
+import pytest
+from harness.nodes import executable, run
+from test_init_rollout import Desk
+
+pytestmark = pytest.mark.isolated("net")
+
+NAME: str = "auto-cluster-sync"
+TUNNEL: pathlib.Path = pathlib.Path("/etc/wireguard/wg0.conf")
+CALLS: pathlib.Path = pathlib.Path("/run/calls")
+RESTART: str = f"restart {NAME}\n"
+# Files in /run steer them.
+STAND_INS: dict[str, str] = {
+    "systemctl": f"""
+        echo "$*" >>{CALLS}
+        case $* in
+        "restart wg-quick@wg0") ! grep -q ^DNS {TUNNEL} ;;
+        "restart {NAME}-tunnel.service") [ ! -e /run/interrupts ] || kill -HUP $PPID ;;
+        "restart {NAME}") [ ! -e /run/breaks ] || touch /run/sick ;;
+        esac""",
+    NAME: f"""
+        case $1 in
+        probe) [ ! -e /run/sick ] ;;
+        restore) echo "$*" >>{CALLS}; cp "$2" "$3" ;;
+        check-config | adopt) ;;
+        status) false ;;
+        *) exec /run/{NAME} "$@" ;;
+        esac""",
+    "timeout": "[ -e /run/firewall ] || echo refused",
+    "wg": r"printf 'key\t192.0.2.1:51820\n'",
+    "nft": "[ ! -e /run/no-filter ]",
+    **dict.fromkeys(["wg-quick", "ip", "journalctl", "sleep", "sync"], "true"),
+    **dict.fromkeys(["apt-get", "dpkg-query", "ssh"], "false"),
+}
+
+
+def make_host(folder: pathlib.Path, options: str = "--hub office --hosts south") -> Desk:
+    desk = Desk(folder)
+    desk.type(f"{NAME} init firm {options}")
+    run("mount", "-t", "tmpfs", "tmpfs", "/run")
+    pathlib.Path("/run", NAME).symlink_to(executable())
+    desk.type("mkdir -p /run/{real,bin,etc/{systemd/system,auto-cluster-sync}}; mount --bind /usr/bin /run/real")
+    for program in pathlib.Path("/usr/bin").iterdir():
+        if program.name not in STAND_INS:
+            target = os.readlink(program) if program.is_symlink() else f"/run/real/{program.name}"
+            target = os.path.normpath(os.path.join("/usr/bin", target))
+            os.symlink(target, f"/run/bin/{program.name}")
+    for name, text in STAND_INS.items():
+        pathlib.Path("/run/bin", name).write_text(f"#!/bin/sh\n{text}\n")
+        os.chmod(f"/run/bin/{name}", 0o755)
+    shutil.copytree("/etc/alternatives", "/run/etc/alternatives", symlinks=True)
+    shutil.copy("/etc/ld.so.cache", "/run/etc")
+    files = {"passwd": f"{NAME}:x:0:0::/:", "group": f"{NAME}:x:0:", "hosts": "192.0.2.1 office alias\n192.0.2.9 other"}
+    for name, text in files.items():
+        pathlib.Path("/run/etc", name).write_text(text + "\n")
+    desk.type("for each in /var/{cache,lib}; do mount -t tmpfs tmpfs $each; done")
+    desk.type("mount --bind /run/etc /etc; mount --bind /run/bin /usr/bin")
+    return desk
+
+
+def install(desk: Desk, folder: str, options: str = "", status: int = 0) -> str:
+    """The output, and the calls of the stand-ins."""
+    CALLS.write_text("")
+    return desk.type(f"{folder}/install --here {options}", status) + CALLS.read_text()
+
+
+def test_a_site_takes_no_tunnel_that_would_fail_at_its_next_boot(tmp_path: pathlib.Path) -> None:
+    desk = make_host(tmp_path)
+    install(desk, "firm/south")
+    assert "restart wg-quick" not in install(desk, "firm/south")
+    good = TUNNEL.read_text()
+    for edit in "s/= office:/= ofice:/", "s/= office:/= other:/", "s/:51820/:5182/", "/^Address/a DNS = 192.0.2.1":
+        desk.type(f"cp {TUNNEL} firm/south; sed -i '{edit}' firm/south/wg0.conf")
+        assert "has the former again" in install(desk, "firm/south", status=1)
+        assert TUNNEL.read_text() == good
+    desk.type(f"cp {TUNNEL} firm/south; sed -i 's/= office:/= alias:/' firm/south/wg0.conf")
+    output = install(desk, "firm/south")
+    assert "restart wg-quick" in output and "rolled back" not in output and "alias" in TUNNEL.read_text()
+    desk.type("touch /run/firewall; sed -i s/1280$/1270/ firm/south/wg0.conf")
+    assert "cannot be rolled back" in install(desk, "firm/south")
+
+
+def test_the_hub_takes_its_next_key_but_not_that_of_an_old_copy(tmp_path: pathlib.Path) -> None:
+    desk = make_host(tmp_path)
+    install(desk, "firm/office")
+    desk.type(f"cp -a firm old; {NAME} init firm --renew office; cp -a firm prepared")
+    desk.roll_out()
+    desk.type("cp prepared/office/install firm/office")
+    install(desk, "prepared/office")
+    install(desk, "firm/office")
+    for copy in "old", "prepared":
+        assert "would cut off all sites" in install(desk, f"{copy}/office", status=1)
+        assert TUNNEL.read_text() == desk.tunnel("office") and CALLS.read_text() == ""
+    TUNNEL.unlink()
+    assert "restart wg-quick" in install(desk, "old/office")
+
+
+def test_a_repetition_does_not_pass_a_node_that_has_not_come_back(tmp_path: pathlib.Path) -> None:
+    desk = make_host(tmp_path, "--hosts a,b")
+    install(desk, "firm/a")
+    desk.type("touch /run/breaks; echo other >firm/a/tokens")
+    for _ in range(2):
+        assert "not synced again" in install(desk, "firm/a", status=1)
+    desk.type("rm /run/sick")
+    assert RESTART not in install(desk, "firm/a")
+    # This time it was down before.
+    desk.type("touch /run/sick")
+    install(desk, "firm/a")
+
+
+def test_a_repetition_makes_the_restart_that_an_interruption_has_prevented(tmp_path: pathlib.Path) -> None:
+    desk = make_host(tmp_path)
+    for token in "first", "second":
+        desk.type(f"touch /run/interrupts; echo {token} >firm/south/tokens")
+        assert RESTART not in install(desk, "firm/south", status=130)
+        desk.type("rm /run/interrupts")
+        assert RESTART in install(desk, "firm/south")
+    assert RESTART not in install(desk, "firm/south")
+
+
+def test_a_fault_of_the_filter_shows(tmp_path: pathlib.Path) -> None:
+    desk = make_host(tmp_path)
+    for ports in "= 8080 9100", "= 8080,", "= 65536", "= ssh", "=8080", "=", r"= 1\n# Ports = 2":
+        desk.type(f"rm -rf bad; cp -a firm bad; sed -i 's/^# Ports.*/# Ports {ports}/' bad/south/wg0.conf")
+        assert "with commas" in install(desk, "bad/south", status=1) and not TUNNEL.exists()
+    desk.type("sed -i 's/8080$/8080,9100 # metrics/' firm/south/wg0.conf")
+    assert "every port" not in install(desk, "firm/south")
+    desk.type("touch /run/no-filter")
+    assert "every port" in install(desk, "firm/south")
+
+
+def test_a_restore_founds_a_cluster_only_on_request_or_as_its_very_first_install(tmp_path: pathlib.Path) -> None:
+    def restore(folder: str, options: str = "") -> str:
+        desk.type(f"rm -rf /etc/{NAME} /var/lib/{NAME}; mkdir /etc/{NAME}")
+        return install(desk, folder, f"--restore monday.db {options}")
+
+    desk = make_host(tmp_path, "--hosts a,b")
+    desk.type("echo monday >monday.db; echo tuesday >tuesday.db")
+    assert "needs --restore" in install(desk, "firm/a", "--new-cluster", status=1)
+    assert "than first.db" in install(desk, "firm/a", "--restore monday.db --new-cluster", status=1)
+    # 0.7.0 wrote no mark.
+    desk.type(f"rm firm/*/first.db; cp -a firm old; rm old/a/.founder; {NAME} init old")
+    assert "--new-cluster" not in restore("old/a") + restore("firm/b")
+    assert "--new-cluster" in restore("firm/a")
+    assert "--new-cluster" not in restore("firm/a")
+    assert "--new-cluster" in restore("firm/b", "--new-cluster")
+
+    assert "keeps its database" in install(desk, "firm/b", "--restore monday.db --new-cluster")
+    assert "backup.md#restoring-a-node" in install(desk, "firm/b", "--restore tuesday.db", status=1)
+    for day in "monday", "tuesday":
+        desk.type(f"rm -r /var/lib/{NAME}/*")
+        assert "--new-cluster" not in install(desk, "firm/b", f"--restore {day}.db")
+        assert desk.type(f"cat /var/lib/{NAME}/todos.db") == f"{day}\n"
