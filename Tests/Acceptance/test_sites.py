@@ -244,9 +244,17 @@ def suffer_three_faults(firm: Firm) -> None:
     run("mount", "-t", "tmpfs", "-o", "size=256m", "tmpfs", disk)
     run("cp", "-aT", WORK / "data", disk)
     full.reboot()
+    # The office knows a till's time only if the till has begun a handshake. At a new address, it has to.
+    south.power_off()
+    firm.internet.change_address("south", 32)
+    south.reboot()
     firm.sell("north-2", "last")
     firm.await_sale("last", HUB, "south", "east")
 
+    def forgettings() -> int:
+        return firm.machines[HUB].run(f"journalctl --unit {NAME}-tunnel").count("south is silent")
+
+    before = forgettings()
     south.power_off()
     firm.internet.change_address("south", 33)
     clock = shops.make_clock_of_1970(south.root / "opt/1970", pathlib.Path("/opt/1970"))
@@ -283,6 +291,7 @@ def suffer_three_faults(firm: Firm) -> None:
         seconds = time.monotonic() - began
         print(f"The office has the sales and the warning after {seconds:.0f} s")
         assert seconds < 180
+        assert forgettings() > before, "the tunnel has never refused the till"
     finally:
         filler.remove()
     firm.sell("north-2", "last")
