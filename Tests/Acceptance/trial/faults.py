@@ -43,7 +43,9 @@ def boots_in_1970_with_only_ipv4(firm: Firm, *tills: str) -> Iterator[None]:
 
 def slow_link(firm: Firm, shop: str) -> Iterator[None]:
     firm.internet.throttle(shop, "64kbit")
+    firm.office.slow_link_count += 1
     yield
+    firm.office.slow_link_count -= 1
     require(firm.internet.delay_count(shop), f"the link of {shop} has delayed no packet")
     firm.internet.throttle(shop, None)
 

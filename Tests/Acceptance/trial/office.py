@@ -42,6 +42,7 @@ class Office:
         self.chance = chance
         self.added: list[tuple[str, str]] = []
         self.prices: dict[str, int] = {}
+        self.slow_link_count = 0
 
     def command(self, *words: object, text: str = "") -> str:
         self.machine.await_state("ready", path="/health/ready")
@@ -74,6 +75,9 @@ class Office:
         job = blocks("history.md", "What is new since the last time")[1]
         file = WORK / f"books-{collection}.db"
         job = job.replace("products", collection).replace("copy.db", str(file)).replace("localhost", "127.0.0.1")
+        if self.slow_link_count:
+            # The job would wait for that shop's backlog, which takes longer than a day of this week.
+            job = job.replace(', "Sync-Token": "latest"', "")
         with self.machine.inside():
             run(sys.executable, "-c", PRELUDE + job, text=self.machine.token)
         return [json.loads(record) for record in query(file, f"SELECT record FROM {collection}")]
