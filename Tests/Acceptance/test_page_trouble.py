@@ -6,9 +6,10 @@ import signal
 from typing import Any
 
 import pytest
+from harness import files
 from harness.checks import MARKUP, check, expect
 from harness.live_page import IDS, TELEPHONE, LivePage, glance
-from harness.nodes import await_settled
+from harness.nodes import await_settled, run
 from harness.walk import Walk, new_node
 
 pytestmark = pytest.mark.extended
@@ -61,14 +62,18 @@ def test_the_page_shows_the_last_backup_and_its_failure(stage: Any) -> None:
         page.check_quiet()
 
 
-def site(stage: Any, name: str, seeds: list[Any]) -> Any:
+def new_site(stage: Any, name: str, seeds: list[Any]) -> Any:
     tokens = pathlib.Path(stage.directory, "clerk.tokens")
     tokens.write_text(CLERK)
     node = new_node(stage, name, seeds=seeds, token=GENERAL)
     node.settings["node"]["http"]["roles"] = {"clerk": {"tokens_file": str(tokens)}}
     node.settings["collections"] = {
         "visits": {"fields": {"name": "string"}, "access": {"read": ["clerk"], "write": ["clerk"]}}}
-    return node.running()
+    return node
+
+
+def site(stage: Any, name: str, seeds: list[Any]) -> Any:
+    return new_site(stage, name, seeds).running()
 
 
 def signed_in(stage: Any, node: Any, token: str) -> LivePage:
@@ -93,7 +98,7 @@ def test_staff_and_operator_see_that_their_node_is_cut_off(stage: Any) -> None:
             staff.press("Enter")
             staff.expect("they go on working", "#page-grid-rows", name)
         count = clinic.info()["cut_off"]["unshared_writes"]
-        check("the node counts these writes", count >= 2, count)
+        check("the node counts these writes", count == 2, count)
         operator.expect("the operator sees that number", "#page-banner", f" {count} writes exist only here")
         expect("and that the other has failed", lambda: operator.health()["office"]["word"], "failed")
         glance(staff, "cut-off-staff")
@@ -106,10 +111,60 @@ def test_staff_and_operator_see_that_their_node_is_cut_off(stage: Any) -> None:
         expect("a stopped member is not well", lambda: operator.health()["office"]["word"],
                lambda word: word in ["stopped", "down"])
         check("and still counts", operator.shown("#page-state .good, #page-state .calm") == [])
+        clinic.stop()
+        clinic.start_ready()
+        expect("a replica that is no member has the time since it is missed", lambda: operator.health()["office"],
+               lambda tile: tile["word"] == "down" and tile["facts"].startswith("missed since "))
         clinic.kill()
         staff.expect("staff see that their node has stopped", "#page-banner", "does not answer")
         check("and keep their rows", len(staff.shown(IDS)) == 2)
-        staff.check_quiet("status of 401", "status of 403", "net::ERR_")
+        staff.check_quiet("status of 401", "status of 403", "status of 503", "net::ERR_")
+
+
+def test_staff_see_no_green_word_without_a_majority(stage: Any) -> None:
+    with (site(stage, "office", []) as office, site(stage, "depot", [office]) as depot,
+          site(stage, "desk", [office]) as desk, site(stage, "clinic", [office]) as clinic):
+        await_settled([office, depot, desk, clinic])
+        staff = signed_in(stage, clinic, CLERK)
+        check("a healthy cluster needs no word", staff.text("#page-state") == "", staff.text("#page-state"))
+        office.stop()
+        depot.stop()
+        staff.expect("staff see that nodes are missing", "#page-banner .calm", "Some nodes are off or out of reach.")
+        check("and no green word", staff.shown("#page-state, .bar .good") == ["Partly connected"], staff.shown(".pill"))
+        office.start_ready()
+        staff.expect("a majority is back", "#page-link .good", "Live")
+
+
+@pytest.mark.isolated("net")
+def test_staff_and_operator_see_that_their_node_takes_no_writes(stage: Any) -> None:
+    run("ip", "link", "set", "lo", "up")
+    with site(stage, "office", []) as office:
+        till = new_site(stage, "till", [office])
+        with files.on_disk(till, 128), till.running():
+            await_settled([office, till])
+            pages = [signed_in(stage, till, token) for token in [CLERK, GENERAL]]
+            filler = files.leave_free(till, 0)
+            for page in pages:
+                page.expect("the fault is red", "#page-link .bad", "Takes no writes")
+            office.stop()
+            for page in pages:
+                expect("and hides no cut", lambda page=page: page.shown(".bar .bad"), ["Cut off", "Takes no writes"])
+                check("each has its banner", len(page.shown("#page-banner .bad")) == 2, page.text("#page-banner"))
+            pages[0].size(*TELEPHONE)
+            pages[0].audit("no-writes")
+            filler.unlink()
+            for page in pages:
+                expect("the fault ends", lambda page=page: page.shown(".bar .bad"), ["Cut off"])
+
+
+def test_a_failed_read_of_the_conflicts_does_not_look_like_none(stage: Any) -> None:
+    node = new_node(stage, "office", seeds=[])
+    node.settings["collections"] = {"visits": {"fields": {"name": "string"}, "history": "7d"}}
+    with node.running():
+        page = LivePage(stage, node, blocked=["*/api/_conflicts*"])
+        expect("the sidebar has a question mark", lambda: page.shown("#page-collections .badge"), ["?"])
+        page.click("#page-collections a")
+        page.expect("and the collection says it", "#page-conflicts-open", "Conflicts unknown")
 
 
 def test_those_in_trouble_come_first_among_forty(stage: Any) -> None:

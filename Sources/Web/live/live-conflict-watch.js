@@ -10,7 +10,8 @@ const conflictPauseFactor = 30;
 const longestConflictPauseMilliseconds = 60_000;
 const noConflicts = { conflicts: [], hasMore: false };
 
-export function conflictCountText({ conflicts, hasMore }) {
+export function conflictCountText({ conflicts, hasMore, isUnknown }) {
+    if (isUnknown) return "Conflicts unknown";
     return hasMore ? `${conflicts.length}+ conflicts` : counted(conflicts.length, "conflict");
 }
 
@@ -45,9 +46,10 @@ export class ConflictWatch {
         });
     }
 
-    /** The `conflicts` of a collection, and whether the node `hasMore`. */
+    /** The `conflicts` of a collection, and whether the node `hasMore`. `isUnknown`: no read of them has succeeded. */
     of({ name }) {
-        return this.#lists.get(name) ?? noConflicts;
+        const isUnknown = Boolean(this.fault) && this.#groups.flat().some((collection) => collection.name === name);
+        return this.#lists.get(name) ?? { ...noConflicts, isUnknown };
     }
 
     /** Also after a change of the tokens. */

@@ -1,12 +1,12 @@
 // Shows the health of each member: its warnings, its version and the last contact. Those in trouble come first.
 
 import { byID, make } from "../frame/page.js";
-import { ageText, counted, patch, pill } from "./live-view.js";
+import { ageText, counted, momentText, patch, pill } from "./live-view.js";
 
 const statusTones = { alive: "good", suspect: "warn", stopped: "warn", failed: "bad", down: "bad" };
 const linkWords = {
     only_tcp: "only TCP", publisher_out_of_reach: "publisher out of reach", through_others: "through others",
-    other_transport: "other transport",
+    other_transport: "other transport", other_key: "other cluster key",
 };
 /** What the page can tell of a member, the worst first: the tone, and the words for a number of such members. */
 const conditions = {
@@ -66,18 +66,26 @@ export function showMembers(info, isStale) {
     }));
 }
 
+/** The node keeps no last contact with a replica that is no member. It knows only since when it misses that one. */
+function contactOf({ name, last_seen: lastSeen }, { node_name: own, collection }) {
+    if (name === own) return "this node";
+    if (lastSeen) return make("time", { datetime: lastSeen, title: `Last contact: ${lastSeen}` }, ageText(lastSeen));
+    const since = collection?.held_up_by?.find((holdup) => holdup.name === name && holdup.cause === "down")?.since;
+    if (!since) return "last contact unknown";
+    return make("time", { datetime: since, title: `Missed since ${since}` }, `missed since ${momentText(since)}`);
+}
+
 function memberTile(member, info) {
-    const { name, condition, status, version, last_seen: lastSeen } = member;
+    const { name, condition, status, version } = member;
     const warnings = condition === "left" ? [] : member.warnings ?? [];
-    const contact = name === info.node_name ? "this node"
-        : lastSeen ? make("time", { datetime: lastSeen, title: `Last contact: ${lastSeen}` }, ageText(lastSeen))
-        : "not met";
+    // A replica that is no member has announced nothing.
+    const release = member.addr !== undefined && [make("bdi", { title: "Version" }, version ?? "version ?"), " · "];
     const word = { failed: status, silent: status, warned: counted(warnings.length, "warning") }[condition] ?? condition;
     return make("li", { class: `${conditions[condition][0]}${warnings.length > 0 ? " wide" : ""}` },
         make("div", {},
             make("p", {}, make("b", { title: name }, memberLink(member, info) ?? name), make("span", {}, word)),
-            make("small", {}, make("bdi", { title: "Version" }, version ?? "version ?"), " · ", contact)),
+            make("small", {}, release, contactOf(member, info))),
         warnings.length > 0 && make("ul", { role: "list" },
-            !isAlive(member) && make("li", { class: "note" }, "At the last contact:"),
+            status === "suspect" && make("li", { class: "note" }, "At the last contact:"),
             warnings.map(({ kind, message }) => make("li", { "data-kind": kind }, make("bdi", {}, message)))));
 }

@@ -107,7 +107,7 @@ export class NodeLink extends EventTarget {
         const contact = state || this.hasToken ? "connecting" : "locked";
         /**
          * `contact` is connecting, answering, away or locked. `heardAt` is the time of `info`. A locked page learns
-         * only its `probe`: ready, cut off, not ready or away.
+         * only its `probe`: ready, not ready or away, and `flags`, which is the answer of a ready node.
          */
         this.health = { contact, info: state?.info, rates: state?.rates, heardAt: Date.now() };
     }
@@ -210,12 +210,12 @@ export class NodeLink extends EventTarget {
 
     async #probe() {
         this.#probeDue = Infinity;
-        const probe = await this.request("GET", "/health/ready").then(
-            ({ value }) => (value?.cut_off ? "cut off" : "ready"),
+        const [probe, flags] = await this.request("GET", "/health/ready").then(
+            ({ value }) => ["ready", value],
             // A proxy may keep the route to itself, which tells nothing of the node.
-            ({ status }) => (status < 500 ? undefined : status === 503 ? "not ready" : "away"));
+            ({ status }) => [status < 500 ? undefined : status === 503 ? "not ready" : "away"]);
         this.#probeDue = performance.now() + probeMilliseconds;
-        this.health = { ...this.health, probe };
+        this.health = { ...this.health, probe, flags };
         this.#emit("health");
     }
 

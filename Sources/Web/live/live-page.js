@@ -9,22 +9,25 @@ import { RecordTabs } from "./live-record-tabs.js";
 import { counted, momentText, notice, onSubmit, patch, pill, speak } from "./live-view.js";
 
 function showHealth(node) {
-    const { contact, info, rates, probe } = node.health;
+    const { contact, info, rates, probe, flags } = node.health;
     const [isLocked, wasLocked] = [contact === "locked", !byID("lock").hidden];
     const isKnown = !isLocked && contact !== "away" && Boolean(info);
     const [tone, word] = contactWord(node);
     const [clusterTone, clusterWords] = isKnown ? clusterState(info)
-        : isLocked && probe === "cut off" ? ["bad", "Cut off"] : ["calm", "Cluster unknown"];
+        : isLocked ? lockedState(flags) : ["calm", "Cluster unknown"];
     const warnings = isKnown && warningCount(info) > 0 && counted(warningCount(info), "warning");
-    const alarm = (tone === "bad" && word) || (clusterTone === "bad" && clusterWords) || warnings;
-    document.title = [alarm, info?.node_name, "auto-cluster-sync"].filter(Boolean).join(" · ");
+    const alarm = [tone === "bad" && word, clusterTone === "bad" && clusterWords].filter(Boolean).join(" · ");
+    document.title = [alarm || warnings, info?.node_name, "auto-cluster-sync"].filter(Boolean).join(" · ");
     patch(byID("name"), info?.node_name ?? location.host);
-    patch(byID("state"), pill(clusterTone, clusterWords));
+    patch(byID("state"), clusterWords && pill(clusterTone, clusterWords));
     patch(byID("warnings"), warnings && make("a", { href: "#/" }, pill("warn", warnings)));
     // A live stream from a node in trouble is no good news.
-    const isInTrouble = warnings || ["bad", "warn"].includes(clusterTone) || (isLocked && !probe);
+    const isInTrouble = warnings || ["bad", "warn"].includes(clusterTone)
+        || (isLocked && (!probe || flags?.no_majority));
     patch(byID("link"), pill(tone === "good" && isInTrouble ? "calm" : tone, word));
-    patch(byID("banner"), isLocked ? lockedBanner(probe) : banner(node.health));
+    patch(byID("banner"), takesNoWrites(node.health) && notice("bad", "This node takes no writes.",
+        "Its disk is full or fails, so it refuses what you save."),
+        isLocked ? lockedBanner(node.health) : banner(node.health));
     byID("lock").hidden = !isLocked;
     byID("content").hidden = isLocked || !info;
     byID("content").classList.toggle("stale", contact === "away");
@@ -33,7 +36,19 @@ function showHealth(node) {
     if (rates) showRates(rates);
 }
 
-function contactWord({ health: { contact, info, probe }, isLive }) {
+function takesNoWrites({ contact, info, flags }) {
+    return Boolean(contact === "locked" ? flags?.cannot_store : contact !== "away" && info?.disk_fault);
+}
+
+/** What a reader who may not see the cluster learns of it. An office lacks a majority whenever its shops are off. */
+function lockedState(flags) {
+    if (flags?.cut_off) return ["bad", "Cut off"];
+    return flags?.no_majority ? ["calm", "Partly connected"] : [];
+}
+
+function contactWord({ health, isLive }) {
+    const { contact, info, probe } = health;
+    if (takesNoWrites(health)) return ["bad", "Takes no writes"];
     if (contact === "locked") {
         if (probe === "away") return ["bad", "No answer"];
         if (probe === "not ready") return ["warn", "Not ready"];
@@ -47,14 +62,18 @@ function contactWord({ health: { contact, info, probe }, isLive }) {
 }
 
 /** For a reader who may not see the cluster. */
-function lockedBanner(probe) {
+function lockedBanner({ probe, flags }) {
     if (probe === "away") return banner({ contact: "away" });
-    return probe === "cut off" && notice("bad", "This node is cut off.",
-        "What you save stays here until the link returns, and the changes of other nodes are missing.");
+    if (flags?.cut_off) return cutOffBanner({});
+    return flags?.no_majority && notice("calm", "Some nodes are off or out of reach.",
+        "They get what is saved here when they are back, and their latest changes may be missing.");
 }
 
 function cutOffBanner({ node_name: name, cut_off: cut }) {
-    if (!cut) return lockedBanner("cut off");
+    if (!cut) {
+        return notice("bad", "This node is cut off.",
+            "What is saved here stays here until the link returns, and the changes of other nodes are missing.");
+    }
     const { since, unshared_writes: count, at_least: mayBeMore } = cut;
     const bound = mayBeMore ? "At least " : "";
     const writes = count > 0 ? `${bound}${counted(count, "write exists", "writes exist")} only here.`

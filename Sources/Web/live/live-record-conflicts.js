@@ -58,7 +58,7 @@ export class RecordConflicts {
     /** After each read of the watch, and when the form has opened. */
     draw() {
         const list = this.#requests && this.watch.of(this.#requests.collection);
-        byID("conflicts-open").hidden = !list?.conflicts.length;
+        byID("conflicts-open").hidden = !list?.conflicts.length && !list?.isUnknown;
         patch(byID("conflicts-open"), list && conflictCountText(list));
         const draw = this.#lastDraw = {};
         if (!list) return;
@@ -142,7 +142,7 @@ export class RecordConflicts {
                 make("span", {}, make("b", {}, field), " of ", namedRecord(collection, id, last, Boolean(record))),
                 !record && button("Versions", () => this.history.open(this.#requests, id))),
             choice(record ? statedValue(record[field], type) : make("i", {}, "deleted"),
-                "on this node", "Keep this one"),
+                "current value", "Keep this one"),
             losses.map((loss) => choice(statedValue(loss.lost, type),
                 ["lost; ", lossText(loss), effect], "Take the other value", loss)));
     }

@@ -7,8 +7,8 @@ import { patch } from "./live-view.js";
 
 function conflictBadge(list) {
     const title = conflictCountText(list);
-    return list.conflicts.length > 0
-        && make("span", { class: "badge warn", role: "img", title, "aria-label": title }, title.split(" ")[0]);
+    const text = list.isUnknown ? "?" : list.conflicts.length > 0 && title.split(" ")[0];
+    return text && make("span", { class: "badge warn", role: "img", title, "aria-label": title }, text);
 }
 
 export class Sidebar {
