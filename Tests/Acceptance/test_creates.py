@@ -3,6 +3,7 @@
 import contextlib
 import json
 import pathlib
+import re
 from collections.abc import Iterator
 
 import pytest
@@ -51,7 +52,8 @@ def expect(nodes: list[Node], **fields: object) -> None:
 
 def rescued_views(node: Node) -> list[int]:
     lines = run(executable(), "rescued", "list", "--url", node.url).splitlines()
-    assert ("rescued row" in run(executable(), "status", "--url", node.url, statuses=(0, 1))) == bool(lines)
+    status = run(executable(), "status", "--url", node.url, statuses=(0, 1))
+    assert bool(re.search(r"This node keeps \d+ rescued row", status)) == bool(lines)
     return [json.loads(line)["views"] for line in lines]
 
 
