@@ -27,8 +27,10 @@ extension Node {
         let seen: PeerWarnings? = await look { PeerWarnings($0, at: $1, isLocal: isLocal, digest: digest) }
         let peers: PeerWarnings = seen ?? PeerWarnings(alone: standsAlone ? figures : nil)
         var all: [Warning] = ownWarnings(showsFaults: showsFaults) + peers.all
-        all += await isolationWarnings
-        all += await declarationWarnings(differing: peers.differing)
+        if !peers.isCopy {
+            all += await isolationWarnings
+            all += await declarationWarnings(differing: peers.differing)
+        }
         all += dataWarnings(isDeclaredAlike: peers.differing.isEmpty && peers.areAllPresent)
         all += collections.flatMap(Self.warnings(of:))
         let byKind: [String: [Warning]] = Dictionary(grouping: all, by: \.kind)

@@ -14,6 +14,8 @@ struct PeerWarnings: Sendable {
     private(set) var differing: [String] = []
     /// A replica that is down may have got other declarations since this node has met it.
     private(set) var areAllPresent: Bool = false
+    /// Whether the node is closed as a copy. The members take no copy, so their absence says nothing.
+    private(set) var isCopy: Bool = false
 
     /// `isLocal`: the node has the profile `lan`. `digest`: that of its declarations.
     init(_ core: NodeCore, at moment: Moment, isLocal: Bool, digest: String?) {
@@ -25,8 +27,8 @@ struct PeerWarnings: Sendable {
         areAllPresent = absent.isEmpty && living.allSatisfy { $0.status == .alive }
         if !core.isSynced(at: moment) { noteSyncWaits(core.syncWaits(at: moment)) }
         let remedy: String = "stop one, and run 'auto-cluster-sync adopt' on its file"
-        // The members take no copy, so their absence says nothing.
-        guard core.closure(at: moment) != .copy else {
+        isCopy = core.closure(at: moment) == .copy
+        guard !isCopy else {
             all.append(
                 Warning(.copy, "This node serves nobody while another one runs on a copy of its database: \(remedy)"))
             return
