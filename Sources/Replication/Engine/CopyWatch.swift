@@ -17,7 +17,6 @@ struct CopyWatch: Sendable {
     private var suspects: [(address: PeerAddress, misses: Int)] = []
     private var earlierHeardAt: EngineInstant?
     private var heardAt: EngineInstant?
-    private var refusedAt: EngineInstant?
 
     init(start: UInt64, seed: UInt64) { seniority = start &<< 16 | seed & 0xffff }
 
@@ -31,7 +30,7 @@ struct CopyWatch: Sendable {
     var next: PeerAddress? { suspects.first?.address }
 
     mutating func tried(isCopy: Bool, at now: EngineInstant) {
-        if isCopy { refusedAt = now }
+        if isCopy { heardAt = now }
         guard !suspects.isEmpty else { return }
         let (address, misses) = suspects.removeFirst()
         if isCopy || misses < Self.maxMisses { suspects.append((address, isCopy ? 0 : misses + 1)) }
@@ -45,11 +44,6 @@ struct CopyWatch: Sendable {
 
     /// Whether another node with this id runs, even one that does not serve.
     func hasCopy(at now: EngineInstant) -> Bool { heardAt.map { now - $0 < Self.memory } ?? false }
-
-    /// The same, or one that waits at its start has refused a try.
-    func seesCopy(at now: EngineInstant) -> Bool {
-        hasCopy(at: now) || refusedAt.map { now - $0 < Self.memory } == true
-    }
 
     func isLater(at now: EngineInstant) -> Bool { earlierHeardAt.map { now - $0 < Self.memory } ?? false }
 }

@@ -78,7 +78,7 @@ extension ReplicationEngine {
     package mutating func noteCopy(at now: EngineInstant) { copies.heard(seniority: nil, at: now) }
 
     /// Whether another node with this node's id runs, even one that has never served.
-    package func seesCopy(at now: EngineInstant) -> Bool { copies.seesCopy(at: now) }
+    package func seesCopy(at now: EngineInstant) -> Bool { copies.hasCopy(at: now) }
 
     /// A peer opens a walk.
     package mutating func noteOpened(_ open: WalkMessage.Open, at now: EngineInstant) {
