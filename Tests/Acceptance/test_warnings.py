@@ -17,6 +17,7 @@ from harness.nodes import (
     build_released,
     eventually,
     executable,
+    free_port,
     run,
     start_cluster,
 )
@@ -26,6 +27,7 @@ from harness.provocations import (
     await_well,
     member,
     metric_kinds,
+    new_node,
     office_and_till,
     provoke,
     reload,
@@ -44,6 +46,8 @@ PROVOKED_ELSEWHERE: dict[str, str] = {
     "waiting_edits": "test_no_room.py",
     "dial_out_only": "AddressTests.swift",
     "unreachable": "AddressTests.swift",
+    "certificate": "this file",
+    "login_keys": "this file",
     "long_link": "WarningTests.swift",
 }
 
@@ -53,6 +57,12 @@ def test_the_main_kinds_show_until_their_causes_end(tmp_path: pathlib.Path) -> N
     names = "full_disk bad_file wrong_clock lost_backup_folder crashes own_declarations old_backup role_of_the_office"
     with office_and_till(tmp_path) as sites:
         provoke(sites, names.split(), await_shown)
+
+
+@pytest.mark.isolated("net")
+def test_a_copy_and_findings_in_the_data_are_announced(tmp_path: pathlib.Path) -> None:
+    with office_and_till(tmp_path) as sites:
+        provoke(sites, ["unique_index", "flipped_bits", "running_copy"], await_shown)
 
 
 @pytest.mark.extended
@@ -80,6 +90,7 @@ def test_the_office_names_a_till_with_a_full_disk_with_the_profile_wan(tmp_path:
         with PROVOCATIONS["full_disk"].cause(sites):
             await_shown(sites.office, ["cannot_store"], of=sites.till)
             assert sites.till.request("POST", "/api/notes", {})[0] == 507
+            assert sites.till.ask("GET", "/health/ready")["cannot_store"] is True
             assert "The node till takes no writes" in status(sites.office)
         await_well([sites.office, sites.till])
 
@@ -106,20 +117,79 @@ def test_a_member_that_does_not_answer_is_not_well() -> None:
         assert warnings(office, of=well) is None and metric_kinds(office, of=well) == {"unknown"}
         assert f"The warnings of {well.name} are unknown." in status(office)
         await_shown(office, ["reload"], of=troubled)
+        assert f"{troubled.name} last reported that it has failed to reload" in status(office)
 
 
-def test_a_stranger_learns_only_that_the_node_is_cut_off() -> None:
-    ready = {"ready": True, "message": "Node is ready"}
+def test_a_replica_is_unknown_until_it_is_gone_for_good() -> None:
+    with cluster(3, {}) as [office, north, till]:
+        till.stop()
+        office.stop()
+        office.start_ready()
+        assert member(office, till.name) == {} or member(office, till.name)["status"] == "left"
+        eventually("the absent replica is unknown", lambda: metric_kinds(office, of=till) == {"unknown"})
+        assert metric_kinds(office, of=office) == set()
+        eventually("north is back", lambda: warnings(office, of=north) is not None)
+        run(executable(), "evict", till.name, "--url", office.url)
+        eventually("its series end", lambda: not metric_kinds(office, of=till) | metric_kinds(north, of=till))
+
+
+def test_a_heartbeat_counts_as_contact_with_the_profile_wan(tmp_path: pathlib.Path) -> None:
+    with new_node(tmp_path, "office", "udp", "wan") as office, new_node(tmp_path, "till", "udp", "wan") as till:
+        start_cluster([office, till], executable())
+        probes, seen = office.total("acs_membership_probes_total"), set()
+
+        def has_more_contacts_than_probes() -> bool:
+            till.add("A sale")
+            seen.add(member(office, till.name).get("last_seen", "")[:19])
+            return len(seen) > office.total("acs_membership_probes_total") - probes + 3
+
+        eventually("the last contact moves", has_more_contacts_than_probes, pause=0.3)
+
+
+def test_a_certificate_that_ends_soon_is_a_warning_until_it_is_replaced(tmp_path: pathlib.Path) -> None:
+    def issue(days: int) -> None:
+        options = f"req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=till -days {days}"
+        run("openssl", *options.split(), "-keyout", tmp_path / "key", "-out", tmp_path / "cert")
+
     with cluster(2, {}) as [office, till]:
+        till.stop()
+        issue(6)
+        till.settings["node"]["http"]["tls"] = {"cert": str(tmp_path / "cert"), "key": str(tmp_path / "key")}
+        till.start()
+        await_shown(office, ["certificate"], of=till)
+        issue(8)
+        reload(till)
+        eventually("the warning ends", lambda: warnings(office, of=till) == [], pause=0.2)
+
+
+@pytest.mark.extended
+def test_a_minute_without_login_keys_is_a_warning() -> None:
+    with cluster(2, {}) as [office, till]:
+        till.stop()
+        url = f"http://127.0.0.1:{free_port()}/keys"
+        till.settings["node"]["http"]["jwt"] = {"jwks_url": url, "issuer": "login", "audience": "till"}
+        till.start_ready()
+        for seconds in [25, 50]:
+            eventually("time passes", lambda least=seconds: till.total("acs_jwks_age_seconds") >= least, pause=1)
+            assert "login_keys" not in metric_kinds(till)
+        await_shown(office, ["login_keys"], of=till)
+
+
+def test_a_stranger_learns_that_the_node_lacks_a_majority_or_is_cut_off() -> None:
+    ready = {"ready": True, "message": "Node is ready"}
+    with cluster(4, {}) as [office, depot, neighbour, till]:
         till.stop()
         till.token = till.settings["node"]["http"]["token"] = "the-token-of-the-operator"
         till.start()
-        await_settled([office, till])
+        await_settled([office, depot, neighbour, till])
         stranger = Endpoint(till.port, "stranger")
         assert stranger.request("GET", "/health/info")[0] == 401
         eventually("the till has contact", lambda: stranger.ask("GET", "/health/ready") == ready)
-        office.stop()
-        eventually("it is cut off", lambda: stranger.ask("GET", "/health/ready") == ready | {"cut_off": True})
+        for lost, flag in [([office, depot], "no_majority"), ([neighbour], "cut_off")]:
+            for node in lost:
+                node.stop()
+            ready[flag] = True
+            eventually(f"it tells {flag}", lambda: stranger.ask("GET", "/health/ready") == ready)
 
 
 def test_only_operators_see_which_role_has_no_token(tmp_path: pathlib.Path) -> None:

@@ -6,6 +6,7 @@ import dataclasses
 import json
 import pathlib
 import re
+import shutil
 import signal
 import struct
 from collections.abc import Callable, Iterator
@@ -230,12 +231,52 @@ def altered_table(sites: Sites) -> Iterator[None]:
         files.execute(sites.till.database, f'DROP TABLE "{table}"')
 
 
-@provokes(local="dropped")
+@provokes("dropped")
 def unique_index(sites: Sites) -> Iterator[None]:
     files.execute(sites.till.database, "CREATE UNIQUE INDEX mine ON notes (text)")
     sites.office.ask("PUT", "/api/notes/second", {"text": "Open at nine"})
     yield
     restart(sites.till)
+
+
+@provokes("damaged")
+def flipped_bits(sites: Sites) -> Iterator[None]:
+    till = sites.till
+    sites.office.add("Sweep the cellar")
+    sites.settle()
+    till.stop()
+    till.database.write_bytes(till.database.read_bytes().replace(b"the cellar", b"the collar"))
+    till.start_ready()
+    yield
+    sites.settle()
+    restart(till)
+
+
+@provokes("copy")
+def running_copy(sites: Sites) -> Iterator[None]:
+    office, till = sites.office, sites.till
+    kind, profile = office.settings["node"]["transport"]["kind"], office.settings["cluster"]["profile"]
+    with new_node(office.log.parent, "clone", kind, profile) as clone:
+        clone.settings["cluster"]["seeds"] = [office.address, till.address]
+        till.stop()
+        shutil.copy(till.database, clone.database)
+        till.start_ready()
+        sites.settle()
+        # A copy opens only while its original does not answer.
+        assert till.process
+        till.process.send_signal(signal.SIGSTOP)
+        eventually("the till is missed", lambda: member(office, till.name)["status"] == "failed", pause=0.2)
+        clone.start_ready()
+        till.process.send_signal(signal.SIGCONT)
+        eventually("the copy stands back", lambda: not clone.info()["ready"], pause=0.2)
+        await_shown(clone, ["copy"])
+        assert {each["kind"] for each in warnings(clone) or []} <= {"copy", "not_synced"}, status(clone)
+        assert "evict" not in status(clone) + json.dumps(clone.info())
+        yield
+        clone.stop()
+    eventually("the copy is gone", lambda: "copy" not in metric_kinds(till) | metric_kinds(office, of=till), pause=0.2)
+    # Both remember the clone as a member.
+    restart(office, till)
 
 
 @provokes("backup")
@@ -330,7 +371,7 @@ def old_backup(sites: Sites) -> Iterator[None]:
         run(executable(), "rescued", "drop", "old", "--collection", "notes", "--url", till.url)
 
 
-@provokes(local="crowded history_cut_short", of_office="crowded")
+@provokes("history_cut_short", local="crowded", of_office="crowded")
 def large_record(sites: Sites) -> Iterator[None]:
     for number in range(30):
         sites.till.ask("PUT", "/api/notes/large", {"text": f"{number:050000}"})
