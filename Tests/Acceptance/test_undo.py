@@ -179,6 +179,21 @@ def test_an_undo_between_two_creates_keeps_the_owner():
         assert (record["author"], record["text"], record["size"]) == ("ann", None, 1)
 
 
+def test_a_node_that_missed_a_create_does_not_guess_its_replaced_owner():
+    with shop(2) as ([a, b], login, ann, _, office):
+        await_equal([a, b])
+        b.stop()
+        ann.expect(201, "PUT /api/notes/ann:1", {"size": 1})
+        then = moment()
+        office.expect(200, "PATCH /api/notes/ann:1", {"author": "bob"})
+        # A node that runs on could still send each write by itself.
+        a.stop()
+        bring_back([a, b], a, b)
+        other = Client(b, login.token("eve", "office"))
+        assert a.name in other.expect(410, "POST /api/notes/ann:1/undo", {"to": then}).text
+        assert office.expect(200, "POST /api/notes/ann:1/undo", {"to": then}).json["author"] == "ann"
+
+
 def test_the_versions_and_times_of_one_node_hold_on_another():
     with products(2) as [a, b]:
         for method, body in [("PATCH", {"price": 2, "stock": {"$add": 1}}), ("DELETE", None), ("PUT", {"price": 3})]:

@@ -72,8 +72,8 @@ struct RecordChange {
         let isDeleteEarly: Bool = hasMissedDelete && !new.isEndPresumed && old?.mayHaveSweep(at: since) == false
         // Only a node that was no replica still brings older writes, and it may have replaced others before them.
         if isCaughtUp, !isDeleteEarly, !news.contains(where: { $0.isUpTo(max(time, caughtUpTo)) }) { return nil }
-        // A merge with a later create replaces the defaults and equal values of an earlier one, and leaves no mark.
-        if isCreatedLater,
+        // A later value replaces a default, and leaves no mark. A later create also replaces equal values that way.
+        if isCreatedLater || new.fields.contains(where: { !$0.stamp.isUpTo(time) }),
             let create = seen.unseen((new.fields + new.entries).map(\.life)).first(where: { $0.isUpTo(time) })
         {
             return create.origin
