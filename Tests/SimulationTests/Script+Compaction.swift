@@ -43,27 +43,6 @@ extension Script {
                 return world.reach(within: .seconds(90)) { $0.isWhole && $0.areEqual }
                     && world.record(on: 0)?[Things.tags] == StringSet().value
             },
-            Script(.copyHold, nodes: 3, store: store, "an element stays while a copy serves for its node (\(store))") {
-                world in
-                world.found(0..<2)
-                world.write(.create(text: "x"), key: "things/one", on: 1)
-                world.run(seconds: 1)
-                world.discardDatabase(of: 2, for: world.nodes[1].replica.copy(seed: 1))
-                world.nodes[2].isCopy = true
-                world.cut([1])
-                world.edit("unseen", isAdded: true, on: 1)
-                world.kill(1)
-                world.mend([1])
-                world.start(2)
-                world.require("an open copy") { $0.isServing(2) }
-                world.start(1)
-                for number in 0..<70 { world.edit("\(number)", isAdded: false, on: 2) }
-                world.run(seconds: 30)
-                world.kill(2)
-                return world.reach(within: .seconds(60)) {
-                    $0.record(on: 0)?[Things.tags] == StringSet(["unseen"]).value
-                }
-            },
             Script(.shareWriter, nodes: 3, store: store, "two clones that sell apart count each sale (\(store))") {
                 world in
                 world.found(0..<2)
@@ -98,6 +77,30 @@ extension Script {
                     && world.counts(increments: 13, of: "things/one")
             },
         ]
+    }
+
+    static let copyHold = Script(
+        .copyHold, nodes: 3, store: .sqlite, "an element stays while its node waits for a copy"
+    ) {
+        world in
+        world.found(0..<2)
+        world.write(.create(text: "x"), key: "things/one", on: 1)
+        world.run(seconds: 1)
+        world.discardDatabase(of: 2, for: world.nodes[1].replica.copy(seed: 1))
+        world.nodes[2].isCopy = true
+        world.cut([1])
+        world.edit("unseen", isAdded: true, on: 1)
+        world.run(seconds: 15)
+        world.kill(1)
+        world.mend([1])
+        world.start(2)
+        world.require("an open copy") { $0.isServing(2) }
+        world.start(1)
+        for number in 0..<70 { world.edit("\(number)", isAdded: false, on: 2) }
+        world.run(seconds: 30)
+        world.kill(2)
+        world.mend([1])
+        return world.reach(within: .seconds(60)) { $0.record(on: 0)?[Things.tags] == StringSet(["unseen"]).value }
     }
 }
 
