@@ -140,12 +140,16 @@ let package = Package(
         module("Transport", in: "Transport", [deques, heaps], settings: fast),
         module("Keys", in: "Keys", ["CACSSodium", "Transport"], settings: fast),
         module("ACSMembership", in: "Membership", ["Transport"], settings: fast),
-        module("ACSReplication", in: "Replication", ["CACSZlib", "Transport", deques], settings: fast),
-        module("ACSCluster", in: "Cluster", ["ACSMembership", "ACSReplication", "Keys", "Transport"], settings: fast),
+        module("ACSReplicatedData", in: "ReplicatedData", ["Transport"], settings: fast),
+        module(
+            "ACSReplication", in: "Replication", ["ACSReplicatedData", "CACSZlib", "Transport", deques], settings: fast),
+        module(
+            "ACSCluster", in: "Cluster", ["ACSMembership", "ACSReplicatedData", "ACSReplication", "Keys", "Transport"],
+            settings: fast),
         // Disk and network.
         module(
             "ACSStore", in: "Store",
-            ["ACSAPIValues", "ACSMembership", "ACSReplication", "ACSRuntime", "CACSSQLite", "Transport", deques],
+            ["ACSAPIValues", "ACSMembership", "ACSReplicatedData", "ACSRuntime", "CACSSQLite", "Transport", deques],
             settings: fast),
         module(
             "TransportKit", in: "TransportKit", ["ACSRuntime", "CACSSockets", "Keys", "Transport", deques, heaps],
@@ -167,13 +171,15 @@ let package = Package(
         module(
             "ACSNodeConfiguration", in: "NodeConfiguration",
             [
-                "ACSAPIValues", "ACSMembership", "ACSReplication", "ACSRuntime", "ACSStore", "Keys", "Transport",
+                "ACSAPIValues", "ACSMembership", "ACSReplicatedData", "ACSReplication", "ACSRuntime", "ACSStore",
+                "Keys", "Transport",
                 "TransportKit", logging, nioCore, yams,
             ], settings: unoptimized),
         module(
             "AutoClusterSyncNode", in: "Node",
             [
-                "ACSAPIValues", "ACSCluster", "ACSMembership", "ACSNodeConfiguration", "ACSReplication", "ACSRuntime",
+                "ACSAPIValues", "ACSCluster", "ACSMembership", "ACSNodeConfiguration", "ACSReplicatedData",
+                "ACSReplication", "ACSRuntime",
                 "ACSStore", "CACSDispatchGuard", "CACSSodium", "Keys", "Transport", "TransportKit", lifecycle, logging,
                 nioCore,
             ]),
@@ -195,13 +201,15 @@ let package = Package(
             "ACSREST", in: "REST",
             [
                 "ACSAPIValues", "ACSCluster", "ACSMembership", "ACSNodeConfiguration", "ACSOperations",
-                "ACSReplication", "ACSRuntime", "ACSStore", "AutoClusterSyncNode", "Keys", "Transport", "TransportKit",
+                "ACSReplicatedData", "ACSReplication", "ACSRuntime", "ACSStore", "AutoClusterSyncNode", "Keys",
+                "Transport", "TransportKit",
                 deques, httpTypes, hummingbirdCore, jwtKit, lifecycle, logging, nioCore,
             ]),
         module(
             "AutoClusterSyncHummingbird", in: "HummingbirdSupport",
             [
-                "ACSAPIValues", "ACSNodeConfiguration", "ACSOperations", "ACSREST", "ACSReplication", "ACSRuntime",
+                "ACSAPIValues", "ACSNodeConfiguration", "ACSOperations", "ACSREST", "ACSReplicatedData",
+                "ACSReplication", "ACSRuntime",
                 "AutoClusterSyncNode", httpTypes, hummingbird, lifecycle, logging, nioCore,
             ]),
         // What measures or simulates.
@@ -209,20 +217,21 @@ let package = Package(
         module(
             "ACSWorkloads", in: "Harness/Workloads",
             [
-                "ACSReplication", "ACSRuntime", "ACSStore", "AutoClusterSyncNode", "CACSRawLimits", "CACSSQLite",
+                "ACSReplicatedData", "ACSRuntime", "ACSStore", "AutoClusterSyncNode", "CACSRawLimits", "CACSSQLite",
                 "CACSSockets", "CACSSodium", "Transport", httpTypes, hummingbirdCore, lifecycle, logging, nioCore,
                 nioPosix,
             ]),
         module(
             "ACSBenchmarks", in: "Harness/Benchmarks",
             [
-                "ACSReplication", "ACSReports", "ACSRuntime", "ACSStore", "ACSWorkloads", "AutoClusterSyncNode",
+                "ACSReplicatedData", "ACSReports", "ACSRuntime", "ACSStore", "ACSWorkloads", "AutoClusterSyncNode",
                 "CACSRawLimits", "CACSSQLite", "Transport", logging,
             ], settings: unoptimized),
         module(
             "ACSSimulation", in: "Harness/Simulation",
             [
-                "ACSCluster", "ACSMembership", "ACSReplication", "ACSReports", "ACSRuntime", "ACSStore", "ACSZMQWire",
+                "ACSCluster", "ACSMembership", "ACSReplicatedData", "ACSReplication", "ACSReports", "ACSRuntime",
+                "ACSStore", "ACSZMQWire",
                 "CACSSQLite", "Keys", "Transport", "TransportKit", "TransportUDP", deques, heaps,
             ], settings: fast),
         module("ACSCommands", in: "Harness/Commands", [argumentParser], settings: unoptimized),
@@ -237,14 +246,15 @@ let package = Package(
         module(
             "ACSImport", in: "Import",
             [
-                "ACSAPIValues", "ACSCommands", "ACSNodeConfiguration", "ACSOperations", "ACSREST", "ACSReplication",
+                "ACSAPIValues", "ACSCommands", "ACSNodeConfiguration", "ACSOperations", "ACSREST", "ACSReplicatedData",
+                "ACSReplication",
                 "ACSRuntime", "ACSStore", "AutoClusterSyncNode", nioCore,
             ]),
         module(
             "AutoClusterSync", in: "App",
             [
                 "ACSAPIValues", "ACSBenchmarks", "ACSCluster", "ACSCommands", "ACSImport", "ACSMembership",
-                "ACSNodeConfiguration", "ACSOperations", "ACSREST", "ACSReplication", "ACSRuntime", "ACSServer",
+                "ACSNodeConfiguration", "ACSOperations", "ACSREST", "ACSReplicatedData", "ACSRuntime", "ACSServer",
                 "ACSSimulationCommands", "ACSStore", "ACSWorkloads", "AutoClusterSyncNode", "CACSPages", "CACSSodium",
                 "Keys", "Transport", "TransportKit", argumentParser, deques, httpTypes, hummingbirdCore, lifecycle,
                 logging, nioCore, nioHTTP1, nioPosix, nioSSL, unixSignals,
@@ -255,11 +265,14 @@ let package = Package(
             path: "Sources/Executable", swiftSettings: strict, linkerSettings: selfContained),
         // Tests.
         .target(
-            name: "ACSTestSupport", dependencies: ["ACSReplication", "ACSRuntime", "Transport"], path: "Tests/Support",
+            name: "ACSTestSupport", dependencies: ["ACSReplicatedData", "ACSRuntime", "Transport"],
+            path: "Tests/Support",
             swiftSettings: strict),
         .target(
             name: "ACSSimulationSupport",
-            dependencies: ["ACSCluster", "ACSReplication", "ACSSimulation", "ACSStore", "ACSTestSupport", "Transport"],
+            dependencies: [
+                "ACSCluster", "ACSReplicatedData", "ACSSimulation", "ACSStore", "ACSTestSupport", "Transport",
+            ],
             path: "Tests/SimulationSupport", swiftSettings: strict),
         // `Tests/Acceptance` runs this program, and compares it with the manual's text.
         .executableTarget(

@@ -1,5 +1,5 @@
 internal import ACSMembership
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// This node's cluster, and the decision when it is founded. A founded cluster never becomes part of another one.

@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 package import Transport
 
 /// A driver's report about one exchange.
@@ -10,7 +10,7 @@ package enum ExchangeInput: Hashable, Sendable {
     /// The peer's next message.
     case received([UInt8])
     /// The store's answer to `.ask`.
-    case answered(WalkAnswer)
+    case answered(StoreAnswer)
     /// The store could not answer `.ask`.
     case storeFailed
     /// The exchange has ended. `nil`: properly, because the peer closed after its last message or this node closed.

@@ -1,4 +1,5 @@
 package import ACSMembership
+internal import ACSReplicatedData
 package import ACSReplication
 internal import Transport
 
@@ -28,7 +29,7 @@ extension Member {
 
 extension MemberTags {
     /// The tags of every node of this program: it replicates, and in which versions.
-    package static let node = node(speaking: ReplicationMessage.versions)
+    package static let node = node(speaking: WireVersion.supported)
 
     /// The tags of a node with these `ReplicationConfiguration.versions`.
     package static func node(speaking versions: ClosedRange<UInt8>) -> MemberTags {

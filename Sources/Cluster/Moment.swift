@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 package import Transport
 
 /// The time, and the store's state at that time. It comes with every input of a `NodeCore`.

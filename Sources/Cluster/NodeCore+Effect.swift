@@ -1,4 +1,5 @@
 package import ACSMembership
+package import ACSReplicatedData
 package import ACSReplication
 package import Keys
 package import Transport
@@ -114,7 +115,7 @@ extension NodeCore {
         case adopt(ClusterIdentity)
         /// Save these members for the next start. The core awaits no report.
         case saveMembers([KnownMember])
-        /// Begin to serve clients. Comes once. `NodeCore.closure(at:)` tells when the service is suspended.
+        /// Begin to serve clients. Comes once. `NodeCore.unavailability(at:)` tells when the service is suspended.
         case openAPI
         case emit(NodeEvent)
     }

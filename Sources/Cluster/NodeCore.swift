@@ -1,4 +1,5 @@
 package import ACSMembership
+internal import ACSReplicatedData
 package import ACSReplication
 package import Transport
 
@@ -64,8 +65,8 @@ package struct NodeCore: Sendable {
     package var isReady: Bool { replication.isReady }
 
     /// Why clients may not be served; `nil`: they may.
-    package func closure(at moment: Moment) -> Closure? {
-        if isReady || replication.closure != nil { return replication.closure }
+    package func unavailability(at moment: Moment) -> Unavailability? {
+        if isReady || replication.suspension != nil { return replication.suspension }
         if membership.isHeldBack { return membership.isHeldBackByCopy ? .copy : .nameTaken }
         return replication.startClosure(moment.summary)
     }
@@ -159,7 +160,7 @@ package struct NodeCore: Sendable {
         }
         switch input {
         case .begin(let seeds, let known, let isBulkLoading):
-            let hasData = moment.summary.count > 0 || !moment.gc.floor.isEmpty
+            let hasData = moment.summary.count > 0 || !moment.gc.watermark.isEmpty
             replication.begin(moment.summary, isBulkLoading: isBulkLoading, at: moment.time)
             let others = moment.gc.roster.replicas.filter { $0.nodeID != membership.local.nodeID }
             founding.begin(hasData: hasData, knowsOthers: !others.isEmpty)
@@ -518,9 +519,9 @@ package struct NodeCore: Sendable {
                 heartbeat.others.insert(timekeeper.claim(moment.clockMilliseconds, at: moment.time).head, at: 0)
                 let message = ReplicationMessage.encode(heartbeat, version: version)
                 var options = BroadcastOptions(replacing: "heartbeat", isRepeated: false)
-                if message.first == ReplicationMessage.deltasVersion {
+                if message.first == WireVersion.deltas {
                     options.forListeners = ReplicationMessage.encode(
-                        heartbeat, version: ReplicationMessage.livesVersion)
+                        heartbeat, version: WireVersion.lives)
                 }
                 out.append(.broadcast(message, on: .replication, options))
             case .clockRead(let heartbeat):
@@ -536,7 +537,7 @@ package struct NodeCore: Sendable {
             case .waitEnded(let id, let end): out.append(.waitEnded(id, end))
             case .sweep(let time): out.append(.sweep(upTo: time))
             case .endBulkLoad: out.append(.endBulkLoad)
-            case .walk(let peer):
+            case .reconcile(let peer):
                 carryOut(replicationExchanges.walk(with: peer, &replication, moment, &out), moment, &out)
             case .emit(let event):
                 out.append(.emit(.replication(event)))
@@ -546,7 +547,7 @@ package struct NodeCore: Sendable {
                     founding.hasten(at: moment.time)
                     foundCluster(moment, &out)
                 }
-                if case .walkFinished = event { founding.awaitsRoster = false }
+                if case .reconciliationFinished = event { founding.awaitsRoster = false }
                 if case .handedOver = event { carryOut(membership.leave(at: moment.time), moment, &out) }
             }
         }

@@ -18,9 +18,9 @@ package enum NodeEvent: Hashable, Sendable {
     /// The name service has no address for a seed.
     case unresolved(String)
     /// A walk that a peer led is complete.
-    case walkServed(PeerAddress, WalkOutcome)
+    case reconciliationServed(PeerAddress, ReconciliationOutcome)
     /// An exchange that a peer opened ended early.
-    case serveFailed(PeerAddress, WalkError)
+    case serveFailed(PeerAddress, ReconciliationError)
     /// Changes that are too large to broadcast did not reach this peer. A walk will bring them.
-    case pushFailed(PeerAddress, WalkError)
+    case pushFailed(PeerAddress, ReconciliationError)
 }

@@ -1,3 +1,4 @@
+internal import ACSReplicatedData
 internal import ACSReplication
 internal import Transport
 
@@ -30,13 +31,13 @@ struct ReplicationExchanges: Sendable {
     private static let editPatience: Duration = .seconds(1)
 
     private let node: NodeID
-    private let maxServedWalks: Int
-    private let walkLimit: WalkLimit
+    private let maxServedReconciliations: Int
+    private let readLimit: ReadLimit
     private var talks: Conversations<Talk>
     private var pushes = PushQueues()
-    private var servedWalks: Set<ExchangeID> = []
+    private var servedReconciliations: Set<ExchangeID> = []
     /// The walks of peers that wait for this node's edits, oldest first.
-    private var held: [(id: ExchangeID, open: WalkMessage, since: EngineInstant)] = []
+    private var held: [(id: ExchangeID, open: ReconciliationMessage, since: EngineInstant)] = []
     /// Exchanges that wait for a merge.
     private var merges: [ReplicationEngine.MergeToken: ExchangeID] = [:]
     /// When each exchange began. The reading of a clock in it may have waited that long.
@@ -44,7 +45,9 @@ struct ReplicationExchanges: Sendable {
     private(set) var traffic = ExchangeTraffic()
 
     init(node: NodeID, _ configuration: ReplicationConfiguration) {
-        (self.node, walkLimit, maxServedWalks) = (node, configuration.walkLimit, configuration.maxServedWalks)
+        (self.node, readLimit, maxServedReconciliations) = (
+            node, configuration.readLimit, configuration.maxServedReconciliations
+        )
         talks = Conversations(on: .replication, patience: configuration.exchangeTimeout)
     }
 
@@ -59,7 +62,7 @@ struct ReplicationExchanges: Sendable {
     var occupancy: [Occupancy] {
         [
             Occupancy("exchanges of replication", talks.count, limit: Conversations<Talk>.limit),
-            Occupancy("walks served", servedWalks.count, limit: maxServedWalks), pushes.occupancy,
+            Occupancy("walks served", servedReconciliations.count, limit: maxServedReconciliations), pushes.occupancy,
         ]
     }
 
@@ -69,7 +72,9 @@ struct ReplicationExchanges: Sendable {
         with peer: ReplicationPeer, _ engine: inout ReplicationEngine, _ moment: Moment,
         _ out: inout [NodeCore.Effect]
     ) -> [ReplicationEngine.Effect] {
-        guard !talks.isFull else { return engine.walkFailed(with: peer.nodeID, .exchange(.busy), at: moment.time) }
+        guard !talks.isFull else {
+            return engine.reconciliationFailed(with: peer.nodeID, .exchange(.busy), at: moment.time)
+        }
         out.append(talks.dial(peer.address, .dialling(peer)))
         return []
     }
@@ -97,7 +102,7 @@ struct ReplicationExchanges: Sendable {
         _ input: ExchangeInput, of id: ExchangeID, _ engine: inout ReplicationEngine, _ moment: Moment,
         _ out: inout [NodeCore.Effect]
     ) -> [ReplicationEngine.Effect] {
-        do throws(WalkError) {
+        do throws(ReconciliationError) {
             switch input {
             case .opened: return open(id, &engine, moment, &out)
             case .sent(let byteCount):
@@ -116,7 +121,7 @@ struct ReplicationExchanges: Sendable {
     }
 
     private mutating func abandon(
-        _ id: ExchangeID, _ error: WalkError, _ engine: inout ReplicationEngine, _ moment: Moment,
+        _ id: ExchangeID, _ error: ReconciliationError, _ engine: inout ReplicationEngine, _ moment: Moment,
         _ out: inout [NodeCore.Effect]
     ) -> [ReplicationEngine.Effect] {
         let effects = end(id, error, isProper: false, &engine, moment, &out)
@@ -158,7 +163,7 @@ struct ReplicationExchanges: Sendable {
         switch talks[id] {
         case (_, .dialling(let donor))?:
             var walking = Walking(
-                WalkInitiator(node: node, errand: engine.errand(with: donor), limit: walkLimit))
+                ReconciliationInitiator(node: node, plan: engine.plan(with: donor), limit: readLimit))
             began[id] = moment.time
             let turn = walking.begin()
             return follow(turn, id, walking, with: donor.nodeID, .leading, &engine, moment, &out)
@@ -171,7 +176,7 @@ struct ReplicationExchanges: Sendable {
     private mutating func receive(
         _ bytes: [UInt8], _ id: ExchangeID, _ engine: inout ReplicationEngine, _ moment: Moment,
         _ out: inout [NodeCore.Effect]
-    ) throws(WalkError) -> [ReplicationEngine.Effect] {
+    ) throws(ReconciliationError) -> [ReplicationEngine.Effect] {
         traffic.receivedBytes += bytes.count
         guard let (peer, talk) = talks[id] else { return [] }
         switch talk {
@@ -179,10 +184,10 @@ struct ReplicationExchanges: Sendable {
             let message = try Self.decode(bytes, engine.versions)
             switch (role, message) {
             case (.leading, .accepted(let wallMilliseconds, let heads)):
-                engine.walkAccepted(
+                engine.reconciliationAccepted(
                     by: other, heads, wallMilliseconds: wallMilliseconds, summary: moment.summary, at: moment.time)
             case (.leading, .gc(let state)): engine.noteState(state, of: other)
-            case (.leading, .rows): engine.walkProgressed(with: other, at: moment.time)
+            case (.leading, .rows): engine.reconciliationProgressed(with: other, at: moment.time)
             default: break
             }
             let turn = try walking.received(message)
@@ -210,12 +215,12 @@ struct ReplicationExchanges: Sendable {
     }
 
     private mutating func answered(
-        _ answer: WalkAnswer, _ id: ExchangeID, _ engine: inout ReplicationEngine, _ moment: Moment,
+        _ answer: StoreAnswer, _ id: ExchangeID, _ engine: inout ReplicationEngine, _ moment: Moment,
         _ out: inout [NodeCore.Effect]
-    ) throws(WalkError) -> [ReplicationEngine.Effect] {
+    ) throws(ReconciliationError) -> [ReplicationEngine.Effect] {
         guard case .walking(var walking, let other, let role)? = talks[id]?.talk else { return [] }
         if case .leading = role {
-            engine.walkProgressed(with: other, at: moment.time)
+            engine.reconciliationProgressed(with: other, at: moment.time)
             if case .collect(.done(let removed)) = answer { engine.noteRemoved(removed, after: other, at: moment.time) }
         }
         let turn = try walking.answered(answer, of: moment.cluster)
@@ -225,7 +230,7 @@ struct ReplicationExchanges: Sendable {
     /// A walk may go on without what could not be stored. Any other exchange ends.
     private mutating func storeFailed(
         _ id: ExchangeID, _ engine: inout ReplicationEngine, _ moment: Moment, _ out: inout [NodeCore.Effect]
-    ) throws(WalkError) -> [ReplicationEngine.Effect] {
+    ) throws(ReconciliationError) -> [ReplicationEngine.Effect] {
         guard let (peer, talk) = talks[id] else { return [] }
         guard case .walking(var walking, let other, let role) = talk else { throw .store }
         if let turn = walking.storeFailed() {
@@ -233,14 +238,14 @@ struct ReplicationExchanges: Sendable {
         }
         guard case .following = role else { throw .store }
         // Without an answer the peer would blame the network.
-        close(id, sending: [WalkMessage.refusal(.busy).encoded()], at: moment.time, &out)
+        close(id, sending: [ReconciliationMessage.refusal(.busy).encoded()], at: moment.time, &out)
         out.append(.emit(.serveFailed(peer, .store)))
         return []
     }
 
     /// Carries out one turn of a walk with `other`. The engine has a say on the question to the store.
     private mutating func follow(
-        _ turn: WalkTurn, _ id: ExchangeID, _ walking: Walking, with other: NodeID, _ role: Role,
+        _ turn: ReconciliationTurn, _ id: ExchangeID, _ walking: Walking, with other: NodeID, _ role: Role,
         _ engine: inout ReplicationEngine, _ moment: Moment, _ out: inout [NodeCore.Effect]
     ) -> [ReplicationEngine.Effect] {
         guard let peer = talks[id]?.peer else { return [] }
@@ -249,21 +254,22 @@ struct ReplicationExchanges: Sendable {
         switch turn.next {
         case .receive: break
         case .ask(let question):
-            let admitted: WalkQuestion = engine.admitBulkLoad(question, of: other)
+            let admitted: StoreQuestion = engine.admitBulkLoad(question, of: other)
             step.next = .ask(engine.vet(admitted, of: other, at: moment.time))
         case .finished(let outcome):
-            servedWalks.remove(id)
+            servedReconciliations.remove(id)
             step.next = .close
             out.append(talks.follow(step, id, nil, at: moment.time))
             guard case .following(let since, _) = role else {
-                return engine.walkFinished(with: other, outcome, summary: moment.summary, at: moment.time)
+                return engine.reconciliationFinished(with: other, outcome, summary: moment.summary, at: moment.time)
             }
             if let refusal = outcome.refusal {
                 out.append(.emit(.serveFailed(peer, .refused(refusal))))
                 return []
             }
-            engine.walkServed(outcome, with: other, since: since, at: moment.time)
-            out.append(.emit(outcome.failedMergeCount > 0 ? .serveFailed(peer, .store) : .walkServed(peer, outcome)))
+            engine.reconciliationServed(outcome, with: other, since: since, at: moment.time)
+            out.append(
+                .emit(outcome.failedMergeCount > 0 ? .serveFailed(peer, .store) : .reconciliationServed(peer, outcome)))
             return []
         }
         out.append(talks.follow(step, id, .walking(walking, with: other, role), at: moment.time))
@@ -280,7 +286,9 @@ struct ReplicationExchanges: Sendable {
         while let (id, open, since) = held.first, engine.edits.covers(since) || moment.time - since >= Self.editPatience
         {
             held.removeFirst()
-            do throws(WalkError) { effects += try serve(open, id, heldSince: since, &engine, moment, &out) } catch {
+            do throws(ReconciliationError) {
+                effects += try serve(open, id, heldSince: since, &engine, moment, &out)
+            } catch {
                 effects += abandon(id, error, &engine, moment, &out)
             }
         }
@@ -288,24 +296,25 @@ struct ReplicationExchanges: Sendable {
     }
 
     private mutating func serve(
-        _ open: WalkMessage, _ id: ExchangeID, heldSince: EngineInstant? = nil, _ engine: inout ReplicationEngine,
+        _ open: ReconciliationMessage, _ id: ExchangeID, heldSince: EngineInstant? = nil,
+        _ engine: inout ReplicationEngine,
         _ moment: Moment, _ out: inout [NodeCore.Effect]
-    ) throws(WalkError) -> [ReplicationEngine.Effect] {
+    ) throws(ReconciliationError) -> [ReplicationEngine.Effect] {
         let leader = if case .open(let open) = open { open.node } else { node }
         let isStranger = if case .open(let open) = open { engine.isStranger(leader, of: open.cluster) } else { false }
         // A leaving node serves no walk: the walk would not prove that a remaining node has the data.
-        guard servedWalks.count < maxServedWalks, !engine.isLeaving, !isStranger else {
-            close(id, sending: [WalkMessage.refusal(.busy).encoded()], at: moment.time, &out)
+        guard servedReconciliations.count < maxServedReconciliations, !engine.isLeaving, !isStranger else {
+            close(id, sending: [ReconciliationMessage.refusal(.busy).encoded()], at: moment.time, &out)
             return []
         }
         var walking = Walking(
-            WalkResponder(
+            ReconciliationDonor(
                 node: node, isSynced: engine.isSynced,
                 wallMilliseconds: UInt64(clamping: engine.sweepableMilliseconds(at: moment.time)),
                 heads: engine.storedHeads(for: leader, at: moment.time), rosterNamesAll: engine.rosterNamesAll,
-                editLagMilliseconds: heldSince.map { engine.edits.lagMilliseconds(at: $0) } ?? 0, limit: walkLimit))
+                editLagMilliseconds: heldSince.map { engine.edits.lagMilliseconds(at: $0) } ?? 0, limit: readLimit))
         let turn = try walking.received(open)
-        servedWalks.insert(id)
+        servedReconciliations.insert(id)
         // Within one machine, bytes travel faster than zlib compresses them.
         let mayCompress: Bool = talks[id]?.peer.isLoopback == false
         let role: Role = .following(since: heldSince ?? moment.time, mayCompress: mayCompress)
@@ -313,7 +322,7 @@ struct ReplicationExchanges: Sendable {
     }
 
     private mutating func take(
-        _ push: WalkMessage.Push, _ id: ExchangeID, _ engine: inout ReplicationEngine, _ moment: Moment,
+        _ push: ReconciliationMessage.Push, _ id: ExchangeID, _ engine: inout ReplicationEngine, _ moment: Moment,
         _ out: inout [NodeCore.Effect]
     ) -> [ReplicationEngine.Effect] {
         let (effects, error) = engine.receive(push, at: moment.time)
@@ -333,7 +342,7 @@ struct ReplicationExchanges: Sendable {
     private mutating func answerPush(
         _ id: ExchangeID, isSynced: Bool, at now: EngineInstant, _ out: inout [NodeCore.Effect]
     ) {
-        let answer = WalkMessage.done(isSynced: isSynced).encoded()
+        let answer = ReconciliationMessage.done(isSynced: isSynced).encoded()
         out.append(talks.follow(ExchangeStep(messages: [answer], next: .receive), id, .served, at: now))
     }
 
@@ -352,20 +361,21 @@ struct ReplicationExchanges: Sendable {
     private mutating func close(
         _ id: ExchangeID, sending messages: [[UInt8]] = [], at now: EngineInstant, _ out: inout [NodeCore.Effect]
     ) {
-        servedWalks.remove(id)
+        servedReconciliations.remove(id)
         out.append(talks.close(id, sending: messages, at: now))
     }
 
     /// Handles the end of an exchange, once. `isProper`: the peer closed after its last message.
     private mutating func end(
-        _ id: ExchangeID, _ error: WalkError, isProper: Bool, _ engine: inout ReplicationEngine, _ moment: Moment,
+        _ id: ExchangeID, _ error: ReconciliationError, isProper: Bool, _ engine: inout ReplicationEngine,
+        _ moment: Moment,
         _ out: inout [NodeCore.Effect]
     ) -> [ReplicationEngine.Effect] {
         defer { remove(id) }
         guard let (peer, talk) = talks[id] else { return [] }
         switch talk {
-        case .dialling(let donor): return engine.walkFailed(with: donor.nodeID, error, at: moment.time)
-        case .walking(_, let donor, .leading): return engine.walkFailed(with: donor, error, at: moment.time)
+        case .dialling(let donor): return engine.reconciliationFailed(with: donor.nodeID, error, at: moment.time)
+        case .walking(_, let donor, .leading): return engine.reconciliationFailed(with: donor, error, at: moment.time)
         case .pushing:
             pushes.drop(peer)
             out.append(.emit(.pushFailed(peer, error)))
@@ -377,17 +387,19 @@ struct ReplicationExchanges: Sendable {
     }
 
     private mutating func remove(_ id: ExchangeID) {
-        servedWalks.remove(id)
+        servedReconciliations.remove(id)
         began[id] = nil
         held.removeAll { $0.id == id }
         talks.remove(id)
     }
 
-    private static func decode(_ bytes: [UInt8], _ versions: ClosedRange<UInt8>) throws(WalkError) -> WalkMessage {
-        do throws(WalkMessage.Failure) {
-            return try WalkMessage.decode(bytes, speaking: versions)
+    private static func decode(_ bytes: [UInt8], _ versions: ClosedRange<UInt8>) throws(ReconciliationError)
+        -> ReconciliationMessage
+    {
+        do throws(ReconciliationMessage.Failure) {
+            return try ReconciliationMessage.decode(bytes, speaking: versions)
         } catch {
-            throw WalkError(error)
+            throw ReconciliationError(error)
         }
     }
 }

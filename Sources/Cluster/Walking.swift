@@ -1,27 +1,30 @@
+package import ACSReplicatedData
 package import ACSReplication
 
 /// One side of a walk over an exchange: the walk itself, and its number of round trips.
 package struct Walking: Sendable {
-    private var walk: any Walk
+    private var walk: any Reconciliation
     private var roundTrips = 0
     private var hasSpoken = false
     /// The cluster whose key belongs to the sums that this side has sent.
     private var cluster: ClusterIdentity?
 
     /// Takes a side that has not begun.
-    package init(_ walk: some Walk) { self.walk = walk }
+    package init(_ walk: some Reconciliation) { self.walk = walk }
 
     /// The first turn. The responder needs none: it may take the first message at once.
-    package mutating func begin() -> WalkTurn { counted(walk.begin()) }
+    package mutating func begin() -> ReconciliationTurn { counted(walk.begin()) }
 
     /// Takes the peer's next message. Throws if the walk cannot go on after it.
-    package mutating func received(_ message: WalkMessage) throws(WalkError) -> WalkTurn {
+    package mutating func received(_ message: ReconciliationMessage) throws(ReconciliationError) -> ReconciliationTurn {
         counted(try walk.received(message))
     }
 
     /// Takes the store's answer to the question of the last step. `cluster` is the store's identity now. If its key has
     /// changed, the walk ends: with another key each row is in another bucket, so that the two sides cannot compare.
-    package mutating func answered(_ answer: WalkAnswer, of cluster: ClusterIdentity) throws(WalkError) -> WalkTurn {
+    package mutating func answered(_ answer: StoreAnswer, of cluster: ClusterIdentity) throws(ReconciliationError)
+        -> ReconciliationTurn
+    {
         switch answer {
         case .topSums(let top): self.cluster = top.cluster
         case .adopted: self.cluster = nil
@@ -31,9 +34,9 @@ package struct Walking: Sendable {
     }
 
     /// Call when the store could not answer. Returns `nil` if the walk cannot go on.
-    package mutating func storeFailed() -> WalkTurn? { walk.storeFailed().map { counted($0) } }
+    package mutating func storeFailed() -> ReconciliationTurn? { walk.storeFailed().map { counted($0) } }
 
-    private mutating func counted(_ turn: WalkTurn) -> WalkTurn {
+    private mutating func counted(_ turn: ReconciliationTurn) -> ReconciliationTurn {
         var turn = turn
         if !turn.messages.isEmpty { hasSpoken = true }
         switch turn.next {

@@ -1,6 +1,7 @@
 internal import ACSNodeConfiguration
 internal import ACSCluster
 internal import struct Foundation.Data
+internal import ACSReplicatedData
 package import ACSReplication
 internal import ACSStore
 internal import Transport

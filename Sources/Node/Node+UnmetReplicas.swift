@@ -1,5 +1,6 @@
 internal import ACSCluster
 internal import ACSNodeConfiguration
+internal import ACSReplicatedData
 internal import ACSReplication
 internal import ACSRuntime
 internal import ACSStore

@@ -1,7 +1,7 @@
 internal import ACSCluster
 internal import ACSMembership
 package import ACSNodeConfiguration
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSRuntime
 internal import ACSStore
 package import Logging
@@ -108,7 +108,7 @@ public final class Node: Sendable {
     /// See `StoreConfiguration.commonVersion`.
     private var commonVersion: UInt8 {
         let hasDeltas: Bool = parts?.member?.gate.isDeltasVersionCommon.isSet == true && isServing
-        return hasDeltas ? ReplicationMessage.deltasVersion : ReplicationMessage.livesVersion
+        return hasDeltas ? WireVersion.deltas : WireVersion.lives
     }
 
     /// Starts the node, and runs it until the graceful shutdown of its `ServiceGroup`. Call this once, and `close`

@@ -10,7 +10,7 @@ package enum NodeReadiness: Sendable, Equatable, CaseIterable {
     /// The member has no data, and lacks an address of its own.
     case awaitingAddress
     /// The member serves no clients.
-    case closed(Closure)
+    case closed(Unavailability)
     /// Other nodes cannot reach this one, so it may lack their changes. It still serves data.
     case unreachable
     /// The node has heard no other node for longer than `cluster.max_staleness`. It still serves data.
@@ -24,7 +24,7 @@ package enum NodeReadiness: Sendable, Equatable, CaseIterable {
 
     /// In the order of the declaration.
     package static var allCases: [Self] {
-        [.ready, .starting, .opening, .awaitingAddress] + Closure.allCases.map(closed)
+        [.ready, .starting, .opening, .awaitingAddress] + Unavailability.allCases.map(closed)
             + [.unreachable, .stale, .catchingUp, .diskHangs, .stopping]
     }
 }

@@ -1,5 +1,5 @@
 package import ACSMembership
-package import ACSReplication
+package import ACSReplicatedData
 internal import ACSRuntime
 package import Transport
 
@@ -85,7 +85,7 @@ package final class SteppedStore {
     }
 
     /// Answers a question of a walk that changes nothing. The others are requests of their own.
-    package func answer(_ question: WalkQuestion) throws(StoreError) -> WalkAnswer {
+    package func answer(_ question: StoreQuestion) throws(StoreError) -> StoreAnswer {
         try opened.rows.answer(question, reader)
     }
 
@@ -118,7 +118,7 @@ package final class SteppedStore {
 
     /// See `Store.merge`.
     package func merge(
-        _ rows: [EncodedRow], from floor: Floor = Floor(), isBulk: Bool = false,
+        _ rows: [EncodedRow], from floor: Watermark = Watermark(), isBulk: Bool = false,
         then reply: @escaping (Result<MergeOutcome, StoreError>) -> Void
     ) {
         opened.queue.submit(MergeRequest(rows: rows, from: floor, isBulk: isBulk, reply: reply))

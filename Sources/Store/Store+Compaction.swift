@@ -1,10 +1,10 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 extension Store {
     /// Reads all records, and has the sweep compact the crowded ones. A full record may never change again, and so would
     /// not enter the `CompactionQueue`. Returns `false` if the replicas do not admit compaction yet.
     package func findCrowdedRecords() async throws(StoreError) -> Bool {
-        guard recordVersion >= ReplicationMessage.livesVersion else { return true }
+        guard recordVersion >= WireVersion.lives else { return true }
         guard try await chore({ $0.state.admitsDeltasVersion($0.context) }) else { return false }
         var pass = RecordTable.SizePass(sizes: [:])
         for layout in try await chore({ $0.state.tables.declared }) where !layout.sets.isEmpty {

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSRuntime
 
 /// Large writes of other programs to collections, which the store takes over in parts.

@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 internal import ACSRuntime
 
 /// Records with a time to live. Reads hide them from their expiry on, and a sweep removes them later.

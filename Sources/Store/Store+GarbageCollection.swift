@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 
 extension Store {
     /// Roster and floor, and the number of tombstones. Read from memory.

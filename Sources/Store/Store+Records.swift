@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 package import ACSRuntime
 
 /// The records of collections.

@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 internal import ACSRuntime
 
 extension Store {
@@ -27,8 +27,9 @@ extension Store {
 
     /// Writes more than 2,000 rows or 4 MiB in several transactions, so that other writes need not wait for all of
     /// them. If it fails, some of these may be committed. Merging the rows again is harmless.
-    /// `isBulk`: see `WalkQuestion.bulkLoad`.
-    package func merge(_ rows: [EncodedRow], from floor: Floor = Floor(), isBulk: Bool = false) async throws(StoreError)
+    /// `isBulk`: see `StoreQuestion.bulkLoad`.
+    package func merge(_ rows: [EncodedRow], from floor: Watermark = Watermark(), isBulk: Bool = false)
+        async throws(StoreError)
         -> MergeOutcome
     {
         let result: Result<MergeOutcome, StoreError> = await withCheckedContinuation { continuation in
@@ -48,13 +49,13 @@ extension Store {
         try await chore { (core) throws(StoreError) in try core.endBulkLoadIfDue() }
     }
 
-    /// See `WalkQuestion.adopt`. Writes wait meanwhile, for a second per million rows. Readers do not.
+    /// See `StoreQuestion.adopt`. Writes wait meanwhile, for a second per million rows. Readers do not.
     package func adopt(_ cluster: ClusterIdentity) async throws(StoreError) {
         try await write { (transaction) throws(StoreError) in try transaction.adopt(cluster) }
     }
 
     /// Sums come from memory, and rows from the readers' threads.
-    package func answer(_ question: WalkQuestion) async throws(StoreError) -> WalkAnswer {
+    package func answer(_ question: StoreQuestion) async throws(StoreError) -> StoreAnswer {
         switch question {
         case .merge(let rows, let floor): return .merge(try await merge(rows, from: floor))
         case .bulkLoad(let rows, let floor): return .merge(try await merge(rows, from: floor, isBulk: true))

@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 
 extension Store {
     /// A batch that has succeeded has touched no more, so its repetition finds all its rows within this size.

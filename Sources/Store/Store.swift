@@ -1,5 +1,5 @@
 package import ACSMembership
-package import ACSReplication
+package import ACSReplicatedData
 internal import ACSRuntime
 package import Transport
 

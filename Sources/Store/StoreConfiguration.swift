@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 internal import ACSRuntime
 package import Transport
 
@@ -27,7 +27,7 @@ package struct StoreConfiguration: Sendable {
     package var expectsCollections: Bool = false
     /// A version of replication that all replicas speak. Records get the form of version 5 only once this or the file
     /// has it. Must return at once.
-    package var commonVersion: @Sendable () -> UInt8 = { ReplicationMessage.versions.upperBound }
+    package var commonVersion: @Sendable () -> UInt8 = { WireVersion.supported.upperBound }
     /// When a record is full, and when a sweep compacts it. Must return at once.
     package var compaction: @Sendable () -> Compaction = { .standard }
     /// The file has all writes that any replica made up to this wall time; 0: that is not known. Must return at once.

@@ -1,5 +1,5 @@
 import ACSOperations
-import ACSReplication
+import ACSReplicatedData
 import ACSStore
 import Testing
 

@@ -1,5 +1,5 @@
 import ACSCluster
-import ACSReplication
+import ACSReplicatedData
 import ACSTestSupport
 import Foundation
 import Glibc

@@ -1,3 +1,4 @@
+@testable import ACSReplicatedData
 import Foundation
 import Testing
 
@@ -31,7 +32,7 @@ struct MemoryDocumentTests {
 
     private static var common: [Bound] {
         let (http, replication) = (HTTPLimits(), ReplicationConfiguration())
-        let walks = replication.maxServedWalks + replication.maxLedWalks
+        let walks = replication.maxServedReconciliations + replication.maxLedReconciliations
         return [
             Bound("`connections` × 32 KiB", http.maximumConnections * 32 * kibibyte),
             Bound("`connections` × `header_bytes`", http.maximumConnections * http.maximumHeaderBytes),
@@ -57,7 +58,7 @@ struct MemoryDocumentTests {
             Bound("`PushQueues.maxBytes`", PushQueues.maxBytes),
             Bound(
                 "\(walks) × (2 × `WalkLimit.maxBytes` + `WalkLimit.sortedBytes`)",
-                walks * (2 * WalkLimit().maxBytes + WalkLimit().sortedBytes)),
+                walks * (2 * ReadLimit().maxBytes + ReadLimit().sortedBytes)),
             Bound("\(walks) × 8 MiB + 32 MiB", (walks * 8 + 32) << 20),
         ]
     }

@@ -50,8 +50,9 @@ struct MetricsTests {
             \.sentMessages, \.pushedMessages, \.sentRows, \.receivedMessages, \.receivedRows, \.duplicateMessages,
             \.foreignMessages, \.malformedMessages, \.unknownVersions, \.unknownRecords, \.relayedMessages,
             \.mergedRows, \.aheadRows, \.failedMerges, \.gaps, \.pulledGaps, \.sentPulls, \.receivedPulls,
-            \.answeredPulls, \.startedWalks, \.productiveWalks, \.failedWalks, \.servedWalks, \.walkRowsSent,
-            \.walkRowsReceived, \.walkRoundTrips,
+            \.answeredPulls, \.startedReconciliations, \.productiveReconciliations, \.failedReconciliations,
+            \.servedReconciliations, \.reconciledRowsSent,
+            \.reconciledRowsReceived, \.reconciliationRoundTrips,
         ]
         for (index, path) in stats.enumerated() { figures.replication.stats[keyPath: path] = 10_000 + index }
         let lines = Set(Scrape(figures).text.split(separator: "\n")).subtracting(before.text.split(separator: "\n"))

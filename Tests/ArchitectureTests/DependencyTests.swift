@@ -77,6 +77,12 @@ struct DependencyTests {
         #expect(needed.contains("ACSCommands") && !needed.contains("ACSSimulation"))
     }
 
+    @Test("The store compiles without the protocol of replication")
+    func store() throws {
+        let needed = try Self.closure(of: ["ACSStore"])
+        #expect(needed.contains("ACSReplicatedData") && !needed.contains("ACSReplication"))
+    }
+
     @Test("The program compiles only the core of Hummingbird")
     func program() throws {
         let needed = try Self.closure(of: ["ACSExecutable"])

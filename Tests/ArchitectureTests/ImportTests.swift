@@ -17,34 +17,36 @@ struct ImportTests {
             "HTTPTypes", "HummingbirdCore", "Import", "Workloads", "Keys", "Logging", "Membership", "NIOCore", "NIOSSL",
             "Operations",
             "CPages", "CSodium", "NIOHTTP1", "NIOPosix",
-            "Replication", "Runtime", "ServiceLifecycle", "SimulationCommands", "Store", "Transport", "TransportKit",
+            "ReplicatedData", "Runtime", "ServiceLifecycle", "SimulationCommands", "Store", "Transport", "TransportKit",
             "UnixSignals",
             "APIValues", "NodeConfiguration", "REST", "Server", "Yams",
         ],
         "Import": [
             "APIValues", "AutoClusterSyncNode", "Commands", "Foundation", "Glibc", "NIOCore", "NodeConfiguration",
-            "Operations", "REST", "Replication", "Runtime", "Store",
+            "Operations", "REST", "ReplicatedData", "Runtime", "Store",
         ],
         "HummingbirdSupport": [
             "APIValues", "AutoClusterSyncNode", "Foundation", "HTTPTypes", "Hummingbird", "Logging", "NIOCore",
-            "NodeConfiguration", "REST", "Operations", "Replication", "Runtime", "ServiceLifecycle", "Store",
+            "NodeConfiguration", "REST", "Operations", "ReplicatedData", "Replication", "Runtime", "ServiceLifecycle",
+            "Store",
         ],
         // The API of a node, without a server.
         "REST": [
             "APIValues", "AutoClusterSyncNode", "Cluster", "DequeModule", "Foundation", "Glibc", "HTTPTypes",
             "HummingbirdCore", "JWTKit", "Keys", "Logging", "Membership", "NIOCore", "NodeConfiguration", "Operations",
-            "Replication", "Runtime", "ServiceLifecycle", "Store", "Synchronization", "Transport",
+            "ReplicatedData", "Replication", "Runtime", "ServiceLifecycle", "Store", "Synchronization", "Transport",
             "TransportKit",
         ],
         // A node without its program. NIOCore lists the machine's interfaces, and has the buffer for JSON.
         "Node": [
             "APIValues", "CSodium", "Cluster", "Foundation", "Glibc", "Keys", "Logging", "Membership", "NIOCore",
-            "NodeConfiguration", "Replication", "Runtime", "ServiceLifecycle", "Store", "Synchronization", "Transport",
+            "NodeConfiguration", "ReplicatedData", "Replication", "Runtime", "ServiceLifecycle", "Store",
+            "Synchronization", "Transport",
             "TransportKit",
         ],
         "NodeConfiguration": [
             "APIValues", "CYaml", "Foundation", "Glibc", "Keys", "Logging", "Membership", "NIOCore",
-            "Replication",
+            "ReplicatedData", "Replication",
             "Runtime", "Store", "Transport", "TransportKit",
         ],
         // APIs and their server: neither todos nor clusters.
@@ -87,26 +89,32 @@ struct ImportTests {
         "TransportConformance": ["Foundation", "Testing", "Transport", "TransportKit"],
         // The engines. Membership uses the C library's logarithm.
         "Membership": ["Glibc", "Transport"],
-        "Replication": ["CZlib", "DequeModule", "Transport"],
+        "Replication": ["CZlib", "DequeModule", "ReplicatedData", "Transport"],
+        // What replicas store and merge, without the protocol.
+        "ReplicatedData": ["Transport"],
         // The engines and the exchanges of a node.
-        "Cluster": ["Keys", "Membership", "Replication", "Transport"],
+        "Cluster": ["Keys", "Membership", "ReplicatedData", "Replication", "Transport"],
+        // The store knows the data, and nothing of the protocol.
         "Store": [
-            "APIValues", "CSQLite", "DequeModule", "Foundation", "Glibc", "Membership", "Replication", "Runtime",
+            "APIValues", "CSQLite", "DequeModule", "Foundation", "Glibc", "Membership", "ReplicatedData", "Runtime",
             "Transport",
         ],
         // The models of these plugins use the plugins' own codecs.
         "Simulation": [
-            "CSQLite", "Cluster", "DequeModule", "Foundation", "HeapModule", "Keys", "Membership", "Replication",
+            "CSQLite", "Cluster", "DequeModule", "Foundation", "HeapModule", "Keys", "Membership", "ReplicatedData",
+            "Replication",
             "Reports",
             "Runtime", "Store", "Transport", "TransportKit", "TransportUDP", "ZMQWire",
         ],
         "Benchmarks": [
-            "AutoClusterSyncNode", "CRawLimits", "CSQLite", "Foundation", "Glibc", "Logging", "Replication", "Reports",
+            "AutoClusterSyncNode", "CRawLimits", "CSQLite", "Foundation", "Glibc", "Logging", "ReplicatedData",
+            "Reports",
             "Runtime", "Store", "Transport", "Workloads",
         ],
         "Workloads": [
             "AutoClusterSyncNode", "CRawLimits", "CSQLite", "CSockets", "CSodium", "Foundation", "Glibc", "HTTPTypes",
-            "HummingbirdCore", "Logging", "NIOCore", "NIOPosix", "Replication", "Runtime", "ServiceLifecycle", "Store",
+            "HummingbirdCore", "Logging", "NIOCore", "NIOPosix", "ReplicatedData", "Runtime", "ServiceLifecycle",
+            "Store",
             "Transport",
         ],
         // Uses the C library's logarithm.
@@ -133,7 +141,7 @@ struct ImportTests {
 
     @Test(
         "Engines use no time, randomness, tasks or locks of their own",
-        arguments: ["Membership", "Replication", "Cluster"])
+        arguments: ["Membership", "ReplicatedData", "Replication", "Cluster"])
     func purity(module: String) throws {
         for line in try Sources.lines(of: module) {
             for word in ["await ", "Task", "ContinuousClock", "SuspendingClock", "Lock", "Mutex", " actor "] {
@@ -174,10 +182,11 @@ struct ImportTests {
         }
     }
 
-    @Test("Replication knows a row by its header and its bytes", arguments: ["Replication", "Cluster"])
+    @Test(
+        "Replication knows a row by its header and its bytes", arguments: ["ReplicatedData", "Replication", "Cluster"])
     func rowHeaders(module: String) throws {
-        let exempt = ["Todo/", "Collections/", "Record/RowCodec.swift", "Record/EncodedRow.swift"].map {
-            "Replication/" + $0
+        let exempt = ["Todo/", "Collections/", "Rows/RowCodec.swift", "Rows/EncodedRow.swift"].map {
+            "ReplicatedData/" + $0
         }
         for line in try Sources.lines(of: module) where !exempt.contains(where: line.file.hasPrefix) {
             let words = line.code.split { !$0.isLetter && !$0.isNumber }

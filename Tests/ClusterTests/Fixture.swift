@@ -1,4 +1,5 @@
 import ACSMembership
+import ACSReplicatedData
 import ACSReplication
 import ACSTestSupport
 import Testing

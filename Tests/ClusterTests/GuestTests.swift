@@ -1,3 +1,4 @@
+@testable import ACSReplicatedData
 @testable import ACSReplication
 import ACSSimulation
 import ACSSimulationSupport
@@ -29,14 +30,14 @@ struct GuestTests {
         let outcome = try WalkPair.run(&guest, &donor).initiator
         #expect(outcome.isProof && outcome.rescuedCount == 1)
         #expect(guest.sortedRows.map(\.key.text) == ["kept", "old"] && guest.summary == donor.summary)
-        #expect(guest.fence.state.floor == donor.fence.state.floor)
+        #expect(guest.fence.state.watermark == donor.fence.state.watermark)
     }
 
     @Test("the side with the floor refuses old rows when it leads")
     mutating func refuses() throws {
         donor.collectAll()
         #expect(try WalkPair.run(&donor, &guest).initiator.isPeerBehind)
-        #expect(donor.sortedRows.map(\.key.text) == ["kept"] && guest.fence.state.floor.isEmpty)
+        #expect(donor.sortedRows.map(\.key.text) == ["kept"] && guest.fence.state.watermark.isEmpty)
     }
 
     @Test("between equal floors a missing row is a loss, and is repaired")
@@ -50,8 +51,8 @@ struct GuestTests {
 
     @Test("refusals beyond their limit take another walk")
     mutating func manyRefusals() throws {
-        var hosting = WalkHosting()
-        _ = try hosting.accepts(WalkTerms(WalkErrand(), digest: 0, isGuest: true), donor.topSums)
+        var hosting = DonorGC()
+        _ = try hosting.accepts(ReconciliationTerms(ReconciliationPlan(), digest: 0, isGuest: true), donor.topSums)
         var merge = MergeOutcome(isNews: [])
         let key = ByteString(String(repeating: "k", count: Row.maxKeyBytes))
         let refused = Row.created(key: key, text: "", atMilliseconds: 0, stamp: .least)
@@ -69,7 +70,7 @@ struct GuestTests {
         let ticket = guest.fence.ticket
         _ = guest.collect(.forget([stale]), at: later)
         _ = guest.merge([stale], at: later)
-        #expect(guest.collect(.enter(donor.fence.state.floor, ticket), at: later) == .outdated)
+        #expect(guest.collect(.enter(donor.fence.state.watermark, ticket), at: later) == .outdated)
     }
 
     @Test("a guest keeps a refused tombstone until it has the floor")
@@ -101,16 +102,16 @@ struct GuestTests {
             $0.admit(Roster.Replica(nodeID: NodeID($1), name: String(repeating: "n", count: 128)))
         }
         #expect(state.roster.isFull)
-        #expect(WalkMessage.gc(state).encoded().count + 4 * 16 * VersionVector.maxCount < 1 << 20)
+        #expect(ReconciliationMessage.gc(state).encoded().count + 4 * 16 * VersionVector.maxCount < 1 << 20)
     }
 
     @Test("a proposal lapses when its replica has given up rows since")
     mutating func lapsedProposal() throws {
         guard case .selected(let selection) = donor.collect(.select(age: .zero), at: later) else {
-            throw WalkError.store
+            throw ReconciliationError.store
         }
         let proposal = try #require(selection.proposal(after: donor.fence.state, by: donor.nodeID))
-        _ = try WalkPair.run(&donor, &guest, errand: WalkErrand(purpose: .propose(proposal)))
+        _ = try WalkPair.run(&donor, &guest, plan: ReconciliationPlan(purpose: .propose(proposal)))
         _ = donor.collect(.collect(proposal, selection.ticket), at: later)
         var changed = guest
         _ = changed.collect(.forget([]), at: later)
@@ -121,13 +122,13 @@ struct GuestTests {
     @Test("creates still follow a proposed floor after a lower proposal")
     mutating func lowerProposal() throws {
         guard case .selected(let selection) = donor.collect(.select(age: .zero), at: later) else {
-            throw WalkError.store
+            throw ReconciliationError.store
         }
         let high = try #require(selection.proposal(after: donor.fence.state, by: donor.nodeID))
-        for proposal in [high, Proposal(floor: Floor(), tombstones: [])] {
+        for proposal in [high, Proposal(watermark: Watermark(), tombstones: [])] {
             _ = guest.collect(.prepare(proposal, guest.fence.ticket), at: later)
         }
-        #expect(guest.fence.timeBeforeCreate(by: guest.nodeID, at: reading(0)) == high.floor.time)
+        #expect(guest.fence.timeBeforeCreate(by: guest.nodeID, at: reading(0)) == high.watermark.time)
     }
 
     @Test("a create under a slow clock wins over the collected tombstone of its key")

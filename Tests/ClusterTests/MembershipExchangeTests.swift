@@ -1,9 +1,9 @@
 import ACSMembership
+@testable import ACSReplicatedData
 import Testing
 import Transport
 
 @testable import ACSCluster
-@testable import ACSReplication
 
 @Suite("Exchanges of membership")
 struct MembershipExchangeTests {

@@ -1,4 +1,5 @@
 import ACSMembership
+@testable import ACSReplicatedData
 import ACSTestSupport
 import Testing
 import Transport

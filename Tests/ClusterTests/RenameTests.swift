@@ -1,4 +1,5 @@
 @testable import ACSMembership
+import ACSReplicatedData
 import ACSReplication
 import Testing
 import Transport

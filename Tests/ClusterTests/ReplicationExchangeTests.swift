@@ -1,4 +1,5 @@
 import ACSMembership
+@testable import ACSReplicatedData
 import ACSSimulation
 import ACSTestSupport
 import Testing
@@ -28,8 +29,8 @@ struct ReplicationExchangeTests {
         node.feed(.exchange(id, .opened))
         node.feed(.exchange(id, .answered(.topSums(TopSums(summary: .empty, sums: [], cluster: .tested)))))
         node.feed(.exchange(id, .sent(byteCount: 1)))
-        node.feed(.exchange(id, .received(WalkMessage.accepted(wallMilliseconds: 0).encoded())))
-        node.feed(.exchange(id, .received(WalkMessage.done(isSynced: true).encoded())))
+        node.feed(.exchange(id, .received(ReconciliationMessage.accepted(wallMilliseconds: 0).encoded())))
+        node.feed(.exchange(id, .received(ReconciliationMessage.done(isSynced: true).encoded())))
         #expect(node.effects.opensAPI && node.core.isReady && node.core.replication.isSynced)
         node.feed(.exchange(id, .ended(nil)))
         return node
@@ -47,8 +48,8 @@ struct ReplicationExchangeTests {
         var changes = ReplicationMessage.changesHeader(
             stream: StreamID(origin: NodeID(2), start: 1), sequence: sequence)
         for row in rows { changes += row.bytes }
-        return WalkMessage.push(
-            WalkMessage.Push(reachedEveryone: true, sender: NodeID(2), changes: changes)
+        return ReconciliationMessage.push(
+            ReconciliationMessage.Push(reachedEveryone: true, sender: NodeID(2), changes: changes)
         ).encoded()
     }
 
@@ -77,18 +78,19 @@ struct ReplicationExchangeTests {
     @Test(
         "A walk is tried again after the donor broke the protocol, refused or went, or after the store failed",
         arguments: [
-            (ExchangeInput.received([0xff]), WalkError.malformed),
-            (.received(WalkMessage.refusal(.busy).encoded()), .refused(.busy)), (.ended(nil), .exchange(.closed)),
+            (ExchangeInput.received([0xff]), ReconciliationError.malformed),
+            (.received(ReconciliationMessage.refusal(.busy).encoded()), .refused(.busy)),
+            (.ended(nil), .exchange(.closed)),
             (.ended(.refused), .exchange(.refused)), (.storeFailed, .store),
         ])
-    func failures(input: ExchangeInput, error: WalkError) throws {
+    func failures(input: ExchangeInput, error: ReconciliationError) throws {
         var (node, id) = try starting()
         node.feed(.exchange(id, .opened))
         node.feed(.exchange(id, .answered(.topSums(TopSums(summary: .empty, sums: [], cluster: .tested)))))
         let events = node.feed(.exchange(id, input)).events
         #expect(
             events.contains { event in
-                if case .replication(.walkFailed(_, error)) = event { true } else { false }
+                if case .replication(.reconciliationFailed(_, error)) = event { true } else { false }
             })
         check(node.pass(.seconds(1)).dials.contains { $0.0.channel == .replication }, "it is tried again")
     }
@@ -96,10 +98,10 @@ struct ReplicationExchangeTests {
     // MARK: - Served
 
     @Test("A peer is refused as busy while the limit of served walks is reached")
-    func servedWalks() throws {
-        var node = try open { $0.maxServedWalks = 2 }
-        let question = WalkMessage.open(
-            WalkMessage.Open(
+    func servedReconciliations() throws {
+        var node = try open { $0.maxServedReconciliations = 2 }
+        let question = ReconciliationMessage.open(
+            ReconciliationMessage.Open(
                 node: NodeID(2), cluster: .tested, summary: .empty, topSums: [])
         ).encoded()
         func ask(_ number: UInt64, _ node: inout TestedCore) -> ExchangeStep? {
@@ -109,7 +111,7 @@ struct ReplicationExchangeTests {
         }
         check(ask(1, &node)?.next == .ask(.topSums) && ask(2, &node)?.next == .ask(.topSums))
         check(
-            ask(3, &node) == ExchangeStep(messages: [WalkMessage.refusal(.busy).encoded()], next: .close))
+            ask(3, &node) == ExchangeStep(messages: [ReconciliationMessage.refusal(.busy).encoded()], next: .close))
         node.feed(.exchange(.accepted(1, on: .replication), .ended(.closed)))
         #expect(node.effects.events == [.serveFailed(peerAddress, .exchange(.closed))])
         check(ask(4, &node)?.next == .ask(.topSums), "there is room again")
@@ -118,13 +120,13 @@ struct ReplicationExchangeTests {
     @Test("A donor whose store cannot answer refuses, so that its peer does not blame the network")
     func failingDonor() throws {
         var node = try open()
-        let question = WalkMessage.Open(
+        let question = ReconciliationMessage.Open(
             node: NodeID(2), cluster: .tested, summary: .empty, topSums: [])
         let id = ExchangeID.accepted(1, on: .replication)
         node.feed(.accepted(id, from: peerAddress))
-        node.feed(.exchange(id, .received(WalkMessage.open(question).encoded())))
+        node.feed(.exchange(id, .received(ReconciliationMessage.open(question).encoded())))
         let step = node.feed(.exchange(id, .storeFailed)).steps.first?.1
-        #expect(step == ExchangeStep(messages: [WalkMessage.refusal(.busy).encoded()], next: .close))
+        #expect(step == ExchangeStep(messages: [ReconciliationMessage.refusal(.busy).encoded()], next: .close))
         #expect(node.effects.events == [.serveFailed(peerAddress, .store)])
     }
 
@@ -140,7 +142,10 @@ struct ReplicationExchangeTests {
             #expect(node.core.wantedArrivals(on: .replication) > 0, "arrivals do not wait for it")
             if isDone {
                 let answer = node.feed(.merged(token, MergeOutcome(isNews: [true]))).steps.first?.1
-                #expect(answer == ExchangeStep(messages: [WalkMessage.done(isSynced: true).encoded()], next: .receive))
+                #expect(
+                    answer
+                        == ExchangeStep(
+                            messages: [ReconciliationMessage.done(isSynced: true).encoded()], next: .receive))
                 check(node.feed(.exchange(id, .ended(nil))).events.isEmpty, "a peer may close after its last")
             } else {
                 check(node.feed(.mergeFailed(token)).abandoned == [id])
@@ -152,10 +157,11 @@ struct ReplicationExchangeTests {
     @Test(
         "An exchange ends if its first message opens neither a walk nor a push",
         arguments: [
-            ([0xff, 1], WalkError.malformed), ([1, 0xff], .malformed), (WalkMessage.finish.encoded(), .malformed),
+            ([0xff, 1], ReconciliationError.malformed), ([1, 0xff], .malformed),
+            (ReconciliationMessage.finish.encoded(), .malformed),
             ([], .malformed), ([6, 9, 1], .refused(.otherVersion)),
-        ] as [([UInt8], WalkError)])
-    func hostile(message: [UInt8], error: WalkError) throws {
+        ] as [([UInt8], ReconciliationError)])
+    func hostile(message: [UInt8], error: ReconciliationError) throws {
         var node = try open()
         let id = ExchangeID.accepted(1, on: .replication)
         node.feed(.accepted(id, from: peerAddress))
@@ -190,8 +196,8 @@ struct ReplicationExchangeTests {
         var node = try open()
         let id = ExchangeID.accepted(1, on: .replication)
         node.feed(.accepted(id, from: peerAddress))
-        let push = WalkMessage.Push(reachedEveryone: true, sender: NodeID(2), changes: changes)
-        let effects = node.feed(.exchange(id, .received(WalkMessage.push(push).encoded())))
+        let push = ReconciliationMessage.Push(reachedEveryone: true, sender: NodeID(2), changes: changes)
+        let effects = node.feed(.exchange(id, .received(ReconciliationMessage.push(push).encoded())))
         check(effects.abandoned == [id] && effects.steps.isEmpty)
         #expect(effects.events.contains { if case .serveFailed(peerAddress, _) = $0 { true } else { false } })
         #expect(node.core.replication.stats.malformedMessages == 1)
@@ -202,15 +208,15 @@ struct ReplicationExchangeTests {
         var node = try open()
         let id = ExchangeID.accepted(1, on: .replication)
         node.feed(.accepted(id, from: peerAddress))
-        let open = WalkMessage.Open(
+        let open = ReconciliationMessage.Open(
             highestVersion: version, node: sender, cluster: .tested, summary: .empty, topSums: [],
-            terms: WalkTerms(WalkErrand(seniority: .max), digest: 0, isGuest: false))
-        let refusal = version == 3 ? WalkMessage.Refusal.otherVersion : .sameNode
-        let effects = node.feed(.exchange(id, .received(WalkMessage.open(open).encoded())))
+            terms: ReconciliationTerms(ReconciliationPlan(seniority: .max), digest: 0, isGuest: false))
+        let refusal = version == 3 ? ReconciliationMessage.Refusal.otherVersion : .sameNode
+        let effects = node.feed(.exchange(id, .received(ReconciliationMessage.open(open).encoded())))
         let step = effects.steps.first?.1
-        #expect(step?.messages == [WalkMessage.refusal(refusal).encoded()] && step?.next == .close)
+        #expect(step?.messages == [ReconciliationMessage.refusal(refusal).encoded()] && step?.next == .close)
         #expect(effects.events == [.serveFailed(peerAddress, .refused(refusal))])
-        #expect(node.core.replication.stats.servedWalks == 0)
+        #expect(node.core.replication.stats.servedReconciliations == 0)
     }
 
     @Test(
@@ -218,11 +224,11 @@ struct ReplicationExchangeTests {
         arguments: [("10.0.0.2:1", true), ("127.0.0.1:1", false)])
     func compression(address: String, mayCompress: Bool) throws {
         var node = try open()
-        let question = WalkMessage.Open(
+        let question = ReconciliationMessage.Open(
             node: NodeID(2), cluster: .tested, summary: .empty, topSums: [])
         let id = ExchangeID.accepted(1, on: .replication)
         node.feed(.accepted(id, from: try #require(PeerAddress(address))))
-        let step = node.feed(.exchange(id, .received(WalkMessage.open(question).encoded()))).steps.first?.1
+        let step = node.feed(.exchange(id, .received(ReconciliationMessage.open(question).encoded()))).steps.first?.1
         #expect(step?.mayCompress == mayCompress)
     }
 
@@ -237,12 +243,12 @@ struct ReplicationExchangeTests {
         var keys: [ByteString] = []
         node.feed(.exchange(id, .opened))
         while let step = node.effects.steps.first?.1, let message = step.messages.first {
-            guard case .push(let push)? = try? WalkMessage.decode(message),
+            guard case .push(let push)? = try? ReconciliationMessage.decode(message),
                 case .changes(let changes)? = try? ReplicationMessage.decode(push.changes[...])
             else { break }
             keys += changes.rows.map(\.key.text)
             node.feed(.exchange(id, .sent(byteCount: message.count)))
-            node.feed(.exchange(id, .received(WalkMessage.done(isSynced: true).encoded())))
+            node.feed(.exchange(id, .received(ReconciliationMessage.done(isSynced: true).encoded())))
         }
         #expect(keys == ["a", "b"])
         #expect(node.effects.steps.first?.1 == ExchangeStep(next: .close), "nothing waits any more")

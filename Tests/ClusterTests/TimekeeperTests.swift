@@ -1,3 +1,4 @@
+import ACSReplicatedData
 import ACSReplication
 import Testing
 import Transport

@@ -1,4 +1,5 @@
 import ACSCluster
+@testable import ACSReplicatedData
 @testable import ACSReplication
 import ACSSimulation
 import ACSSimulationSupport
@@ -54,7 +55,7 @@ struct WalkTests {
             if random.int(4) > 0 { _ = left.merge([row]) }
             if random.int(4) > 0 { _ = right.merge(random.int(2) > 0 ? [row] : [random.row(key: key)]) }
         }
-        let limit = WalkLimit(rows: 1 + random.int(5), bytes: 1 + random.int(300))
+        let limit = ReadLimit(rows: 1 + random.int(5), bytes: 1 + random.int(300))
         let result = try WalkPair.run(&left, &right, limit: limit)
         #expect(left.sortedRows == right.sortedRows)
         #expect(result.largestAnswerOfMany <= limit.maxBytes)
@@ -67,12 +68,12 @@ struct WalkTests {
             let rows = (0..<40_000).map { EncodedRow(row("key \($0)")) }
             _ = replicas[many].merge(rows, at: reading(.max))
             _ = replicas[few].merge([row("another")])
-            let limit = WalkLimit(rows: 4_096, bytes: 16 * 1024)
+            let limit = ReadLimit(rows: 4_096, bytes: 16 * 1024)
             var (left, right) = (replicas[0], replicas[1])
             let result = try WalkPair.run(&left, &right, limit: limit)
             #expect(left.summary == right.summary && left.summary.count == 40_001)
             #expect(result.largestAnswer <= 16 * 1024)
-            #expect(result.toInitiator.allSatisfy { $0.count <= WalkMessage.targetBytes })
+            #expect(result.toInitiator.allSatisfy { $0.count <= ReconciliationMessage.targetBytes })
         }
     }
 
@@ -88,7 +89,7 @@ struct WalkTests {
         _ = large.merge(keys.map { EncodedRow(row($0, text: text)) }, at: reading(.max))
         var small = MemoryReplica(nodeID: NodeID(2))
         _ = small.merge([row("another")])
-        let limit = WalkLimit(rows: 4_096, bytes: 450 * 1024)
+        let limit = ReadLimit(rows: 4_096, bytes: 450 * 1024)
         let result =
             try isMine ? WalkPair.run(&large, &small, limit: limit) : WalkPair.run(&small, &large, limit: limit)
         #expect(large.summary == small.summary && large.summary.count == 13)
@@ -97,21 +98,21 @@ struct WalkTests {
 
     @Test("A walk fails if the peer repeats a bucket, or wants rows that it was not told of")
     func greed() throws {
-        var responder = WalkResponder(node: NodeID(1), isSynced: true)
+        var responder = ReconciliationDonor(node: NodeID(1), isSynced: true)
         _ = responder.begin()
-        let open = WalkMessage.Open(
+        let open = ReconciliationMessage.Open(
             node: NodeID(2), cluster: .tested, summary: TreeSummary(root: 1, count: 1),
             topSums: .init(repeating: 0, count: 256))
         _ = try responder.received(.open(open))
         let sums = TopSums(
             summary: TreeSummary(root: 2, count: 1), sums: .init(repeating: 0, count: 256), cluster: .tested)
         _ = try responder.answered(.topSums(sums))
-        let digests = WalkMessage.digests([BucketDigests(bucket: 5, entries: [])])
+        let digests = ReconciliationMessage.digests([BucketDigests(bucket: 5, entries: [])])
         _ = try responder.received(digests)
         _ = try responder.answered(.compare(Comparison(ours: RowBatch(bucketCount: 1), wanted: [])))
-        #expect(throws: WalkError.malformed) { _ = try responder.received(digests) }
+        #expect(throws: ReconciliationError.malformed) { _ = try responder.received(digests) }
 
-        var initiator = WalkInitiator(node: NodeID(1))
+        var initiator = ReconciliationInitiator(node: NodeID(1))
         _ = initiator.begin()
         _ = try initiator.answered(.topSums(sums))
         _ = try initiator.received(.accepted(wallMilliseconds: 0))
@@ -119,14 +120,14 @@ struct WalkTests {
         _ = try initiator.answered(.bucketSums([.init(repeating: 0, count: 256)]))
         _ = try initiator.received(.sums([]))
         _ = try initiator.answered(.digests([BucketDigests(bucket: 0, entries: [.init(keyHash: 1, rowHash: 1)])]))
-        let most = WalkInitiator.maxBatchBuckets
+        let most = ReconciliationInitiator.maxBatchBuckets
         for wants in [
             [BucketWant(bucket: 0, keyHashes: [1, 1])],
             (0...UInt16(most)).map { BucketWant(bucket: $0, keyHashes: []) },
             [BucketWant(bucket: 1, keyHashes: []), BucketWant(bucket: 0, keyHashes: [])],
         ] {
             var copy = initiator
-            #expect(throws: WalkError.malformed) { _ = try copy.received(.wants(wants)) }
+            #expect(throws: ReconciliationError.malformed) { _ = try copy.received(.wants(wants)) }
         }
     }
 
@@ -142,28 +143,28 @@ struct WalkTests {
 
     @Test("A walk ends if one side takes over another identity midway, since each row is in another bucket then")
     func otherKey() throws {
-        let open = WalkMessage.Open(
+        let open = ReconciliationMessage.Open(
             node: NodeID(2), cluster: .tested, summary: TreeSummary(root: 1, count: 1),
             topSums: .init(repeating: 0, count: 256))
-        var responder = Walking(WalkResponder(node: NodeID(1), isSynced: true))
+        var responder = Walking(ReconciliationDonor(node: NodeID(1), isSynced: true))
         _ = try responder.received(.open(open))
         let sums = TopSums(
             summary: TreeSummary(root: 2, count: 1), sums: .init(repeating: 0, count: 256), cluster: .tested)
         _ = try responder.answered(.topSums(sums), of: .tested)
         _ = try responder.received(.digests([BucketDigests(bucket: 5, entries: [])]))
         var other = responder
-        let comparison = WalkAnswer.compare(Comparison(ours: RowBatch(bucketCount: 1), wanted: []))
+        let comparison = StoreAnswer.compare(Comparison(ours: RowBatch(bucketCount: 1), wanted: []))
         _ = try responder.answered(comparison, of: ClusterIdentity.tested.founded)
-        #expect(throws: WalkError.refused(.busy)) {
+        #expect(throws: ReconciliationError.refused(.busy)) {
             _ = try other.answered(comparison, of: ClusterIdentity(madeAt: 1, key0: 8, key1: 9))
         }
     }
 
     @Test("A donor whose store fails still gives all its rows, and says that it lacks some of the other side's")
     func failingStore() throws {
-        var responder = WalkResponder(node: NodeID(1), isSynced: true)
+        var responder = ReconciliationDonor(node: NodeID(1), isSynced: true)
         _ = responder.begin()
-        let open = WalkMessage.Open(
+        let open = ReconciliationMessage.Open(
             node: NodeID(2), cluster: .tested, summary: TreeSummary(root: 1, count: 1),
             topSums: .init(repeating: 0, count: 256))
         _ = try responder.received(.open(open))
@@ -174,15 +175,18 @@ struct WalkTests {
                     summary: TreeSummary(root: 2, count: 1), sums: .init(repeating: 0, count: 256), cluster: .tested)))
         for _ in 0..<3 {
             _ = try responder.received(.rows([EncodedRow(row("k"))]))
-            #expect(responder.storeFailed() == WalkTurn(then: .receive))
+            #expect(responder.storeFailed() == ReconciliationTurn(then: .receive))
         }
         // The donor asks for no more rows, since it could not store them.
         _ = try responder.received(.digests([BucketDigests(bucket: 5, entries: [])]))
         let comparison = Comparison(ours: RowBatch(bucketCount: 1), wanted: [BucketWant(bucket: 5, keyHashes: [1])])
-        #expect(try responder.answered(.compare(comparison)).messages == [WalkMessage.wants([]).encoded()])
+        #expect(try responder.answered(.compare(comparison)).messages == [ReconciliationMessage.wants([]).encoded()])
         let end = try responder.received(.finish)
-        #expect(end.messages == [WalkMessage.done(.init(isSynced: true, hasAll: false, hasRoster: true)).encoded()])
-        guard case .finished(let outcome) = end.next else { throw WalkError.malformed }
+        #expect(
+            end.messages == [
+                ReconciliationMessage.done(.init(isSynced: true, hasAll: false, hasRoster: true)).encoded()
+            ])
+        guard case .finished(let outcome) = end.next else { throw ReconciliationError.malformed }
         #expect(!outcome.isWhole && outcome.failedMergeCount == 3)
     }
 
@@ -215,10 +219,10 @@ struct WalkTests {
         var other = MemoryReplica(nodeID: NodeID(2), cluster: ClusterIdentity(madeAt: 2, key0: 1, key1: 2).founded)
         _ = one.merge([row("left")])
         _ = other.merge([row("right")])
-        #expect(throws: WalkError.refused(.otherCluster)) { _ = try WalkPair.run(&one, &other) }
+        #expect(throws: ReconciliationError.refused(.otherCluster)) { _ = try WalkPair.run(&one, &other) }
         #expect(one.rows.count == 1 && other.rows.count == 1)
         var third = MemoryReplica(nodeID: NodeID(3), cluster: ClusterIdentity(name: 9, madeAt: 2, key0: 1, key1: 2))
-        #expect(throws: WalkError.refused(.otherCluster)) { _ = try WalkPair.run(&one, &third) }
+        #expect(throws: ReconciliationError.refused(.otherCluster)) { _ = try WalkPair.run(&one, &third) }
     }
 
     private func row(_ key: ByteString, text: String = "t") -> Row {
@@ -260,7 +264,7 @@ struct WalkTests {
         #expect(left.sortedRows == right.sortedRows)
         #expect(result.initiator.mergedCount == 5_000)
         let keys = try result.toInitiator.flatMap { message -> [ByteString] in
-            guard case .rows(let rows) = try WalkMessage.decode(message) else { return [] }
+            guard case .rows(let rows) = try ReconciliationMessage.decode(message) else { return [] }
             return rows.map(\.key.text)
         }
         #expect(keys.count == 5_000)

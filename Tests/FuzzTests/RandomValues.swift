@@ -1,5 +1,5 @@
 import ACSMembership
-import ACSReplication
+import ACSReplicatedData
 import ACSTestSupport
 import Transport
 

@@ -1,7 +1,6 @@
+@testable import ACSReplicatedData
 import Testing
 import Transport
-
-@testable import ACSReplication
 
 @Suite struct ByteStringTests {
     /// Strings with long common beginnings, so that most pairs differ late. Some pairs differ only by normalisation.

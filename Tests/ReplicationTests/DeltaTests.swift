@@ -1,3 +1,4 @@
+@testable import ACSReplicatedData
 @testable import ACSReplication
 import Testing
 import Transport
@@ -141,7 +142,7 @@ struct DeltaTests {
 
     @Test("a delta is relayed as a delta only where its version is common", arguments: [false, true])
     mutating func relay(isCommon: Bool) throws {
-        if isCommon { _ = receiver.engine.engine.noteRecords(of: ReplicationMessage.deltasVersion) }
+        if isCommon { _ = receiver.engine.engine.noteRecords(of: WireVersion.deltas) }
         let message: ChangesForms = messages(try rows([.add(1)]))[0]
         try receiver.take([message.deltas], .broadcast(reachedEveryone: false))
         let expected: [[UInt8]]? =

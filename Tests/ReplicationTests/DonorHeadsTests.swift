@@ -1,3 +1,4 @@
+@testable import ACSReplicatedData
 import ACSTestSupport
 import Testing
 import Transport
@@ -11,8 +12,8 @@ struct DonorHeadsTests {
         arguments: [60, 100, 140])
     func pullsFromThere(donorHead: UInt64) {
         var engine = syncing(peers: [2, 3], heads: [3: 100])
-        engine.walkAccepted(by: NodeID(2), [own(2, 7), own(3, donorHead)], at: milliseconds(10))
-        _ = engine.walkFinished(with: NodeID(2), Self.whole, at: milliseconds(20))
+        engine.reconciliationAccepted(by: NodeID(2), [own(2, 7), own(3, donorHead)], at: milliseconds(10))
+        _ = engine.reconciliationFinished(with: NodeID(2), Self.whole, at: milliseconds(20))
         let wanted: [ClosedRange<UInt64>] = donorHead < 100 ? [61...100] : []
         #expect(pulls(run(&engine, to: milliseconds(110)), of: 3) == wanted)
         // Changes that the answer covers are no hole, even if their origin tells of them later.
@@ -23,8 +24,8 @@ struct DonorHeadsTests {
     @Test("a stream whose first heartbeat comes later is followed from where the answer ends")
     func heardLater() {
         var engine = syncing(peers: [2], heads: [:])
-        engine.walkAccepted(by: NodeID(2), [own(2, 7), own(3, 60)], at: milliseconds(10))
-        _ = engine.walkFinished(with: NodeID(2), Self.whole, at: milliseconds(20))
+        engine.reconciliationAccepted(by: NodeID(2), [own(2, 7), own(3, 60)], at: milliseconds(10))
+        _ = engine.reconciliationFinished(with: NodeID(2), Self.whole, at: milliseconds(20))
         _ = engine.setPeers([peer(2), peer(3)], at: milliseconds(30))
         _ = engine.receive([heartbeat(from: 3, head: 70)], at: milliseconds(40))
         #expect(pulls(run(&engine, to: milliseconds(150)), of: 3) == [61...70])
@@ -33,9 +34,9 @@ struct DonorHeadsTests {
     @Test("the heads of a donor that died no longer count, and a stream without a head is a hole from its beginning")
     func diesOrDoesNotKnow() {
         var engine = syncing(peers: [2, 3, 4], heads: [3: 100, 4: 5])
-        engine.walkAccepted(by: NodeID(2), [own(2, 7), own(3, 200)], at: milliseconds(10))
+        engine.reconciliationAccepted(by: NodeID(2), [own(2, 7), own(3, 200)], at: milliseconds(10))
         #expect(pulls(run(&engine, to: milliseconds(100)), of: 4) == [1...5])
-        _ = engine.walkFailed(with: NodeID(2), .exchange(.closed), at: milliseconds(110))
+        _ = engine.reconciliationFailed(with: NodeID(2), .exchange(.closed), at: milliseconds(110))
         _ = engine.receive([heartbeat(from: 3, head: 150)], at: milliseconds(120))
         #expect(engine.openGapCount == 2)
     }
@@ -44,8 +45,8 @@ struct DonorHeadsTests {
     func bounded() {
         var engine = syncing(peers: [2, 3], heads: [3: 100])
         let huge = own(3, .max)
-        engine.walkAccepted(by: NodeID(2), [own(2, 7), huge, huge], at: milliseconds(10))
-        _ = engine.walkFinished(with: NodeID(2), Self.whole, at: milliseconds(20))
+        engine.reconciliationAccepted(by: NodeID(2), [own(2, 7), huge, huge], at: milliseconds(10))
+        _ = engine.reconciliationFinished(with: NodeID(2), Self.whole, at: milliseconds(20))
         #expect(engine.streams[NodeID(3)]?.window.end == 100 && engine.streams[NodeID(3)]?.window.head == 100)
         let arrival = Arrival(
             message: changes(from: 3, sequence: 101, rows: [row("k")]), sender: address(3), delivery: .unicast)
@@ -64,11 +65,11 @@ struct DonorHeadsTests {
 
     @Test("a message with more heads than a node can follow is refused")
     func tooMany() throws {
-        let heads = (0..<UInt64(WalkMessage.maxHeads)).map { own($0, $0) }
-        let message = WalkMessage.accepted(wallMilliseconds: 3, heads: heads)
-        #expect(try WalkMessage.decode(message.encoded()) == message)
+        let heads = (0..<UInt64(ReconciliationMessage.maxHeads)).map { own($0, $0) }
+        let message = ReconciliationMessage.accepted(wallMilliseconds: 3, heads: heads)
+        #expect(try ReconciliationMessage.decode(message.encoded()) == message)
         let more = message.encoded() + message.encoded().suffix(24)
-        #expect(throws: WalkMessage.Failure.malformed) { _ = try WalkMessage.decode(more) }
+        #expect(throws: ReconciliationMessage.Failure.malformed) { _ = try ReconciliationMessage.decode(more) }
     }
 
     @Test("a node tells heads of changes in its store, and not of changes that are still being merged")
@@ -90,15 +91,15 @@ struct DonorHeadsTests {
     @Test("a donor's heads are not told to other nodes before its whole answer is here")
     func notPassedOn() {
         var engine = syncing(peers: [2, 3], heads: [:])
-        engine.walkAccepted(by: NodeID(2), [own(2, 7), own(4, 50)], at: milliseconds(10))
+        engine.reconciliationAccepted(by: NodeID(2), [own(2, 7), own(4, 50)], at: milliseconds(10))
         _ = engine.setPeers([2, 3, 4].map(peer), at: milliseconds(12))
         #expect(!engine.engine.storedHeads(for: NodeID(3), at: milliseconds(15)).contains(own(4, 50)))
-        _ = engine.walkFinished(with: NodeID(2), Self.whole, at: milliseconds(20))
+        _ = engine.reconciliationFinished(with: NodeID(2), Self.whole, at: milliseconds(20))
         #expect(engine.engine.storedHeads(for: NodeID(3), at: milliseconds(25)).contains(own(4, 50)))
     }
 
-    private static var whole: WalkOutcome {
-        var outcome = WalkOutcome()
+    private static var whole: ReconciliationOutcome {
+        var outcome = ReconciliationOutcome()
         outcome.isPeerSynced = true
         return outcome
     }
@@ -112,7 +113,7 @@ struct DonorHeadsTests {
         }
         _ = engine.receive([heartbeat(from: 2, head: 7)], at: .zero)
         let effects = engine.beginFirstSync(at: .zero)
-        #expect(effects.filter(isWalk) == [.walk(peer(2))])
+        #expect(effects.filter(isWalk) == [.reconcile(peer(2))])
         return engine
     }
 

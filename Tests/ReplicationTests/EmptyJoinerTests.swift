@@ -1,3 +1,4 @@
+@testable import ACSReplicatedData
 import ACSTestSupport
 import Testing
 import Transport
@@ -15,7 +16,7 @@ struct EmptyJoinerTests {
         _ = engine.setPeers([peer(2), peer(3)], at: .zero)
         _ = engine.receive([heartbeat(from: 2, head: 0, root: 9)], at: .zero)
         _ = engine.receive([heartbeat(from: 3, head: 0, root: 0, isReady: false)], at: .zero)
-        #expect(engine.beginFirstSync(at: .zero).contains(.walk(peer(2))))
+        #expect(engine.beginFirstSync(at: .zero).contains(.reconcile(peer(2))))
         return engine
     }
 
@@ -33,7 +34,7 @@ struct EmptyJoinerTests {
     func accepted() {
         var engine = joiner()
         #expect((1...200).allSatisfy { !isMerged($0, by: &engine) })
-        engine.walkAccepted(by: NodeID(2), [.init(stream: stream, head: 197)], at: .zero)
+        engine.reconciliationAccepted(by: NodeID(2), [.init(stream: stream, head: 197)], at: .zero)
         #expect(missing(engine) == [198...200])
         #expect(!engine.engine.storedHeads(for: NodeID(2), at: .zero).contains { $0.stream == stream })
         #expect(isMerged(198, by: &engine) && isMerged(201, by: &engine))
@@ -42,8 +43,8 @@ struct EmptyJoinerTests {
     @Test("The node waits again after a donor has failed")
     func failedDonor() {
         var engine = joiner()
-        engine.walkAccepted(by: NodeID(2), [], at: .zero)
-        _ = engine.walkFailed(with: NodeID(2), .exchange(.closed), at: .zero)
+        engine.reconciliationAccepted(by: NodeID(2), [], at: .zero)
+        _ = engine.reconciliationFailed(with: NodeID(2), .exchange(.closed), at: .zero)
         #expect(!isMerged(1, by: &engine))
         #expect(missing(engine) == [1...1])
     }
@@ -51,8 +52,8 @@ struct EmptyJoinerTests {
     @Test("They are merged after a donor had nothing, since no further walk may follow")
     func emptyDonor() {
         var engine = joiner()
-        engine.walkAccepted(by: NodeID(2), [], at: .zero)
-        _ = engine.walkFinished(with: NodeID(2), WalkOutcome(), at: .zero)
+        engine.reconciliationAccepted(by: NodeID(2), [], at: .zero)
+        _ = engine.reconciliationFinished(with: NodeID(2), ReconciliationOutcome(), at: .zero)
         #expect(isMerged(1, by: &engine))
     }
 

@@ -1,3 +1,4 @@
+@testable import ACSReplicatedData
 @testable import ACSReplication
 import Testing
 import Transport
@@ -29,7 +30,7 @@ struct FirstSyncTests {
             _ = engine.receive([heartbeat(from: 3, isReady: false)], at: milliseconds(420))
             #expect(!run(&engine, to: milliseconds(599)).contains(where: isWalk))
             #expect(engine.nextDeadline == milliseconds(600))
-            #expect(engine.advance(to: milliseconds(600)).filter(isWalk) == [.walk(peer(3))], "seed \(seed)")
+            #expect(engine.advance(to: milliseconds(600)).filter(isWalk) == [.reconcile(peer(3))], "seed \(seed)")
         }
     }
 
@@ -39,7 +40,7 @@ struct FirstSyncTests {
             var engine = joinedEngine(peers: [2, 3, 4], seed: seed)
             _ = engine.receive([heartbeat(from: 2, isReady: false)], at: milliseconds(10))
             _ = engine.receive([heartbeat(from: 3)], at: milliseconds(10))
-            #expect(engine.advance(to: milliseconds(500)).filter(isWalk) == [.walk(peer(3))])
+            #expect(engine.advance(to: milliseconds(500)).filter(isWalk) == [.reconcile(peer(3))])
         }
     }
 
@@ -67,8 +68,8 @@ struct FirstSyncTests {
             let now = milliseconds(second * 1_000)
             if effects.contains(where: isWalk) {
                 walkCount += 1
-                engine.engine.walkProgressed(with: NodeID(2), at: now)
-                _ = engine.engine.walkFailed(with: NodeID(2), .store, at: now)
+                engine.engine.reconciliationProgressed(with: NodeID(2), at: now)
+                _ = engine.engine.reconciliationFailed(with: NodeID(2), .store, at: now)
             }
             effects = run(&engine, to: milliseconds(second * 1_000 + 1_000))
         }
@@ -80,12 +81,13 @@ struct FirstSyncTests {
         for seed: UInt64 in 1...20 {
             var engine = joinedEngine(peers: [2, 3, 4, 5], seed: seed)
             let effects = engine.receive([2, 3, 4, 5].map { heartbeat(from: $0) }, at: milliseconds(10))
-            let donor = try #require((2...5 as ClosedRange<UInt64>).first { effects.contains(.walk(peer($0))) })
+            let donor = try #require((2...5 as ClosedRange<UInt64>).first { effects.contains(.reconcile(peer($0))) })
             let heard: UInt64 = donor == 2 ? 3 : 2
             _ = run(&engine, to: milliseconds(9_500))
             _ = engine.receive([heartbeat(from: heard)], at: milliseconds(9_500))
-            _ = engine.walkFailed(with: NodeID(donor), .exchange(.noAnswer), at: milliseconds(10_010))
-            #expect(engine.advance(to: milliseconds(10_010)).filter(isWalk) == [.walk(peer(heard))], "seed \(seed)")
+            _ = engine.reconciliationFailed(with: NodeID(donor), .exchange(.noAnswer), at: milliseconds(10_010))
+            #expect(
+                engine.advance(to: milliseconds(10_010)).filter(isWalk) == [.reconcile(peer(heard))], "seed \(seed)")
         }
     }
 
@@ -110,7 +112,7 @@ struct FirstSyncTests {
     func silentPeerGoes() {
         var engine = joinedEngine(peers: [2, 3])
         #expect(!engine.receive([heartbeat(from: 2)], at: milliseconds(10)).contains(where: isWalk))
-        #expect(engine.setPeers([peer(2)], at: milliseconds(50)).filter(isWalk) == [.walk(peer(2))])
+        #expect(engine.setPeers([peer(2)], at: milliseconds(50)).filter(isWalk) == [.reconcile(peer(2))])
     }
 
     @Test("if all peers leave without a heartbeat, the node opens after the timeout and says that it is not synced")
@@ -131,9 +133,9 @@ struct FirstSyncTests {
         while engine.nextDeadline <= milliseconds(5_000) {
             let now = engine.nextDeadline
             advances += 1
-            for case .walk(let donor) in engine.advance(to: now) {
+            for case .reconcile(let donor) in engine.advance(to: now) {
                 walks += 1
-                _ = engine.walkFailed(with: donor.nodeID, .refused(.busy), at: now)
+                _ = engine.reconciliationFailed(with: donor.nodeID, .refused(.busy), at: now)
             }
         }
         // There are two donors. Each is tried at most every 200 ms, from 500 ms on.
@@ -181,18 +183,20 @@ struct FirstSyncTests {
             for node: UInt64 in [2, 3] {
                 _ = engine.receive([heartbeat(from: node, isReady: false)], at: .zero)
             }
-            guard case .walk(let donor)? = engine.beginFirstSync(at: .zero).first(where: isWalk) else {
+            guard case .reconcile(let donor)? = engine.beginFirstSync(at: .zero).first(where: isWalk) else {
                 Issue.record("no walk")
                 return
             }
             let other: UInt64 = donor.nodeID == NodeID(2) ? 3 : 2
-            var effects = engine.walkFinished(with: donor.nodeID, WalkOutcome(), at: milliseconds(10))
+            var effects = engine.reconciliationFinished(
+                with: donor.nodeID, ReconciliationOutcome(), at: milliseconds(10))
             #expect(!engine.isReady)
             if hasLostPeer {
-                effects = engine.walkFailed(with: NodeID(other), .exchange(.closed), at: milliseconds(20))
+                effects = engine.reconciliationFailed(with: NodeID(other), .exchange(.closed), at: milliseconds(20))
                 effects += engine.setPeers([donor], at: milliseconds(30))
             } else {
-                effects = engine.walkFinished(with: NodeID(other), WalkOutcome(), at: milliseconds(20))
+                effects = engine.reconciliationFinished(
+                    with: NodeID(other), ReconciliationOutcome(), at: milliseconds(20))
             }
             #expect(effects.contains(.emit(.becameReady(isSynced: !hasLostPeer))))
         }
@@ -208,12 +212,12 @@ struct FirstSyncTests {
             _ = engine.setPeers([peer(2)], isAsking: true, at: .zero)
             _ = engine.receive([heartbeat(from: 2, isReady: false)], at: .zero)
             _ = engine.beginFirstSync(at: .zero)
-            var effects = engine.walkFinished(with: NodeID(2), WalkOutcome(), at: milliseconds(5))
+            var effects = engine.reconciliationFinished(with: NodeID(2), ReconciliationOutcome(), at: milliseconds(5))
             #expect(!engine.isReady && !effects.contains(where: isWalk))
             if isAnswered {
                 effects = engine.setPeers([peer(2), peer(3)], at: milliseconds(9))
                 effects += engine.receive([heartbeat(from: 3)], at: milliseconds(10))
-                #expect(effects.contains(.walk(peer(3))))
+                #expect(effects.contains(.reconcile(peer(3))))
             } else {
                 let end: Int64 = count == 0 ? 10_000 : 2_000
                 effects = run(&engine, to: milliseconds(end - 1))
@@ -231,16 +235,16 @@ struct FirstSyncTests {
         _ = engine.receive([heartbeat(from: 2, isReady: false)], at: .zero)
         _ = engine.beginFirstSync(at: .zero)
         var effects = run(&engine, to: milliseconds(500))
-        #expect(effects.contains(.walk(peer(2))))
-        effects = engine.walkFinished(with: NodeID(2), WalkOutcome(), at: milliseconds(510))
-        #expect(effects.contains(.walk(peer(3))))
+        #expect(effects.contains(.reconcile(peer(2))))
+        effects = engine.reconciliationFinished(with: NodeID(2), ReconciliationOutcome(), at: milliseconds(510))
+        #expect(effects.contains(.reconcile(peer(3))))
         _ = engine.receive([heartbeat(from: 2)], at: milliseconds(1_000))
-        _ = engine.walkFailed(with: NodeID(3), .exchange(.noAnswer), at: milliseconds(3_500))
+        _ = engine.reconciliationFailed(with: NodeID(3), .exchange(.noAnswer), at: milliseconds(3_500))
         effects = run(&engine, to: milliseconds(3_700))
-        #expect(effects.last(where: isWalk) == .walk(peer(2)))
-        var outcome = WalkOutcome()
+        #expect(effects.last(where: isWalk) == .reconcile(peer(2)))
+        var outcome = ReconciliationOutcome()
         outcome.isPeerSynced = true
-        effects = engine.walkFinished(with: NodeID(2), outcome, at: milliseconds(3_800))
+        effects = engine.reconciliationFinished(with: NodeID(2), outcome, at: milliseconds(3_800))
         #expect(effects.contains(.emit(.becameReady(isSynced: true))))
     }
 
@@ -252,7 +256,7 @@ struct FirstSyncTests {
             _ = engine.setPeers([peer(2)], isAsking: !areComplete, at: .zero)
             _ = engine.receive([heartbeat(from: 2, isReady: false)], at: .zero)
             _ = engine.beginFirstSync(at: .zero)
-            _ = engine.walkFinished(with: NodeID(2), WalkOutcome(), at: milliseconds(5))
+            _ = engine.reconciliationFinished(with: NodeID(2), ReconciliationOutcome(), at: milliseconds(5))
             _ = run(&engine, to: milliseconds(2_100))
             #expect(engine.isReady && engine.isSynced == areComplete)
         }
@@ -266,9 +270,10 @@ struct FirstSyncTests {
         for node in others { _ = engine.receive([heartbeat(from: node, isReady: false)], at: .zero) }
         var effects = engine.beginFirstSync(at: .zero)
         var walked: Set<NodeID> = []
-        while case .walk(let donor)? = effects.first(where: isWalk), walked.count < 3 {
+        while case .reconcile(let donor)? = effects.first(where: isWalk), walked.count < 3 {
             walked.insert(donor.nodeID)
-            effects = engine.walkFinished(with: donor.nodeID, WalkOutcome(), at: milliseconds(UInt64(walked.count)))
+            effects = engine.reconciliationFinished(
+                with: donor.nodeID, ReconciliationOutcome(), at: milliseconds(UInt64(walked.count)))
         }
         #expect(walked.count == 3 && engine.isReady && !engine.isSynced)
         engine.summary = TreeSummary(root: 9, count: 1)
@@ -285,10 +290,10 @@ struct FirstSyncTests {
         _ = engine.setPeers([peer(2)], at: .zero)
         _ = engine.receive([heartbeat(from: 2)], at: .zero)
         _ = engine.beginFirstSync(at: .zero)
-        var outcome = WalkOutcome()
+        var outcome = ReconciliationOutcome()
         outcome.isPeerSynced = true
         outcome.passedOverCount = 1
-        let effects = engine.walkFinished(with: NodeID(2), outcome, at: milliseconds(10))
+        let effects = engine.reconciliationFinished(with: NodeID(2), outcome, at: milliseconds(10))
         #expect(effects.contains(.emit(.becameReady(isSynced: false))))
     }
 

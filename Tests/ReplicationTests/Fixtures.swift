@@ -1,3 +1,4 @@
+@testable import ACSReplicatedData
 @testable import ACSReplication
 import Transport
 
@@ -23,7 +24,7 @@ func changes(from node: UInt64, start: UInt64 = 1, sequence: UInt64, rows: [Row]
     return bytes
 }
 
-func isWalk(_ effect: ReplicationEngine.Effect) -> Bool { if case .walk = effect { true } else { false } }
+func isWalk(_ effect: ReplicationEngine.Effect) -> Bool { if case .reconcile = effect { true } else { false } }
 
 /// An engine that is open and synced, with these peers. No heartbeat of them has come.
 func readyEngine(node: UInt64 = 1, peers: [UInt64] = [2]) -> TestedEngine {

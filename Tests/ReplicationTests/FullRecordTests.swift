@@ -1,4 +1,4 @@
-@testable import ACSReplication
+@testable import ACSReplicatedData
 import Testing
 import Transport
 

@@ -1,8 +1,8 @@
+@testable import ACSReplicatedData
+import ACSReplication
 import ACSTestSupport
 import Testing
 import Transport
-
-@testable import ACSReplication
 
 @Suite("Heartbeats for new peers")
 struct GreetingTests {

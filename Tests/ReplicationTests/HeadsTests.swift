@@ -1,3 +1,4 @@
+@testable import ACSReplicatedData
 @testable import ACSReplication
 import ACSTestSupport
 import Testing
@@ -52,10 +53,12 @@ struct HeadsTests {
         let first = walks(&engine, until: milliseconds(300))
         #expect(first.count == 1)
         // The first peer is busy, so the next one is asked.
-        for node in first { _ = engine.walkFailed(with: node, .refused(.busy), at: milliseconds(310)) }
+        for node in first { _ = engine.reconciliationFailed(with: node, .refused(.busy), at: milliseconds(310)) }
         let second = walks(&engine, until: milliseconds(400))
         #expect(second.count == 1 && second != first)
-        for node in second { _ = engine.walkFinished(with: node, WalkOutcome(), at: milliseconds(410)) }
+        for node in second {
+            _ = engine.reconciliationFinished(with: node, ReconciliationOutcome(), at: milliseconds(410))
+        }
         #expect(walks(&engine, until: milliseconds(900)) == [], "nobody else is asked for the same")
     }
 
@@ -67,7 +70,7 @@ struct HeadsTests {
             _ = engine.receive([heartbeat(from: node, telling: [head(node - 2, 1)], count: 1)], at: milliseconds(10))
         }
         #expect(walks(&engine, until: milliseconds(300)) == [NodeID(4)])
-        _ = engine.walkFinished(with: NodeID(4), WalkOutcome(), at: milliseconds(310))
+        _ = engine.reconciliationFinished(with: NodeID(4), ReconciliationOutcome(), at: milliseconds(310))
         #expect(walks(&engine, until: milliseconds(400)) == [NodeID(5)])
     }
 
@@ -209,7 +212,7 @@ struct HeadsTests {
     private func walks(_ engine: inout TestedEngine, until end: EngineInstant) -> [NodeID] {
         var peers: [NodeID] = []
         while engine.nextDeadline <= end {
-            for case .walk(let peer) in engine.advance(to: engine.nextDeadline) { peers.append(peer.nodeID) }
+            for case .reconcile(let peer) in engine.advance(to: engine.nextDeadline) { peers.append(peer.nodeID) }
         }
         return peers
     }

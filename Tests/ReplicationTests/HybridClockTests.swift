@@ -1,4 +1,4 @@
-@testable import ACSReplication
+@testable import ACSReplicatedData
 import ACSTestSupport
 import Testing
 

@@ -23,12 +23,12 @@ struct LatestTests {
 
         mutating func accept(at time: Int) {
             let head = ReplicationMessage.StreamHead(stream: StreamID(origin: NodeID(2), start: 1), head: 0)
-            node.walkAccepted(by: NodeID(2), [head], at: milliseconds(time))
+            node.reconciliationAccepted(by: NodeID(2), [head], at: milliseconds(time))
         }
 
         mutating func finishWalk(at time: Int) {
             accept(at: time)
-            _ = node.walkFinished(with: NodeID(2), WalkOutcome(), at: milliseconds(time))
+            _ = node.reconciliationFinished(with: NodeID(2), ReconciliationOutcome(), at: milliseconds(time))
             advance(to: time)
         }
 
@@ -87,13 +87,13 @@ struct LatestTests {
 
     @Test(
         "a peer that cannot be dialled is named after a second, and a busy one leads to a time-out",
-        arguments: [WalkError.exchange(.refused), .refused(.busy), .store])
-    mutating func failures(error: WalkError) {
+        arguments: [ReconciliationError.exchange(.refused), .refused(.busy), .store])
+    mutating func failures(error: ReconciliationError) {
         scene.begin(at: 0)
         var time = 0
         while scene.ends.isEmpty, time < 6_000 {
             time += 100
-            _ = scene.node.walkFailed(with: NodeID(2), error, at: milliseconds(time))
+            _ = scene.node.reconciliationFailed(with: NodeID(2), error, at: milliseconds(time))
             scene.advance(to: time)
         }
         let isGone = error == .exchange(.refused)

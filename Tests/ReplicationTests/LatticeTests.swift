@@ -1,4 +1,4 @@
-@testable import ACSReplication
+@testable import ACSReplicatedData
 import ACSSimulation
 import ACSSimulationSupport
 import ACSTestSupport

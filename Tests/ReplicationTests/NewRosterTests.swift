@@ -1,3 +1,4 @@
+@testable import ACSReplicatedData
 @testable import ACSReplication
 import Testing
 import Transport
@@ -23,7 +24,7 @@ struct NewRosterTests {
     func stored(missing: String) {
         var engine = newEngine()
         engine.setVersions(of: [ReplicationPeer(nodeID: NodeID(2), address: address(2))])
-        let latest: UInt8 = ReplicationMessage.versions.upperBound
+        let latest: UInt8 = WireVersion.supported.upperBound
         var state = GCState()
         if missing != "own" { state.roster.admit(Roster.Replica(nodeID: NodeID(1), name: "own")) }
         if missing != "peer" { state.roster.admit(Roster.Replica(nodeID: NodeID(2), name: "node-2")) }

@@ -1,3 +1,4 @@
+@testable import ACSReplicatedData
 @testable import ACSReplication
 import ACSTestSupport
 import Testing
@@ -8,10 +9,10 @@ struct ObstacleTests {
     @Test(
         "a peer that differs, and with which all walks fail, has lag and is an obstacle until the roots are equal",
         arguments: [
-            (WalkError.refused(.busy), Obstacle.refused), (.exchange(.noAnswer), .noAnswer), (.store, .store),
+            (ReconciliationError.refused(.busy), Obstacle.refused), (.exchange(.noAnswer), .noAnswer), (.store, .store),
             (.unknownRecord, .unreadable), (.refused(.otherVersion), .version),
         ])
-    func failing(error: WalkError, obstacle: Obstacle) {
+    func failing(error: ReconciliationError, obstacle: Obstacle) {
         var scene = Scene()
         scene.outcomes[2] = .failure(error)
         scene.run(seconds: 30) { _ in 7 }
@@ -26,12 +27,12 @@ struct ObstacleTests {
     @Test("passed-over rows are an obstacle until a walk leaves none out")
     func passedOver() {
         var scene = Scene()
-        var outcome = WalkOutcome()
+        var outcome = ReconciliationOutcome()
         outcome.passedOverCount = 1
         scene.outcomes[2] = .success(outcome)
         scene.run(seconds: 30) { _ in 7 }
         #expect(scene.events == [.obstructed(peer(2), .passedOver)] && !scene.engine.isSynced)
-        scene.outcomes[2] = .success(WalkOutcome())
+        scene.outcomes[2] = .success(ReconciliationOutcome())
         scene.run(seconds: 10) { UInt64($0) + 100 }
         #expect(scene.events.last == .unobstructed(peer(2)) && scene.engine.isSynced)
     }
@@ -43,7 +44,7 @@ struct ObstacleTests {
         for _ in 0..<5 {
             scene.outcomes[2] = .failure(.exchange(.closed))
             scene.run(seconds: 4) { UInt64($0) + 1 }
-            scene.outcomes[2] = .success(WalkOutcome())
+            scene.outcomes[2] = .success(ReconciliationOutcome())
             scene.run(seconds: 11) { UInt64($0) + 1 }
         }
         #expect(scene.events == [] && scene.engine.isSynced && scene.lag(of: 2) == .zero)
@@ -63,7 +64,7 @@ struct ObstacleTests {
         #expect(scene.events == [.obstructed(peer(2), .refused)] && !scene.engine.isSynced)
         #expect(scene.lag(of: 2) > .seconds(10))
         scene.run(seconds: 20) { _ in 7 }
-        scene.outcomes[2] = .success(WalkOutcome())
+        scene.outcomes[2] = .success(ReconciliationOutcome())
         scene.run(seconds: 6) { _ in 7 }
         #expect(scene.engine.openGapCount == 0 && scene.engine.isSynced && scene.lag(of: 2) == .zero)
         #expect(scene.events.last == .unobstructed(peer(2)) && scene.events.count == 2)
@@ -125,7 +126,7 @@ struct ObstacleTests {
         var now = EngineInstant.zero
         var events: [ReplicationEvent] = []
         /// The results of walks by peer. Without one, a walk ends well.
-        var outcomes: [UInt64: Result<WalkOutcome, WalkError>] = [:]
+        var outcomes: [UInt64: Result<ReconciliationOutcome, ReconciliationError>] = [:]
         /// The head of peer 2's stream.
         var head: UInt64 = 0
         private var second = 0
@@ -162,10 +163,11 @@ struct ObstacleTests {
         private mutating func carryOut(_ effects: [ReplicationEngine.Effect]) {
             for effect in effects {
                 switch effect {
-                case .walk(let peer):
-                    switch outcomes[peer.nodeID.rawValue] ?? .success(WalkOutcome()) {
-                    case .success(let outcome): carryOut(engine.walkFinished(with: peer.nodeID, outcome, at: now))
-                    case .failure(let error): carryOut(engine.walkFailed(with: peer.nodeID, error, at: now))
+                case .reconcile(let peer):
+                    switch outcomes[peer.nodeID.rawValue] ?? .success(ReconciliationOutcome()) {
+                    case .success(let outcome):
+                        carryOut(engine.reconciliationFinished(with: peer.nodeID, outcome, at: now))
+                    case .failure(let error): carryOut(engine.reconciliationFailed(with: peer.nodeID, error, at: now))
                     }
                 case .emit(let event):
                     switch event {

@@ -1,3 +1,4 @@
+@testable import ACSReplicatedData
 @testable import ACSReplication
 import ACSTestSupport
 import Testing
@@ -39,17 +40,19 @@ struct PullTests {
         var walker = engine(node: 2, peers: [1])
         for sequence: UInt64 in [1, 3] { merge(changes(from: 1, sequence: sequence), into: &walker, at: .zero) }
         #expect(run(&walker, to: milliseconds(900)).contains(where: isWalk))
-        var outcome = WalkOutcome()
+        var outcome = ReconciliationOutcome()
         outcome.note(MergeOutcome(isNews: [true, false, true]))
         outcome.sentCount = 4
         outcome.roundTrips = 3
-        _ = walker.walkFinished(with: NodeID(1), outcome, at: milliseconds(910))
+        _ = walker.reconciliationFinished(with: NodeID(1), outcome, at: milliseconds(910))
         #expect(walker.stats.sentPulls == 2 && walker.stats.gaps == 1 && walker.stats.pulledGaps == 0)
-        #expect(walker.openGapCount == 0 && walker.stats.walkRowsReceived == 3 && walker.stats.walkRowsSent == 4)
+        #expect(
+            walker.openGapCount == 0 && walker.stats.reconciledRowsReceived == 3 && walker.stats.reconciledRowsSent == 4
+        )
         let merged = walker.stats.mergedRows
-        walker.walkServed(outcome)
-        #expect(walker.stats.walkRoundTrips == 3, "those that a peer led are the peer's")
-        #expect(walker.stats.servedWalks == 1 && walker.stats.mergedRows == merged + 2)
+        walker.reconciliationServed(outcome)
+        #expect(walker.stats.reconciliationRoundTrips == 3, "those that a peer led are the peer's")
+        #expect(walker.stats.servedReconciliations == 1 && walker.stats.mergedRows == merged + 2)
     }
 
     @Test("the hole of a peer that has left does not count as open, and counts again when the peer is back")
@@ -71,7 +74,7 @@ struct PullTests {
         for sequence: UInt64 in [1, 3] { merge(changes(from: 1, sequence: sequence), into: &receiver, at: .zero) }
         let effects = run(&receiver, to: milliseconds(900))
         #expect(sends(effects).count == 2)
-        #expect(effects.last(where: isWalk) == .walk(peer(1)))
+        #expect(effects.last(where: isWalk) == .reconcile(peer(1)))
     }
 
     @Test("a hole of more than 64 numbers leads to a walk without a pull", arguments: [64, 65])
@@ -91,7 +94,7 @@ struct PullTests {
         let answer = origin.receive([arrival(pull, from: 2)], at: .zero)
         guard case .push(let bytes, let targets)? = answer.first else { Issue.record("\(answer)"); return }
         #expect(answer.count == 1 && targets == [address(2)])
-        guard case .push(let push) = try WalkMessage.decode(bytes) else { Issue.record("no push"); return }
+        guard case .push(let push) = try ReconciliationMessage.decode(bytes) else { Issue.record("no push"); return }
         #expect(push.reachedEveryone, "nobody is to pass it on")
     }
 

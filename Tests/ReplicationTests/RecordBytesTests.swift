@@ -1,6 +1,5 @@
+@testable import ACSReplicatedData
 import Testing
-
-@testable import ACSReplication
 
 @Suite struct RecordBytesTests {
     @Test("A key splits at its first slash, and its id is counted in scalars")

@@ -1,4 +1,4 @@
-import ACSReplication
+import ACSReplicatedData
 import Transport
 
 // Short forms for writes of one record with the fields `name`, `stock` (a counter) and `tags` (a set).
@@ -62,5 +62,7 @@ extension UserRecord {
     var stock: Int64 { self[Product.stock].count }
     var tags: StringSet { StringSet(self[Product.tags]) ?? StringSet() }
 
-    func conflicts(with other: UserRecord) -> [Conflict] { conflicts(with: other, in: merged(with: other), Floor()) }
+    func conflicts(with other: UserRecord) -> [Conflict] {
+        conflicts(with: other, in: merged(with: other), Watermark())
+    }
 }

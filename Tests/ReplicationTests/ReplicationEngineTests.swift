@@ -1,3 +1,4 @@
+@testable import ACSReplicatedData
 @testable import ACSReplication
 import ACSTestSupport
 import Testing
@@ -32,7 +33,7 @@ struct ReplicationEngineTests {
         #expect(effects.count == 2)
         guard case .push(let bytes, let targets) = effects[1] else { Issue.record("\(effects)"); return }
         #expect(targets == [address(2), address(3)])
-        guard case .push(let push) = try WalkMessage.decode(bytes),
+        guard case .push(let push) = try ReconciliationMessage.decode(bytes),
             case .changes(let changes) = try ReplicationMessage.decode(push.changes[...])
         else { Issue.record("not a push of changes"); return }
         #expect(push.reachedEveryone)
@@ -91,7 +92,7 @@ struct ReplicationEngineTests {
                 _ = engine.receive([arrival], at: milliseconds(20))
             }
             let walks = runUntil(milliseconds(900), &engine).filter(isWalk)
-            #expect(walks == (isFilled ? [] : [.walk(peer(1))]))
+            #expect(walks == (isFilled ? [] : [.reconcile(peer(1))]))
         }
     }
 
@@ -101,7 +102,7 @@ struct ReplicationEngineTests {
         engine.summary = TreeSummary(root: 5, count: 1)
         _ = engine.receive([heartbeat(from: 1, head: 4, root: 5)], at: .zero)
         _ = engine.receive([heartbeat(from: 1, head: 5, root: 6)], at: milliseconds(10))
-        #expect(runUntil(milliseconds(900), &engine).contains(.walk(peer(1))))
+        #expect(runUntil(milliseconds(900), &engine).contains(.reconcile(peer(1))))
     }
 
     @Test("roots that differ for a second lead to a walk from the lower id, and equal roots never do")
@@ -130,10 +131,10 @@ struct ReplicationEngineTests {
         var engine = readyEngine(node: 2, peers: [1])
         _ = engine.receive([heartbeat(from: 1, head: 0, root: 0)], at: .zero)
         _ = engine.receive([heartbeat(from: 1, head: 3_000, root: 6)], at: milliseconds(10))
-        #expect(runUntil(milliseconds(900), &engine).contains(.walk(peer(1))))
+        #expect(runUntil(milliseconds(900), &engine).contains(.reconcile(peer(1))))
         // The peer restarts and sends five messages before the walk's last message is read.
         _ = engine.receive([heartbeat(from: 1, start: 2, head: 5, root: 6)], at: milliseconds(910))
-        _ = engine.walkFinished(with: NodeID(1), WalkOutcome(), at: milliseconds(920))
+        _ = engine.reconciliationFinished(with: NodeID(1), ReconciliationOutcome(), at: milliseconds(920))
         let arrival = Arrival(
             message: changes(from: 1, start: 2, sequence: 6, rows: [row("k")]), sender: address(1),
             delivery: .broadcast(reachedEveryone: true))
@@ -146,13 +147,13 @@ struct ReplicationEngineTests {
         for isWhole in [false, true] {
             var engine = readyEngine(node: 1, peers: [2])
             engine.summary = TreeSummary(root: 5, count: 1)
-            var outcome = WalkOutcome()
+            var outcome = ReconciliationOutcome()
             if !isWhole { outcome.passedOverCount = 3 }
             for tenth in 0..<300 {
                 let now = milliseconds(tenth * 100)
                 if tenth % 10 == 0 { _ = engine.receive([heartbeat(from: 2, head: 0, root: 9)], at: now) }
                 for effect in engine.advance(to: now) where isWalk(effect) {
-                    _ = engine.walkFinished(with: NodeID(2), outcome, at: now)
+                    _ = engine.reconciliationFinished(with: NodeID(2), outcome, at: now)
                 }
             }
             let lag = engine.engine.peerStatus(at: milliseconds(30_000)).first?.lag
@@ -186,7 +187,7 @@ struct ReplicationEngineTests {
             if tenth % 10 == 0 { _ = engine.receive([heartbeat(from: 2, head: 0, root: 9)], at: now) }
             for effect in engine.advance(to: now) where isWalk(effect) {
                 starts.append(tenth)
-                _ = engine.walkFinished(with: NodeID(2), WalkOutcome(), at: now)
+                _ = engine.reconciliationFinished(with: NodeID(2), ReconciliationOutcome(), at: now)
             }
         }
         let distances = zip(starts, starts.dropFirst()).map { $1 - $0 }
@@ -198,11 +199,11 @@ struct ReplicationEngineTests {
     func readyAfterWalk() {
         var engine = startingEngine(heard: [2])
         let effects = engine.beginFirstSync(at: .zero)
-        #expect(effects.contains(.walk(peer(2))))
+        #expect(effects.contains(.reconcile(peer(2))))
         #expect(!engine.isReady)
-        var outcome = WalkOutcome()
+        var outcome = ReconciliationOutcome()
         outcome.isPeerSynced = true
-        let after = engine.walkFinished(with: NodeID(2), outcome, at: milliseconds(5))
+        let after = engine.reconciliationFinished(with: NodeID(2), outcome, at: milliseconds(5))
         #expect(after.contains(.emit(.becameReady(isSynced: true))))
         #expect(engine.isReady && engine.isSynced)
     }
@@ -213,8 +214,9 @@ struct ReplicationEngineTests {
         var effects = engine.beginFirstSync(at: .zero)
         for walked in 1...2 {
             #expect(!engine.isReady)
-            guard case .walk(let donor) = effects.first(where: isWalk) else { Issue.record("\(effects)"); return }
-            effects = engine.walkFinished(with: donor.nodeID, WalkOutcome(), at: milliseconds(walked))
+            guard case .reconcile(let donor) = effects.first(where: isWalk) else { Issue.record("\(effects)"); return }
+            effects = engine.reconciliationFinished(
+                with: donor.nodeID, ReconciliationOutcome(), at: milliseconds(walked))
         }
         #expect(engine.isReady)
     }
@@ -229,7 +231,7 @@ struct ReplicationEngineTests {
             let now = milliseconds(tenth * 100)
             for _ in pending {
                 tries += 1
-                _ = engine.walkFailed(with: NodeID(2), .refused(.busy), at: now)
+                _ = engine.reconciliationFailed(with: NodeID(2), .refused(.busy), at: now)
             }
             let effects = engine.advance(to: now)
             pending = effects.filter(isWalk)
@@ -248,7 +250,7 @@ struct ReplicationEngineTests {
         var engine = startingEngine(heard: [2])
         _ = engine.beginFirstSync(at: .zero)
         for second in stride(from: 0, to: 200, by: 20) {
-            engine.walkProgressed(with: NodeID(2), at: milliseconds(second * 1_000))
+            engine.reconciliationProgressed(with: NodeID(2), at: milliseconds(second * 1_000))
             _ = engine.advance(to: milliseconds(second * 1_000))
             #expect(!engine.isReady)
         }
@@ -259,7 +261,7 @@ struct ReplicationEngineTests {
         var engine = startingEngine(heard: [2])
         engine.knows([2])
         _ = engine.beginFirstSync(at: .zero)
-        _ = engine.walkFailed(with: NodeID(2), .exchange(.closed), at: milliseconds(700))
+        _ = engine.reconciliationFailed(with: NodeID(2), .exchange(.closed), at: milliseconds(700))
         _ = engine.setPeers([], at: milliseconds(800))
         #expect(!runUntil(milliseconds(29_000), &engine).contains(.emit(.becameReady(isSynced: true))))
         #expect(!engine.isReady)
@@ -307,7 +309,8 @@ struct ReplicationEngineTests {
                 _ = engine.receive([heartbeat(from: 2, head: 3, root: 9)], at: milliseconds(second * 1_000))
                 for effect in runUntil(milliseconds(second * 1_000 + 999), &engine) where isWalk(effect) {
                     walks += 1
-                    _ = engine.walkFinished(with: NodeID(2), WalkOutcome(), at: milliseconds(second * 1_000 + 999))
+                    _ = engine.reconciliationFinished(
+                        with: NodeID(2), ReconciliationOutcome(), at: milliseconds(second * 1_000 + 999))
                 }
             }
             #expect(walks > 0)
@@ -322,14 +325,14 @@ struct ReplicationEngineTests {
     func holeDuringSync() {
         var engine = startingEngine(heard: [2, 3])
         let effects = engine.beginFirstSync(at: .zero)
-        guard case .walk(let donor) = effects.first(where: isWalk) else { Issue.record("no walk"); return }
+        guard case .reconcile(let donor) = effects.first(where: isWalk) else { Issue.record("no walk"); return }
         let other: UInt64 = donor.nodeID == NodeID(2) ? 3 : 2
         _ = engine.receive([heartbeat(from: other, head: 1, root: 9)], at: milliseconds(10))
         _ = runUntil(milliseconds(900), &engine)
-        var outcome = WalkOutcome()
+        var outcome = ReconciliationOutcome()
         outcome.isPeerSynced = true
-        _ = engine.walkFinished(with: donor.nodeID, outcome, at: milliseconds(1_000))
-        #expect(runUntil(milliseconds(2_000), &engine).contains(.walk(peer(other))))
+        _ = engine.reconciliationFinished(with: donor.nodeID, outcome, at: milliseconds(1_000))
+        #expect(runUntil(milliseconds(2_000), &engine).contains(.reconcile(peer(other))))
     }
 
     @Test("a node without a first sync opens at once, and is synced if there is no other node")

@@ -1,3 +1,4 @@
+@testable import ACSReplicatedData
 @testable import ACSReplication
 import Testing
 import Transport
@@ -25,19 +26,21 @@ struct RetentionTests {
     private let old: UserRecord
     private let new: UserRecord
     private let tombstone: EncodedRow
-    private let floor: Floor
+    private let floor: Watermark
 
     init() throws {
         old = try Writer(1, at: 1).create(.add(100))
         new = try Writer(2, at: 8_500).create(.add(1))
         let deleted = EncodedRow(Writer(1, at: 5).delete(old))
         tombstone = deleted
-        floor = try #require(Floor().collecting([deleted], buried: VersionVector(), by: NodeID(1)))
+        floor = try #require(Watermark().collecting([deleted], buried: VersionVector(), by: NodeID(1)))
     }
 
-    private func verdict(on row: UserRecord, over stored: UserRecord?, own: Floor, sender: Floor) -> Fence.Verdict {
+    private func verdict(on row: UserRecord, over stored: UserRecord?, own: Watermark, sender: Watermark)
+        -> Fence.Verdict
+    {
         var state = GCState()
-        state.floor = own
+        state.watermark = own
         let fence = Fence(state)
         return fence.judge(
             EncodedRow(row), over: stored.map { EncodedRow($0) }, in: EncodedRow(stored?.merged(with: row) ?? row),
@@ -47,26 +50,26 @@ struct RetentionTests {
     @Test("a member refuses a deleted life, also within a new one, and takes a second create of a living record")
     func member() {
         let mixed: UserRecord = old.merged(with: new)
-        #expect(verdict(on: old, over: new, own: floor, sender: Floor()) == .refuse)
+        #expect(verdict(on: old, over: new, own: floor, sender: Watermark()) == .refuse)
         #expect(verdict(on: mixed, over: new, own: floor, sender: .unknown) == .refuse)
-        #expect(verdict(on: mixed, over: nil, own: floor, sender: Floor()) == .refuse)
-        #expect(verdict(on: mixed, over: old, own: floor, sender: Floor()) == .merge)
+        #expect(verdict(on: mixed, over: nil, own: floor, sender: Watermark()) == .refuse)
+        #expect(verdict(on: mixed, over: old, own: floor, sender: Watermark()) == .merge)
         #expect(verdict(on: old, over: new, own: floor, sender: floor) == .merge)
     }
 
     @Test("a node keeps an old life apart until it has the sender's floor, but merges creates that have crossed")
     func guest() throws {
-        #expect(verdict(on: new, over: old, own: Floor(), sender: floor) == .postpone)
-        #expect(verdict(on: new, over: old, own: Floor(), sender: .unknown) == .postpone)
-        #expect(verdict(on: new, over: old, own: Floor(), sender: Floor()) == .merge)
+        #expect(verdict(on: new, over: old, own: Watermark(), sender: floor) == .postpone)
+        #expect(verdict(on: new, over: old, own: Watermark(), sender: .unknown) == .postpone)
+        #expect(verdict(on: new, over: old, own: Watermark(), sender: Watermark()) == .merge)
         let crossed: UserRecord = try Writer(3, at: 8_600).create(.add(2))
-        #expect(verdict(on: crossed, over: new, own: Floor(), sender: .unknown) == .merge)
+        #expect(verdict(on: crossed, over: new, own: Watermark(), sender: .unknown) == .merge)
     }
 
     @Test("a rejoining node does not enter while a refused life hides in a later create")
     func hiddenLife() {
         var donor = GCState()
-        donor.floor = floor
+        donor.watermark = floor
         var rows = Copies(EncodedRow(old.merged(with: new)))
         var fence = Fence()
         _ = fence.carryOut(.meet(donor), on: &rows, at: wall)
@@ -82,15 +85,15 @@ struct RetentionTests {
         writer.terms.collectedUpTo = floor.time
         let again = try writer.create(.add(1))
         var state = GCState()
-        state.floor = floor
+        state.watermark = floor
         let fence = Fence(state)
-        func isOutlived(_ row: UserRecord, sender: Floor) -> Bool {
+        func isOutlived(_ row: UserRecord, sender: Watermark) -> Bool {
             fence.isOutlived(EncodedRow(row), by: EncodedRow(again), fence.trust(in: sender))
         }
-        #expect(verdict(on: old, over: again, own: floor, sender: Floor()) == .merge)
-        #expect(isOutlived(old, sender: Floor()))
-        #expect(isOutlived(old.merged(with: new), sender: Floor()))
-        #expect(!isOutlived(old.merged(with: again), sender: Floor()))
+        #expect(verdict(on: old, over: again, own: floor, sender: Watermark()) == .merge)
+        #expect(isOutlived(old, sender: Watermark()))
+        #expect(isOutlived(old.merged(with: new), sender: Watermark()))
+        #expect(!isOutlived(old.merged(with: again), sender: Watermark()))
         #expect(!isOutlived(old, sender: floor))
         #expect(!isOutlived(old, sender: .unknown))
     }
@@ -136,7 +139,7 @@ struct RetentionTests {
     func newNode() {
         let day: Int64 = 86_400_000
         var fence = Fence()
-        fence.noteMerge(of: tombstone, over: nil, fence.trust(in: Floor()), at: WallReading(milliseconds: 10 * day))
+        fence.noteMerge(of: tombstone, over: nil, fence.trust(in: Watermark()), at: WallReading(milliseconds: 10 * day))
         #expect(fence.state.delays.dueAge(retention: .milliseconds(7 * day), at: 11 * day) > .milliseconds(11 * day))
     }
 

@@ -1,3 +1,4 @@
+@testable import ACSReplicatedData
 @testable import ACSReplication
 import ACSTestSupport
 import Testing
@@ -41,7 +42,9 @@ struct RowCodecTests {
             #expect(throws: RowCodec.Failure.unknownKind) { try RowCodec.decode(from: &reader) }
             let message = changes(from: 2, sequence: 1, rows: [row("a")]) + bytes
             #expect(throws: ReplicationMessage.Failure.unknownRecord) { try ReplicationMessage.decode(message[...]) }
-            #expect(throws: WalkMessage.Failure.unknownRecord) { try WalkMessage.decode([1, 4] + bytes) }
+            #expect(throws: ReconciliationMessage.Failure.unknownRecord) {
+                try ReconciliationMessage.decode([1, 4] + bytes)
+            }
         }
         var empty = ByteReader([])
         #expect(throws: RowCodec.Failure.truncated) { try RowCodec.decode(from: &empty) }
@@ -52,7 +55,7 @@ struct RowCodecTests {
         let rows = ["a", "b", "c"].map { EncodedRow(row($0)) }
         let message = changes(from: 2, sequence: 1, rows: rows.map(\.row))
         guard case .changes(let changes) = try ReplicationMessage.decode(message[...]),
-            case .rows(let walked) = try WalkMessage.decode(WalkMessage.rows(rows).encoded())
+            case .rows(let walked) = try ReconciliationMessage.decode(ReconciliationMessage.rows(rows).encoded())
         else { Issue.record("other messages"); return }
         #expect(changes.rows == rows && walked == rows)
         #expect(changes.rows.map(\.bytes.startIndex) == [34, 34 + rows[0].bytes.count, 34 + 2 * rows[0].bytes.count])

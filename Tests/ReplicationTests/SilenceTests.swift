@@ -16,7 +16,8 @@ struct SilenceTests {
                 let effects = engine.advance(to: milliseconds(tenth * 100))
                 for effect in effects where isWalk(effect) {
                     walks.append(tenth)
-                    _ = engine.walkFinished(with: NodeID(1), WalkOutcome(), at: milliseconds(tenth * 100))
+                    _ = engine.reconciliationFinished(
+                        with: NodeID(1), ReconciliationOutcome(), at: milliseconds(tenth * 100))
                 }
             }
             #expect(walks.first.map { (50...75).contains($0) } == true, "\(walks)")
@@ -38,7 +39,7 @@ struct SilenceTests {
             for tenth in 0..<600 {
                 let now = milliseconds(tenth * 100)
                 for effect in engine.advance(to: now) where answers && isWalk(effect) {
-                    _ = engine.walkFinished(with: NodeID(1), WalkOutcome(), at: now)
+                    _ = engine.reconciliationFinished(with: NodeID(1), ReconciliationOutcome(), at: now)
                 }
                 if engine.engine.obstacles == [.noAnswer: 1] { since = since ?? tenth }
             }
@@ -57,12 +58,12 @@ struct SilenceTests {
         }
         #expect(walks == 1)
         #expect(engine.engine.obstacles == [.noAnswer: 1])
-        _ = engine.walkFinished(with: NodeID(1), WalkOutcome(), at: milliseconds(18_000))
+        _ = engine.reconciliationFinished(with: NodeID(1), ReconciliationOutcome(), at: milliseconds(18_000))
         #expect(engine.engine.obstacles == [.noAnswer: 1])
         for tenth in 180..<250 {
             let now = milliseconds(tenth * 100)
             for effect in engine.advance(to: now) where isWalk(effect) {
-                _ = engine.walkFinished(with: NodeID(1), WalkOutcome(), at: now)
+                _ = engine.reconciliationFinished(with: NodeID(1), ReconciliationOutcome(), at: now)
             }
         }
         #expect(engine.engine.obstacles == [:])
@@ -98,7 +99,7 @@ struct SilenceTests {
             _ = engine.receive([heartbeat(from: 2, head: 0, root: 0)], at: now)
             if tenth >= 50 { _ = engine.receive([heartbeat(from: 1, head: 0, root: 7)], at: now) }
             // The walk with that peer takes 15 s.
-            if tenth == 200 { _ = engine.walkFinished(with: NodeID(1), WalkOutcome(), at: now) }
+            if tenth == 200 { _ = engine.reconciliationFinished(with: NodeID(1), ReconciliationOutcome(), at: now) }
         }
         #expect(words.filter { (20..<50).contains($0.key) }.values.allSatisfy { $0 })
         #expect(words.filter { (51..<200).contains($0.key) }.values.allSatisfy { !$0 }, "\(words)")

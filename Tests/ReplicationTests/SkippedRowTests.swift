@@ -1,3 +1,4 @@
+@testable import ACSReplicatedData
 @testable import ACSReplication
 import ACSTestSupport
 import Testing
@@ -11,12 +12,16 @@ struct SkippedRowTests {
     }
 
     /// A walk in which one bucket differs. Returns the outcomes of the initiator and the donor.
-    private func walk(initiatorSkips: Bool, donorSkips: Bool, donor: GCState = GCState()) throws -> [WalkOutcome] {
+    private func walk(initiatorSkips: Bool, donorSkips: Bool, donor: GCState = GCState()) throws
+        -> [ReconciliationOutcome]
+    {
         var fences: [Fence] = [Fence(), Fence(donor)]
         var rows = NoRows()
-        var sides: [any Walk] = [WalkInitiator(node: NodeID(1)), WalkResponder(node: NodeID(2), isSynced: true)]
+        var sides: [any Reconciliation] = [
+            ReconciliationInitiator(node: NodeID(1)), ReconciliationDonor(node: NodeID(2), isSynced: true),
+        ]
         var inboxes: [[[UInt8]]] = [[], []]
-        var turns: [WalkTurn] = [sides[0].begin(), sides[1].begin()]
+        var turns: [ReconciliationTurn] = [sides[0].begin(), sides[1].begin()]
         for step in 0..<100 {
             let side: Int = step % 2
             let sums: [UInt64] = [UInt64(side + 1)] + [UInt64](repeating: 0, count: 255)
@@ -24,7 +29,7 @@ struct SkippedRowTests {
             turns[side].messages = []
             switch turns[side].next {
             case .receive where !inboxes[side].isEmpty:
-                turns[side] = try sides[side].received(WalkMessage.decode(inboxes[side].removeFirst()))
+                turns[side] = try sides[side].received(ReconciliationMessage.decode(inboxes[side].removeFirst()))
             case .ask(.topSums):
                 let top = TopSums(
                     summary: TreeSummary(root: UInt128(side + 1), count: 1), sums: sums,
@@ -50,7 +55,7 @@ struct SkippedRowTests {
 
     @Test("the side that may lack the row knows it", arguments: [false, true], [false, true])
     func sides(initiatorSkips: Bool, donorSkips: Bool) throws {
-        let outcomes: [WalkOutcome] = try walk(initiatorSkips: initiatorSkips, donorSkips: donorSkips)
+        let outcomes: [ReconciliationOutcome] = try walk(initiatorSkips: initiatorSkips, donorSkips: donorSkips)
         try #require(outcomes.count == 2)
         #expect(outcomes.map(\.isComplete) == [!donorSkips, !initiatorSkips])
         #expect(outcomes[0].isHandedOver == !initiatorSkips)
@@ -61,14 +66,14 @@ struct SkippedRowTests {
     func floor(donorSkips: Bool) throws {
         let tombstone = EncodedRow(Writer(2, at: 5).delete(try Writer(2, at: 1).create(.add(1))))
         var donor = GCState()
-        donor.floor = try #require(Floor().collecting([tombstone], buried: VersionVector(), by: NodeID(2)))
+        donor.watermark = try #require(Watermark().collecting([tombstone], buried: VersionVector(), by: NodeID(2)))
         let outcome = try #require(try walk(initiatorSkips: false, donorSkips: donorSkips, donor: donor).first)
         #expect(outcome.isBehind == donorSkips)
     }
 
     @Test("it closes no gap, and gives neither proof, head nor catch-up", arguments: [false, true])
     func engine(donorSkips: Bool) throws {
-        let outcome: WalkOutcome = try #require(try walk(initiatorSkips: false, donorSkips: donorSkips).first)
+        let outcome: ReconciliationOutcome = try #require(try walk(initiatorSkips: false, donorSkips: donorSkips).first)
         let stream = StreamID(origin: NodeID(2), start: 2)
         var node = TestedEngine(nodeID: NodeID(1))
         _ = node.open(isSynced: false, at: .zero)
@@ -78,8 +83,8 @@ struct SkippedRowTests {
         node.engine.streams.update(NodeID(2)) { $0.noteEnd(5) }
         _ = node.engine.begin(.caughtUp, id: 1, at: .zero)
         _ = node.engine.advanceWaits(at: .zero)
-        node.walkAccepted(by: NodeID(2), [.init(stream: stream, head: 5)], at: .zero)
-        _ = node.walkFinished(with: NodeID(2), outcome, at: .zero)
+        node.reconciliationAccepted(by: NodeID(2), [.init(stream: stream, head: 5)], at: .zero)
+        _ = node.reconciliationFinished(with: NodeID(2), outcome, at: .zero)
         _ = node.engine.advanceWaits(at: .zero)
         #expect(node.engine.openGapCount == (donorSkips ? 1 : 0))
         #expect(node.engine.isSynced == !donorSkips)

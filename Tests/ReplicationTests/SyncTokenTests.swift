@@ -1,3 +1,4 @@
+@testable import ACSReplicatedData
 @testable import ACSReplication
 import ACSTestSupport
 import Testing
@@ -166,16 +167,16 @@ struct SyncTokenTests {
         node.knows([2])
         _ = node.committed([row("a")], at: .zero)
         _ = node.engine.begin(.replicas([.all], upTo: flaw == .laterWrite ? 2 : 1), id: 1, at: .zero)
-        let (walk, now) = (ReplicationEngine.Effect.walk(node.peers[0]), milliseconds(1_000))
+        let (walk, now) = (ReplicationEngine.Effect.reconcile(node.peers[0]), milliseconds(1_000))
         #expect(!node.engine.advanceWaits(at: .zero).contains(walk))
         #expect(node.engine.advanceWaits(at: now).contains(walk))
         _ = node.committed([row("b")], at: now)
         let donor = StreamID(origin: NodeID(flaw == .otherNode ? 3 : 2), start: 1)
-        node.walkAccepted(by: NodeID(2), [.init(stream: donor, head: 0)], at: now)
+        node.reconciliationAccepted(by: NodeID(2), [.init(stream: donor, head: 0)], at: now)
         if flaw == .moved { _ = node.setPeers([ReplicationPeer(nodeID: NodeID(2), address: address(2))], at: now) }
-        var outcome = WalkOutcome()
+        var outcome = ReconciliationOutcome()
         (outcome.hasPeerAll, outcome.hasSkipped) = (flaw != .unstored, flaw == .skipped)
-        _ = node.walkFinished(with: NodeID(2), outcome, at: now)
+        _ = node.reconciliationFinished(with: NodeID(2), outcome, at: now)
         let end = flaw == .none ? Wait.End(.met, replicaCount: 2) : Wait.End(.timedOut)
         #expect(ends(node.engine.advanceWaits(at: milliseconds(5_000))) == [end])
     }
@@ -210,7 +211,7 @@ struct SyncTokenTests {
         for id in 1...100 as ClosedRange<UInt64> {
             effects += node.engine.begin(.caughtUp, id: id, at: .zero) + node.engine.advanceWaits(at: .zero)
         }
-        #expect(effects == [.walk(ReplicationPeer(nodeID: NodeID(2), address: address(1)))])
+        #expect(effects == [.reconcile(ReplicationPeer(nodeID: NodeID(2), address: address(1)))])
         #expect(ends(node.engine.advanceWaits(at: milliseconds(5_000))).count { $0.notAsked.count == 1 } == 100)
     }
 

@@ -1,3 +1,4 @@
+@testable import ACSReplicatedData
 @testable import ACSReplication
 import ACSTestSupport
 import Transport
@@ -54,7 +55,7 @@ struct TestedEngine {
         engine.receive(arrivals, summary: summary, at: now)
     }
 
-    mutating func receive(_ push: WalkMessage.Push, at now: EngineInstant) -> [Effect] {
+    mutating func receive(_ push: ReconciliationMessage.Push, at now: EngineInstant) -> [Effect] {
         engine.receive(push, at: now).effects
     }
 
@@ -68,23 +69,29 @@ struct TestedEngine {
         engine.mergeFailed(token, at: now)
     }
 
-    mutating func walkAccepted(by node: NodeID, _ heads: [ReplicationMessage.StreamHead], at now: EngineInstant) {
-        engine.walkAccepted(by: node, heads, summary: summary, at: now)
+    mutating func reconciliationAccepted(
+        by node: NodeID, _ heads: [ReplicationMessage.StreamHead], at now: EngineInstant
+    ) {
+        engine.reconciliationAccepted(by: node, heads, summary: summary, at: now)
     }
 
-    mutating func walkFinished(with node: NodeID, _ outcome: WalkOutcome, at now: EngineInstant) -> [Effect] {
-        engine.walkFinished(with: node, outcome, summary: summary, at: now)
+    mutating func reconciliationFinished(with node: NodeID, _ outcome: ReconciliationOutcome, at now: EngineInstant)
+        -> [Effect]
+    {
+        engine.reconciliationFinished(with: node, outcome, summary: summary, at: now)
     }
 
-    mutating func walkFailed(with node: NodeID, _ error: WalkError, at now: EngineInstant) -> [Effect] {
-        engine.walkFailed(with: node, error, at: now)
+    mutating func reconciliationFailed(with node: NodeID, _ error: ReconciliationError, at now: EngineInstant)
+        -> [Effect]
+    {
+        engine.reconciliationFailed(with: node, error, at: now)
     }
 
-    mutating func walkProgressed(with node: NodeID, at now: EngineInstant) {
-        engine.walkProgressed(with: node, at: now)
+    mutating func reconciliationProgressed(with node: NodeID, at now: EngineInstant) {
+        engine.reconciliationProgressed(with: node, at: now)
     }
 
-    mutating func walkServed(_ outcome: WalkOutcome) {
-        engine.walkServed(outcome, with: NodeID(2), since: .zero, at: .zero)
+    mutating func reconciliationServed(_ outcome: ReconciliationOutcome) {
+        engine.reconciliationServed(outcome, with: NodeID(2), since: .zero, at: .zero)
     }
 }

@@ -1,3 +1,4 @@
+@testable import ACSReplicatedData
 @testable import ACSReplication
 import ACSTestSupport
 import Testing
@@ -56,7 +57,7 @@ struct VersionTests {
         #expect(sent.map { $0.prefix(2) } == [[2, 2], [2, 2], [1, 1]])
         let stream = StreamID(origin: NodeID(1), start: 1)
         #expect(ReplicationMessage.encode(.init(stream: stream, ranges: [1...1])).prefix(2) == [1, 3])
-        let walk: [WalkMessage] = [
+        let walk: [ReconciliationMessage] = [
             .open(
                 .init(
                     node: NodeID(1), cluster: .tested, summary: .empty,
@@ -65,19 +66,21 @@ struct VersionTests {
             .push(.init(reachedEveryone: true, sender: NodeID(1), changes: [])),
         ]
         #expect(walk.map { Array($0.encoded().prefix(2)) } == (1...9).map { [$0 == 1 ? 2 : 1, $0] })
-        #expect(WalkMessage.rowMessages([EncodedRow(row("k"))]).map { Array($0.prefix(2)) } == [[1, 4]])
+        #expect(ReconciliationMessage.rowMessages([EncodedRow(row("k"))]).map { Array($0.prefix(2)) } == [[1, 4]])
     }
 
     @Test(
         "of an exchange in an unknown version only the opening and a refusal are read, and no more of them than needed")
     func otherVersions() throws {
         for kind: UInt8 in 2...9 where kind != 8 {
-            #expect(throws: WalkMessage.Failure.unknownVersion(7)) { try WalkMessage.decode([7, kind, 1, 2, 3]) }
+            #expect(throws: ReconciliationMessage.Failure.unknownVersion(7)) {
+                try ReconciliationMessage.decode([7, kind, 1, 2, 3])
+            }
         }
-        #expect(try WalkMessage.decode([7, 8, 2]) == .refusal(.otherVersion))
-        #expect(try WalkMessage.decode([7, 1, 7, 9, 1, 2, 3]) == .foreignOpen(7...9))
+        #expect(try ReconciliationMessage.decode([7, 8, 2]) == .refusal(.otherVersion))
+        #expect(try ReconciliationMessage.decode([7, 1, 7, 9, 1, 2, 3]) == .foreignOpen(7...9))
         for bytes: [UInt8] in [[7, 1], [7, 1, 9, 7], [7, 1, 8, 9], [1], []] {
-            #expect(throws: WalkMessage.Failure.malformed) { try WalkMessage.decode(bytes) }
+            #expect(throws: ReconciliationMessage.Failure.malformed) { try ReconciliationMessage.decode(bytes) }
         }
     }
 
@@ -90,7 +93,7 @@ struct VersionTests {
             var message = changes(from: 2, sequence: 1, rows: [row("k")])
             message[0] = version
             events += engine.receive([Arrival(message: message, sender: address(2), delivery: .unicast)], at: .zero)
-            let push = WalkMessage.Push(reachedEveryone: true, sender: NodeID(2), changes: message)
+            let push = ReconciliationMessage.Push(reachedEveryone: true, sender: NodeID(2), changes: message)
             events += engine.receive(push, at: .zero)
         }
         #expect(

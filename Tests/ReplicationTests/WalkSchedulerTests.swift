@@ -5,17 +5,21 @@ import Transport
 @testable import ACSReplication
 
 struct WalkSchedulerTests {
-    private var scheduler = WalkScheduler()
+    private var scheduler = ReconciliationScheduler()
 
     private func at(_ milliseconds: Int) -> EngineInstant { .zero + .milliseconds(milliseconds) }
 
-    private func request(_ reason: WalkReason, _ nodes: [UInt64], until deadline: Int? = nil) -> WalkRequest {
-        WalkRequest(
+    private func request(_ reason: ReconciliationReason, _ nodes: [UInt64], until deadline: Int? = nil)
+        -> ReconciliationRequest
+    {
+        ReconciliationRequest(
             reason: reason, candidates: nodes.map { peer($0) }, deadline: deadline.map(at),
             rule: reason.rule(ReplicationConfiguration()))
     }
 
-    private mutating func begin(_ reason: WalkReason, _ nodes: [UInt64], at time: Int, until deadline: Int? = nil)
+    private mutating func begin(
+        _ reason: ReconciliationReason, _ nodes: [UInt64], at time: Int, until deadline: Int? = nil
+    )
         -> [UInt64]
     {
         scheduler.awake()

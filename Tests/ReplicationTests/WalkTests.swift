@@ -1,3 +1,4 @@
+@testable import ACSReplicatedData
 @testable import ACSReplication
 import ACSTestSupport
 import Testing
@@ -7,44 +8,44 @@ import Transport
 struct WalkTests {
     @Test("a responder refuses a copied database and another version")
     func refusals() throws {
-        var responder = WalkResponder(node: NodeID(1), isSynced: true)
+        var responder = ReconciliationDonor(node: NodeID(1), isSynced: true)
         _ = responder.begin()
-        let open = WalkMessage.Open(
+        let open = ReconciliationMessage.Open(
             node: NodeID(1), cluster: .tested, summary: .empty, topSums: [])
         let same = try responder.received(.open(open))
-        #expect(same.messages == [WalkMessage.refusal(.sameNode).encoded()])
-        var other = WalkResponder(node: NodeID(1), isSynced: true)
+        #expect(same.messages == [ReconciliationMessage.refusal(.sameNode).encoded()])
+        var other = ReconciliationDonor(node: NodeID(1), isSynced: true)
         let refused = try other.received(.foreignOpen(9...12))
-        #expect(refused.messages == [WalkMessage.refusal(.otherVersion).encoded()])
-        var initiator = WalkInitiator(node: NodeID(2))
-        #expect(throws: WalkError.refused(.busy)) { _ = try initiator.received(.refusal(.busy)) }
+        #expect(refused.messages == [ReconciliationMessage.refusal(.otherVersion).encoded()])
+        var initiator = ReconciliationInitiator(node: NodeID(2))
+        #expect(throws: ReconciliationError.refused(.busy)) { _ = try initiator.received(.refusal(.busy)) }
     }
 
     @Test("a message that does not fit the state ends the walk with an error")
     func unexpected() throws {
-        let messages: [WalkMessage] = [
+        let messages: [ReconciliationMessage] = [
             .finish, .rows([]), .wants([]), .digests([]), .sums([]), .done(isSynced: true),
             .accepted(wallMilliseconds: 5), .cluster(.tested),
             .push(.init(reachedEveryone: true, sender: NodeID(1), changes: [])),
         ]
         for message in messages {
-            var responder = WalkResponder(node: NodeID(1), isSynced: true)
-            #expect(throws: WalkError.malformed) { _ = try responder.received(message) }
+            var responder = ReconciliationDonor(node: NodeID(1), isSynced: true)
+            #expect(throws: ReconciliationError.malformed) { _ = try responder.received(message) }
         }
         for message in messages {
-            var initiator = WalkInitiator(node: NodeID(1))
-            #expect(throws: WalkError.malformed) { _ = try initiator.received(message) }
+            var initiator = ReconciliationInitiator(node: NodeID(1))
+            #expect(throws: ReconciliationError.malformed) { _ = try initiator.received(message) }
         }
     }
 
     @Test("every message is decoded as it was encoded", arguments: WalkMessageSamples.all)
-    func roundTrip(message: WalkMessage) throws {
-        #expect(try WalkMessage.decode(message.encoded()) == message)
+    func roundTrip(message: ReconciliationMessage) throws {
+        #expect(try ReconciliationMessage.decode(message.encoded()) == message)
     }
 }
 
 enum WalkMessageSamples {
-    static var all: [WalkMessage] {
+    static var all: [ReconciliationMessage] {
         var random = RandomRows(seed: 9)
         let sums = (0..<256).map { _ in random.generator.next() }
         return [
@@ -61,7 +62,8 @@ enum WalkMessageSamples {
                 .init(
                     node: NodeID(7), cluster: .tested,
                     summary: TreeSummary(root: 99, count: 3), topSums: sums,
-                    terms: WalkTerms(WalkErrand(), digest: 5, isGuest: false), resumeKey: RowKey(.record, "notes/é"))),
+                    terms: ReconciliationTerms(ReconciliationPlan(), digest: 5, isGuest: false),
+                    resumeKey: RowKey(.record, "notes/é"))),
             .foreignOpen(6...9),
             .sums([.init(top: 3, sums: sums), .init(top: 255, sums: sums)]), .sums([]),
             .digests([BucketDigests(bucket: 65_535, entries: [.init(keyHash: 1, rowHash: .max)])]),

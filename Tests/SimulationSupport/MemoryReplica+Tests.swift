@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 package import ACSSimulation
 internal import ACSTestSupport
 

@@ -1,4 +1,5 @@
 internal import ACSCluster
+package import ACSReplicatedData
 package import ACSReplication
 package import ACSSimulation
 internal import ACSTestSupport
@@ -6,8 +7,8 @@ package import Transport
 
 /// The result of a walk between two replicas in memory over a perfect exchange. The core's `Walking` drives each side.
 package struct WalkPair {
-    package private(set) var initiator = WalkOutcome()
-    package private(set) var responder = WalkOutcome()
+    package private(set) var initiator = ReconciliationOutcome()
+    package private(set) var responder = ReconciliationOutcome()
     /// The messages that each side got, in order.
     package private(set) var toInitiator: [[UInt8]] = []
     package private(set) var toResponder: [[UInt8]] = []
@@ -25,14 +26,15 @@ package struct WalkPair {
     /// replica.
     package static func run(
         _ left: inout MemoryReplica, _ right: inout MemoryReplica, responderNode: NodeID? = nil,
-        at wall: WallReading = reading(.max), errand: WalkErrand = WalkErrand(), limit: WalkLimit = WalkLimit()
+        at wall: WallReading = reading(.max), plan: ReconciliationPlan = ReconciliationPlan(),
+        limit: ReadLimit = ReadLimit()
     ) throws -> WalkPair {
         var pair = WalkPair()
-        var leading = Walking(WalkInitiator(node: left.nodeID, errand: errand, limit: limit))
+        var leading = Walking(ReconciliationInitiator(node: left.nodeID, plan: plan, limit: limit))
         var turn = leading.begin()
         var messages = try pair.carryOut(&turn, &leading, &left, \.initiator, wall)
         pair.toResponder += messages
-        var following = Walking(WalkResponder(node: responderNode ?? right.nodeID, isSynced: true, limit: limit))
+        var following = Walking(ReconciliationDonor(node: responderNode ?? right.nodeID, isSynced: true, limit: limit))
         messages = try pair.deliver(messages, to: &following, &right, \.responder, wall)
         while !messages.isEmpty {
             pair.toInitiator += messages
@@ -46,11 +48,11 @@ package struct WalkPair {
     /// Delivers `messages` to one side and returns its answers.
     private mutating func deliver(
         _ messages: [[UInt8]], to side: inout Walking, _ replica: inout MemoryReplica,
-        _ outcome: WritableKeyPath<WalkPair, WalkOutcome>, _ wall: WallReading
+        _ outcome: WritableKeyPath<WalkPair, ReconciliationOutcome>, _ wall: WallReading
     ) throws -> [[UInt8]] {
         var answers: [[UInt8]] = []
         for message in messages {
-            var turn = try side.received(WalkMessage.decode(message))
+            var turn = try side.received(ReconciliationMessage.decode(message))
             answers += try carryOut(&turn, &side, &replica, outcome, wall)
         }
         return answers
@@ -59,8 +61,8 @@ package struct WalkPair {
     /// Answers a side's questions from its replica until the side waits for the other or has finished. Returns its
     /// messages.
     private mutating func carryOut(
-        _ turn: inout WalkTurn, _ side: inout Walking, _ replica: inout MemoryReplica,
-        _ outcome: WritableKeyPath<WalkPair, WalkOutcome>, _ wall: WallReading
+        _ turn: inout ReconciliationTurn, _ side: inout Walking, _ replica: inout MemoryReplica,
+        _ outcome: WritableKeyPath<WalkPair, ReconciliationOutcome>, _ wall: WallReading
     ) throws -> [[UInt8]] {
         var messages: [[UInt8]] = []
         while true {
@@ -78,7 +80,7 @@ package struct WalkPair {
         }
     }
 
-    private mutating func note(_ answer: WalkAnswer) {
+    private mutating func note(_ answer: StoreAnswer) {
         questionCount += 1
         let rows =
             switch answer {

@@ -1,6 +1,6 @@
 import ACSCluster
 import ACSMembership
-import ACSReplication
+import ACSReplicatedData
 @testable import ACSSimulation
 import Testing
 import Transport

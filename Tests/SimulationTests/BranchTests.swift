@@ -1,4 +1,5 @@
 import ACSCluster
+import ACSReplicatedData
 import ACSReplication
 @testable import ACSSimulation
 import Testing
@@ -23,7 +24,7 @@ struct BranchTests {
         for index in 0..<2 {
             let branch = root.branched(1).at(isFounded.branch ? .founded : .begun)
             var replica = MemoryReplica(nodeID: NodeID(UInt64(index + 1)), cluster: branch)
-            _ = replica.merge([todo], from: Floor(), at: wall)
+            _ = replica.merge([todo], from: Watermark(), at: wall)
             world.discardDatabase(of: index, for: MemoryDatabase(replica))
         }
         world.discardDatabase(of: 2, for: MemoryDatabase(old))

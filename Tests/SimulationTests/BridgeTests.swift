@@ -1,4 +1,5 @@
 import ACSCluster
+import ACSReplicatedData
 import ACSReplication
 @testable import ACSSimulation
 import Testing
@@ -125,7 +126,7 @@ extension World {
     /// Walks that the nodes have led, and the bytes that they have sent in exchanges.
     fileprivate var walks: (count: Int, bytes: Int) {
         nodes.reduce(into: (0, 0)) { sum, node in
-            sum.0 += node.process?.core.replication.stats.startedWalks ?? 0
+            sum.0 += node.process?.core.replication.stats.startedReconciliations ?? 0
             sum.1 += node.process?.core.traffic.sentBytes ?? 0
         }
     }

@@ -1,5 +1,6 @@
 import ACSCluster
 import ACSMembership
+import ACSReplicatedData
 import ACSReplication
 @testable import ACSSimulation
 import Testing
@@ -32,7 +33,7 @@ struct BulkLoadTests {
         world.start(2)
         #expect(world.reach(within: .seconds(5), every: .milliseconds(1)) { $0.isServing(2) })
         #expect(world.areEqual && world.isSynced(2) && !world.nodes[2].replica.isBulkLoading)
-        #expect(world.nodes[2].process?.core.replication.stats.walkRowsReceived ?? .max < 120)
+        #expect(world.nodes[2].process?.core.replication.stats.reconciledRowsReceived ?? .max < 120)
         #expect(world.violations == [])
     }
 
@@ -65,7 +66,7 @@ struct BulkLoadTests {
         #expect(!world.isServing(2))
         world.mend([2])
         #expect(world.reach(within: .seconds(60)) { $0.isSynced(2) && $0.areEqual })
-        #expect((world.nodes[2].process?.core.replication.stats.failedWalks == 0) == (profile == .wan))
+        #expect((world.nodes[2].process?.core.replication.stats.failedReconciliations == 0) == (profile == .wan))
     }
 
     @Test("a node whose donors are evicted builds its indexes before it opens", arguments: StoreKind.allCases)

@@ -1,4 +1,5 @@
 import ACSCluster
+import ACSReplicatedData
 import ACSReplication
 import Testing
 import Transport
@@ -36,7 +37,7 @@ struct BusyJoinTests {
             guard roundTrips == nil, let joiner = world.nodes[2].process?.core.replication, joiner.isSynced else {
                 return
             }
-            roundTrips = joiner.stats.walkRoundTrips
+            roundTrips = joiner.stats.reconciliationRoundTrips
         }
         // A comparison of 2,000 buckets takes more than eight round trips.
         #expect(try #require(roundTrips) <= 3 && world.isSynced(2))

@@ -1,4 +1,5 @@
 import ACSCluster
+import ACSReplicatedData
 import ACSReplication
 @testable import ACSSimulation
 import Testing

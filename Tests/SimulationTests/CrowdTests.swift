@@ -1,5 +1,6 @@
 import ACSCluster
 import ACSMembership
+import ACSReplicatedData
 import ACSReplication
 import Testing
 import Transport

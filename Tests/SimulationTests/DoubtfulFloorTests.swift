@@ -1,5 +1,5 @@
 import ACSCluster
-import ACSReplication
+import ACSReplicatedData
 @testable import ACSSimulation
 import Testing
 import Transport

@@ -1,4 +1,5 @@
 import ACSCluster
+import ACSReplicatedData
 import ACSReplication
 @testable import ACSSimulation
 import Testing
@@ -33,7 +34,7 @@ struct GCScene {
     }
 
     func keys(_ index: Int) -> [String] { world.nodes[index].replica.sortedRows.map(\.key.text.string) }
-    func floor(_ index: Int) -> Floor { world.nodes[index].replica.gc.state.floor }
+    func floor(_ index: Int) -> Watermark { world.nodes[index].replica.gc.state.watermark }
     func roster(_ index: Int) -> [String] {
         world.nodes[index].replica.gc.state.roster.replicas.map(\.name).sorted()
     }

@@ -1,5 +1,6 @@
 import ACSCluster
 import ACSMembership
+import ACSReplicatedData
 import ACSReplication
 @testable import ACSSimulation
 import Testing
@@ -199,7 +200,7 @@ struct HistoryTests {
         try scene.write(.update(text: "of the copy", completed: nil), "deleted", on: 3)
         try scene.deleteAndCollect(on: [0, 1, 2])
         scene.world.mend([3])
-        try scene.until { $0.nodes[3].process?.core.replication.closure == .copy }
+        try scene.until { $0.nodes[3].process?.core.replication.suspension == .copy }
         scene.run(seconds: 20)
         #expect(!scene.world.isServing(3) && scene.world.isServing(2))
         scene.world.replaceCopy(3)

@@ -1,4 +1,4 @@
-import ACSReplication
+import ACSReplicatedData
 @testable import ACSSimulation
 import Testing
 import Transport

@@ -1,5 +1,6 @@
 import ACSCluster
 import ACSMembership
+import ACSReplicatedData
 import ACSReplication
 @testable import ACSSimulation
 import Testing

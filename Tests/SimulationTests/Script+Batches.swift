@@ -1,3 +1,4 @@
+import ACSReplicatedData
 import ACSReplication
 @testable import ACSSimulation
 import Transport

@@ -1,4 +1,4 @@
-import ACSReplication
+import ACSReplicatedData
 @testable import ACSSimulation
 import Transport
 
@@ -78,7 +78,7 @@ extension World {
         let created: EncodedRow? = nodes[3].replica.rows[ByteString(key)]
         network.mendAll(at: now)
         cut([2])
-        require("the return") { $0.nodes[3].replica.gc.state.floor == $0.nodes[0].replica.gc.state.floor }
+        require("the return") { $0.nodes[3].replica.gc.state.watermark == $0.nodes[0].replica.gc.state.watermark }
         reunite()
         return nodes.allSatisfy { $0.replica.rows[ByteString(key)] == created } && stats.rescued == 1
     }

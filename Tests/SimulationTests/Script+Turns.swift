@@ -1,4 +1,5 @@
 import ACSCluster
+import ACSReplicatedData
 @testable import ACSReplication
 @testable import ACSSimulation
 import Transport
@@ -174,7 +175,7 @@ extension World {
     fileprivate var awaitedByOffice: [Awaited] { nodes[0].process?.core.replication.awaited ?? [] }
     fileprivate var officeHasLease: Bool { nodes[0].replica.visible("things/lease") != nil }
     fileprivate var startedWalkCount: Int {
-        nodes.compactMap { $0.process?.core.replication.stats.startedWalks }.reduce(0, +)
+        nodes.compactMap { $0.process?.core.replication.stats.startedReconciliations }.reduce(0, +)
     }
 
     fileprivate func restartOfficeAlone() {

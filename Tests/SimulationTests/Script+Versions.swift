@@ -1,4 +1,5 @@
 import ACSCluster
+import ACSReplicatedData
 import ACSReplication
 @testable import ACSSimulation
 import Transport
@@ -10,11 +11,11 @@ extension Script {
             for node in world.nodes { node.versions = 4...4 }
             world.found(0..<3)
             for index in 0..<3 { world.kill(index) }
-            for index in [0, 1] { world.restart(index, speaking: ReplicationMessage.versions) }
+            for index in [0, 1] { world.restart(index, speaking: WireVersion.supported) }
             guard world.holds(seconds: 20, { !$0.hasDeltasVersion(0) && !$0.hasDeltasVersion(1) }) else { return false }
             for (stopped, started) in [(1, 2), (2, 1)] {
                 world.kill(stopped)
-                for index in [0, started] { world.restart(index, speaking: ReplicationMessage.versions) }
+                for index in [0, started] { world.restart(index, speaking: WireVersion.supported) }
                 let hasBegun: Bool = world.reach(within: .seconds(30)) {
                     $0.hasDeltasVersion(0) && $0.hasDeltasVersion(started)
                 }
@@ -55,6 +56,6 @@ extension Script {
 
 extension World {
     fileprivate func hasDeltasVersion(_ index: Int) -> Bool {
-        nodes[index].process?.core.replication.isCommon(ReplicationMessage.deltasVersion) == true
+        nodes[index].process?.core.replication.isCommon(WireVersion.deltas) == true
     }
 }

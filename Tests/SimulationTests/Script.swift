@@ -1,5 +1,6 @@
 import ACSCluster
 import ACSMembership
+import ACSReplicatedData
 import ACSReplication
 @testable import ACSSimulation
 import Transport
@@ -213,7 +214,7 @@ struct Script: Sendable, CustomStringConvertible {
             let todos = [files[2].create("todo", text: "x", at: wall)].compactMap { $0 }
             _ = files[2].delete("todo", at: wall)
             for index in 0..<3 {
-                _ = files[index].merge(todos, from: Floor(), at: wall)
+                _ = files[index].merge(todos, from: Watermark(), at: wall)
                 world.nodes[index].replica = MemoryDatabase(files[index])
                 world.start(index)
             }
@@ -233,7 +234,7 @@ struct Script: Sendable, CustomStringConvertible {
                 world.run(seconds: 1)
                 world.write(kind, key: "short-lived", on: 3)
             }
-            world.require("a round") { !$0.nodes[3].replica.gc.state.floor.isEmpty }
+            world.require("a round") { !$0.nodes[3].replica.gc.state.watermark.isEmpty }
             world.removedSeeds = []
             world.mend([3])
             world.crash(3, downTime: .zero)

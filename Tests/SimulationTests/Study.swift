@@ -1,4 +1,5 @@
 import ACSCluster
+import ACSReplicatedData
 import ACSReplication
 @testable import ACSSimulation
 import Transport
@@ -56,7 +57,7 @@ struct Study: Sendable, CustomStringConvertible {
             world.writeSet(on: 0)
             world.restart(3, speaking: 4...4)
             world.run(seconds: 30)
-            return Double(world.stats.failedWalks)
+            return Double(world.stats.failedReconciliations)
         },
         Study(mechanism: .emptyStart, cost: "round trips of a first sync under writes", nodes: 3) { world in
             world.removedSeeds = [2]
@@ -68,7 +69,7 @@ struct Study: Sendable, CustomStringConvertible {
                 world.write(.create(text: "x"), key: "key-\(number)", on: number % 2)
                 world.run(until: world.now + .microseconds(500))
             }
-            return Double(world.nodes[2].process?.core.replication.stats.walkRoundTrips ?? 0)
+            return Double(world.nodes[2].process?.core.replication.stats.reconciliationRoundTrips ?? 0)
         },
         Study(mechanism: .bulkLoad, cost: "kB that a first sync writes", nodes: 3, store: .sqlite, hasSmallPages: true)
         {
@@ -101,7 +102,7 @@ struct Study: Sendable, CustomStringConvertible {
             world.start(1)
             _ = world.reach(within: .seconds(30)) { $0.isServing(1) }
             world.run(seconds: 2)
-            return Double(world.nodes[1].process?.core.replication.stats.walkRowsReceived ?? 0)
+            return Double(world.nodes[1].process?.core.replication.stats.reconciledRowsReceived ?? 0)
         },
         Study(mechanism: .sortedMerges, cost: "kB that a returning node writes", nodes: 2, store: .sqlite) { world in
             world.found(0..<2)

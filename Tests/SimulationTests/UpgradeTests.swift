@@ -1,4 +1,5 @@
 import ACSCluster
+import ACSReplicatedData
 import ACSReplication
 @testable import ACSSimulation
 import Testing
@@ -6,7 +7,7 @@ import Transport
 
 @Suite("Nodes of different versions")
 struct UpgradeTests {
-    private let present = ReplicationMessage.versions
+    private let present = WireVersion.supported
 
     /// Three synced nodes of version 4 with a round of GC each second, and the todos `kept` and `deleted`.
     private func oldCluster(_ transport: TransportKind) throws -> World {

@@ -1,4 +1,4 @@
-import ACSReplication
+import ACSReplicatedData
 import ACSSimulationSupport
 @testable import ACSSimulation
 @testable import ACSStore
@@ -20,7 +20,7 @@ struct UpkeepTests {
         while now < .zero + .seconds(seconds), starts.count < 1_000_000 {
             let time = now.wholeMilliseconds
             let status = UpkeepSchedule.Status(
-                floor: Floor(), tombstoneCount: 1, rescuedCount: time < rescuesAt ? 0 : 1,
+                watermark: Watermark(), tombstoneCount: 1, rescuedCount: time < rescuesAt ? 0 : 1,
                 hasTableWork: tableWork.contains(time), rowCount: rowCount, suspicionCount: time < damageAt ? 0 : 1)
             guard let job = schedule.nextJob(status, at: now) else {
                 now = max(now + .milliseconds(1), schedule.nextDeadline)

@@ -1,4 +1,4 @@
-import ACSReplication
+import ACSReplicatedData
 import ACSSimulationSupport
 @testable import ACSSimulation
 @testable import ACSStore

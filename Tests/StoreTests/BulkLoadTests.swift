@@ -1,4 +1,4 @@
-import ACSReplication
+import ACSReplicatedData
 @testable import ACSStore
 import ACSTestSupport
 import Testing
@@ -22,7 +22,7 @@ struct StoreBulkLoadTests {
     private func load(_ keys: [String], into store: Store) async throws {
         let stamp = Stamp(time: HybridTime(milliseconds: 1), origin: NodeID(9))
         let rows = keys.map { EncodedRow(Row.created(key: ByteString($0), text: "x", atMilliseconds: 1, stamp: stamp)) }
-        _ = try await store.answer(.bulkLoad(rows, from: Floor()))
+        _ = try await store.answer(.bulkLoad(rows, from: Watermark()))
     }
 
     private func listIndexes() throws -> [String] {

@@ -1,5 +1,5 @@
 import ACSMembership
-import ACSReplication
+import ACSReplicatedData
 import ACSSimulation
 import ACSSimulationSupport
 @testable import ACSStore
@@ -165,7 +165,7 @@ struct ClusterRecordTests {
         #expect(try await store.delete(.externID("collected")))
         _ = try await store.collectAlone(age: .seconds(-1))
         #expect(try await store.delete(.externID("deleted")))
-        #expect(!store.gc.state.floor.isEmpty && store.gc.tombstoneCount == 1)
+        #expect(!store.gc.state.watermark.isEmpty && store.gc.tombstoneCount == 1)
         await store.close()
         try OtherProgram(directory.file()).run("DELETE FROM todos WHERE extern_id = 'removed'")
         try IdentityChange.detach.apply(to: directory.file())

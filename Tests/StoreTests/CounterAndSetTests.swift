@@ -1,4 +1,4 @@
-import ACSReplication
+import ACSReplicatedData
 import ACSRuntime
 @testable import ACSStore
 import Testing
@@ -120,7 +120,7 @@ struct CounterAndSetTests {
         let shop = try Shop(Shop.mergingLayout(), clock: clock) {
             $0.onChanges = { _ in eventCount.update { $0 += 1 } }
         }
-        shop.commonVersion.value = ReplicationMessage.deltasVersion
+        shop.commonVersion.value = WireVersion.deltas
         try await shop.write(.create, "tea")
         for _ in 0..<12 {
             clock.milliseconds += 10_000
@@ -145,7 +145,7 @@ struct CounterAndSetTests {
         write.changes.operations = [(ArraySlice("tags".utf8), .edit(adding: StringSet(), removing: removed))]
         _ = try await shop.store.write([write])
         #expect(try await !shop.store.findCrowdedRecords())
-        shop.commonVersion.value = ReplicationMessage.deltasVersion
+        shop.commonVersion.value = WireVersion.deltas
         #expect(try await shop.store.findCrowdedRecords())
         try await shop.store.sweep(upTo: try #require(shop.store.nextSweep))
         #expect(try await shop.row("tea").record?.entryCount == 1)

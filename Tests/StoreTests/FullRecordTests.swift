@@ -1,4 +1,4 @@
-import ACSReplication
+import ACSReplicatedData
 import ACSRuntime
 @testable import ACSStore
 import Testing
@@ -16,7 +16,7 @@ struct FullRecordStoreTests {
         rule.retention = .seconds(7 * 86_400)
         adjust(&rule.limits)
         let shop = try Shop(layout) { $0.compaction = { [rule] in rule } }
-        shop.commonVersion.value = ReplicationMessage.deltasVersion
+        shop.commonVersion.value = WireVersion.deltas
         return shop
     }
 

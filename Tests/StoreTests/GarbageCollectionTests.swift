@@ -1,4 +1,4 @@
-import ACSReplication
+import ACSReplicatedData
 @testable import ACSStore
 import ACSTestSupport
 import Foundation
@@ -120,7 +120,7 @@ struct GarbageCollectionTests {
         try OtherProgram(path).run(
             "INSERT INTO todos (extern_id, todo, created_at) VALUES ('a', 'x', '2001-01-01 00:00:00')")
         try await store.repair(after: nil)
-        #expect(try await allRows(of: store)[0].presence.stamp.time > store.gc.state.floor.time)
+        #expect(try await allRows(of: store)[0].presence.stamp.time > store.gc.state.watermark.time)
         await store.close()
     }
 

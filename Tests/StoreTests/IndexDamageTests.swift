@@ -1,5 +1,5 @@
 import ACSMembership
-import ACSReplication
+import ACSReplicatedData
 @testable import ACSStore
 import ACSTestSupport
 import Foundation

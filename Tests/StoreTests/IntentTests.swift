@@ -1,4 +1,4 @@
-import ACSReplication
+import ACSReplicatedData
 import ACSRuntime
 @testable import ACSStore
 import Testing

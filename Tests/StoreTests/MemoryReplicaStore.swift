@@ -1,4 +1,4 @@
-import ACSReplication
+import ACSReplicatedData
 import ACSSimulation
 import ACSSimulationSupport
 import ACSTestSupport
@@ -42,11 +42,13 @@ final class MemoryReplicaStore: ReplicaStore, @unchecked Sendable {
 
     func delete(_ key: ByteString) -> Bool { write { $0.delete(key, at: $1) } }
 
-    func merge(_ rows: [EncodedRow], from floor: Floor = Floor()) -> MergeOutcome {
+    func merge(_ rows: [EncodedRow], from floor: Watermark = Watermark()) -> MergeOutcome {
         lock.withLock { replica.merge(rows, from: floor, at: wallClock()) }
     }
 
-    func answer(_ question: WalkQuestion) -> WalkAnswer { lock.withLock { replica.answer(question, at: wallClock()) } }
+    func answer(_ question: StoreQuestion) -> StoreAnswer {
+        lock.withLock { replica.answer(question, at: wallClock()) }
+    }
 
     private func write(_ body: (inout MemoryReplica, WallReading) -> EncodedRow?) -> Bool {
         lock.withLock {

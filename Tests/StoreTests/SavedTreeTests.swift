@@ -1,4 +1,4 @@
-import ACSReplication
+import ACSReplicatedData
 import ACSTestSupport
 import Foundation
 import Testing

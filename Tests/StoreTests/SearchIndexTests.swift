@@ -1,4 +1,4 @@
-import ACSReplication
+import ACSReplicatedData
 @testable import ACSStore
 import Testing
 import Transport

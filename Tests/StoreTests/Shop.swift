@@ -1,4 +1,4 @@
-import ACSReplication
+import ACSReplicatedData
 import ACSRuntime
 @testable import ACSStore
 import Testing
@@ -35,7 +35,7 @@ final class Shop {
         let (directory, layout) = (try TemporaryDirectory(), try layout ?? Self.layout())
         var configuration = StoreConfiguration.test(directory.file(), clock: clock)
         (configuration.collections, configuration.minUnsavedRows) = ([layout], 1)
-        let commonVersion = LockedBox(ReplicationMessage.livesVersion)
+        let commonVersion = LockedBox(WireVersion.lives)
         self.commonVersion = commonVersion
         configuration.commonVersion = { commonVersion.value }
         adjust(&configuration)

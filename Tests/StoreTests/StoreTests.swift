@@ -1,5 +1,5 @@
 import ACSMembership
-import ACSReplication
+import ACSReplicatedData
 import ACSRuntime
 import ACSStore
 import ACSTestSupport

@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 
 /// A reading of the wall clock that the cluster has not confirmed.
 package func reading(_ milliseconds: Int64) -> WallReading { WallReading(milliseconds: milliseconds) }

@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 package import Transport
 
 /// Records with few names, values and stamps, so that they often meet in a merge.

@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 package import Transport
 
 /// Makes rows that conflict: they have so few keys, times, origins and values that every kind of tie occurs.

@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 
 extension ClusterIdentity {
     /// The cluster of replicas in tests that need no particular one. No node has founded it.

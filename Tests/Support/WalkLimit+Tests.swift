@@ -1,6 +1,6 @@
-package import ACSReplication
+package import ACSReplicatedData
 
-extension WalkLimit {
+extension ReadLimit {
     /// A limit of this many rows and bytes.
     package init(rows: Int, bytes: Int) {
         self.init()
@@ -8,5 +8,5 @@ extension WalkLimit {
     }
 
     /// No limit.
-    package static var all: WalkLimit { WalkLimit(rows: .max, bytes: .max) }
+    package static var all: ReadLimit { ReadLimit(rows: .max, bytes: .max) }
 }

@@ -12,7 +12,7 @@ MODULES: dict[str, tuple[str, ...]] = {
     "APIValues": ("ACSAPIValues",),
     "Node": ("AutoClusterSync", "ACSNodeConfiguration"),
     "Cluster, Membership": ("ACSCluster", "ACSMembership"),
-    "Replication": ("ACSReplication",),
+    "Replication": ("ACSReplication", "ACSReplicatedData"),
     "Store": ("ACSStore",),
     "transport": ("Transport", "ACSZMQ", "ACSKeys"),
 }

@@ -16,6 +16,7 @@ MAIN: str = "for sample in try WireSample.all() { print(try sample.line()) }\n"
 MODULES: list[str] = [
     "ACSCluster",
     "ACSMembership",
+    "ACSReplicatedData",
     "ACSReplication",
     "ACSRuntime",
     "ACSZMQWire",

@@ -1,5 +1,5 @@
 internal import ACSMembership
-internal import ACSReplication
+internal import ACSReplicatedData
 package import Keys
 internal import Transport
 

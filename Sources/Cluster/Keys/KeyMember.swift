@@ -1,5 +1,5 @@
 internal import ACSMembership
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// A member that a change of keys concerns, and its last answer.

@@ -1,3 +1,4 @@
+internal import ACSReplicatedData
 internal import ACSReplication
 internal import Transport
 

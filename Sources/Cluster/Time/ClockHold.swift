@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 package import Transport
 
 /// A node's time, for all that read it between two decisions of its `Timekeeper`.

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// The rules that give a node its one time. See DESIGN.md, "Time".

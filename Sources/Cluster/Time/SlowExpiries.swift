@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// The expiries that this node has set by a time that may be slow. They move when that time steps forward.

@@ -1,3 +1,4 @@
+package import ACSReplicatedData
 package import ACSReplication
 package import Transport
 

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// A time that runs without a step. Nodes that agree share one, so it outlives their processes.

@@ -1,5 +1,5 @@
 internal import ACSCommands
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// What the foreign keys of a database mean for the fields that `declare` proposes.
 package struct DatabaseReferences {

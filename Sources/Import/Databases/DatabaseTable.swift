@@ -1,5 +1,5 @@
 internal import ACSNodeConfiguration
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSStore
 
 /// A table of another program's SQLite database, as the source of a collection.

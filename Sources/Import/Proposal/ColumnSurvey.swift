@@ -1,5 +1,5 @@
 internal import ACSAPIValues
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSStore
 
 /// The columns of a source, each with what its values show.

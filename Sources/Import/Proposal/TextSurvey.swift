@@ -1,5 +1,5 @@
 internal import ACSAPIValues
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// Whether a column of a database holds times or JSON. SQLite stores both as texts.
 struct TextSurvey {

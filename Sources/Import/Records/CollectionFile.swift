@@ -1,7 +1,7 @@
 internal import ACSAPIValues
 internal import ACSCommands
 package import ACSNodeConfiguration
-internal import ACSReplication
+internal import ACSReplicatedData
 package import ACSStore
 internal import AutoClusterSyncNode
 

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import AutoClusterSyncNode
 
 /// Names that differ in more than their letter case.

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSStore
 
 /// Finds the declared field for each column of a source, once.

@@ -1,6 +1,6 @@
 internal import ACSAPIValues
 internal import ACSNodeConfiguration
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSStore
 
 /// Turns the values of a file into those of typed fields, for todos and records alike.

@@ -1,6 +1,6 @@
 package import ACSAPIValues
 package import ACSNodeConfiguration
-internal import ACSReplication
+internal import ACSReplicatedData
 package import ACSRuntime
 internal import ACSStore
 internal import NIOCore

@@ -2,7 +2,7 @@ internal import ACSAPIValues
 internal import ACSNodeConfiguration
 internal import ACSOperations
 internal import ACSREST
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSRuntime
 internal import Foundation
 

@@ -1,7 +1,7 @@
 internal import ACSAPIValues
 internal import ACSCommands
 internal import ACSREST
-internal import ACSReplication
+internal import ACSReplicatedData
 package import ACSStore
 package import NIOCore
 

@@ -1,7 +1,7 @@
 internal import ACSAPIValues
 internal import ACSNodeConfiguration
 internal import ACSREST
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSStore
 
 /// Compares the rows of a table with the stored records, so that a way through a spreadsheet changes none of them.

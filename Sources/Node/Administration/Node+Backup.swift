@@ -1,5 +1,5 @@
 internal import ACSNodeConfiguration
-package import ACSReplication
+package import ACSReplicatedData
 internal import ACSRuntime
 package import ACSStore
 internal import Glibc

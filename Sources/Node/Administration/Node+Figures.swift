@@ -1,5 +1,6 @@
 package import ACSCluster
 internal import ACSNodeConfiguration
+internal import ACSReplicatedData
 internal import ACSReplication
 package import ACSStore
 internal import Transport

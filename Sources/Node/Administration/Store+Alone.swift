@@ -1,3 +1,4 @@
+internal import ACSReplicatedData
 package import ACSReplication
 package import ACSStore
 internal import Transport

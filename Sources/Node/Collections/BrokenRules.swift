@@ -1,6 +1,6 @@
 package import ACSAPIValues
 internal import ACSNodeConfiguration
-package import ACSReplication
+package import ACSReplicatedData
 internal import ACSStore
 
 /// The values of one put or patch that break a rule. Rules judge what a write changes: a record may be older than a rule,

@@ -1,6 +1,6 @@
 package import ACSAPIValues
 package import ACSNodeConfiguration
-package import ACSReplication
+package import ACSReplicatedData
 package import ACSStore
 internal import CACSSodium
 internal import Foundation

@@ -1,6 +1,6 @@
 package import ACSAPIValues
 internal import ACSNodeConfiguration
-package import ACSReplication
+package import ACSReplicatedData
 internal import ACSStore
 package import NIOCore
 internal import Transport

@@ -1,6 +1,6 @@
 internal import ACSAPIValues
 internal import ACSNodeConfiguration
-package import ACSReplication
+package import ACSReplicatedData
 internal import ACSStore
 
 /// `$add` and `$remove` in the body of a patch.

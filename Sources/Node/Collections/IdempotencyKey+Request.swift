@@ -1,5 +1,5 @@
 package import ACSAPIValues
-package import ACSReplication
+package import ACSReplicatedData
 internal import CACSSodium
 internal import struct Foundation.UUID
 internal import Transport

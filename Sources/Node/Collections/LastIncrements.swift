@@ -1,5 +1,5 @@
 package import ACSAPIValues
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// When each node has last added to a counter of a record. An export has that beside the totals, so an import can tell

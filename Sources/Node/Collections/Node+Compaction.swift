@@ -1,5 +1,5 @@
 internal import ACSNodeConfiguration
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSRuntime
 internal import ACSStore
 internal import Logging

@@ -1,5 +1,6 @@
 internal import ACSAPIValues
 internal import ACSNodeConfiguration
+package import ACSReplicatedData
 package import ACSReplication
 package import ACSRuntime
 package import ACSStore

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 package import ACSStore
 package import Transport
 

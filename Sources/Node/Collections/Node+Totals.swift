@@ -1,5 +1,5 @@
 internal import ACSNodeConfiguration
-package import ACSReplication
+package import ACSReplicatedData
 internal import ACSStore
 
 /// An exported counter is a total. Increments that the importing node lacks count on top of it, although it has them.
@@ -22,7 +22,7 @@ extension Node {
         let roster: Roster = store.gc.state.roster
         let counters: [ArraySlice<UInt8>] = rules.declaration.layout.counters.map(\.storedName)
         // All replicas had the same records at that time. So an older one that is missing here was deleted.
-        let collectedUpTo: Int64 = await doubt == nil ? store.gc.state.floor.time.milliseconds : .min
+        let collectedUpTo: Int64 = await doubt == nil ? store.gc.state.watermark.time.milliseconds : .min
         for (write, increments) in rows where !notAsked.isEmpty || increments.includeEvicted(of: roster, beyond: nil) {
             let totals: [RecordWrite.Value] = write.changes.values.filter { counters.contains($0.name) }
             guard !totals.isEmpty, let createdAt = write.createdAtMilliseconds else { continue }

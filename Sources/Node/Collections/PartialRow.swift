@@ -1,6 +1,6 @@
 package import ACSAPIValues
 internal import ACSNodeConfiguration
-package import ACSReplication
+package import ACSReplicatedData
 internal import ACSStore
 
 /// A row of an import that cannot create a record, but that a patch could be. It lacks a required field, or it has values

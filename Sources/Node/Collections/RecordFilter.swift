@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 package import ACSStore
 
 /// The conditions of a live query. They decide what a change of a record means for its reader.

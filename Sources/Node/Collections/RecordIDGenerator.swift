@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Glibc
 
 /// Makes UUIDs of version 7 (RFC 9562). They begin with the time, so new records are neighbours in the file. A counter

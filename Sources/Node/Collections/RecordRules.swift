@@ -1,6 +1,6 @@
 package import ACSAPIValues
 package import ACSNodeConfiguration
-package import ACSReplication
+package import ACSReplicatedData
 internal import ACSRuntime
 internal import ACSStore
 internal import Transport

@@ -1,6 +1,6 @@
 internal import ACSAPIValues
 internal import ACSNodeConfiguration
-package import ACSReplication
+package import ACSReplicatedData
 package import ACSStore
 internal import NIOCore
 

@@ -1,5 +1,5 @@
 package import ACSAPIValues
-internal import ACSReplication
+internal import ACSReplicatedData
 
 extension Schema {
     /// Clients and proxies remove `.` and `..` from a path (RFC 3986 §5.2.4), so no client could ask for such a record.

@@ -1,6 +1,6 @@
 package import ACSAPIValues
 internal import ACSNodeConfiguration
-package import ACSReplication
+package import ACSReplicatedData
 internal import ACSStore
 
 /// Holds a write to the rights of its caller.

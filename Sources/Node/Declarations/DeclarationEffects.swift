@@ -1,5 +1,5 @@
 package import ACSNodeConfiguration
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSStore
 
 /// Finds the effects of a change from the declarations and the records alone, so it gives the same before the change and

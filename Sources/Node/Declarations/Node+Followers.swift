@@ -1,6 +1,7 @@
 internal import ACSCluster
 internal import ACSMembership
 package import ACSNodeConfiguration
+internal import ACSReplicatedData
 internal import ACSReplication
 internal import ACSRuntime
 internal import ACSStore

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSStore
 
 /// The declarations of the whole cluster, as their one replicated record has them.

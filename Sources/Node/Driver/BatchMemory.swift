@@ -1,12 +1,12 @@
 internal import ACSCluster
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSRuntime
 internal import ACSStore
 
 /// Returns the memory of a walk's large batches to the system, each once it is stored.
 ///
 /// The driver gathers a batch on whichever threads of the pool run it, and glibc keeps freed memory in the heap of the thread
-/// that took it. So each thread of the pool would in time keep a whole batch of `WalkLimit.sortedBytes`.
+/// that took it. So each thread of the pool would in time keep a whole batch of `ReadLimit.sortedBytes`.
 struct BatchMemory {
     /// Less is not worth a search through all heaps.
     private static let leastBytes: Int = 2 << 20

@@ -1,5 +1,5 @@
 package import ACSCluster
-package import ACSReplication
+package import ACSReplicatedData
 internal import ACSRuntime
 
 /// The node's one time, as its `Timekeeper` has last decided it. Nothing else in a node reads the machine's clock.

@@ -1,5 +1,6 @@
 package import ACSCluster
 package import ACSMembership
+internal import ACSReplicatedData
 internal import ACSReplication
 internal import ACSRuntime
 internal import ACSStore
@@ -362,7 +363,7 @@ package actor NodeDriver {
             case .sweep(let time): sweeps.append([time])
             case .endBulkLoad: jobs.append([.endBulkLoad])
             case .takeEdits: jobs.append([.takeEdits])
-            case .openAPI: gate.set(Self.closure(of: &core, at: moment))
+            case .openAPI: gate.set(Self.unavailability(of: &core, at: moment))
             case .emit(let event):
                 if case .replication(.handedOver(.safe)) = event { handOver.isSafe = true }
                 if case .replication(.closed) = event { movesGate = true }
@@ -376,8 +377,8 @@ package actor NodeDriver {
         }
         if movesGate || moment.damageCount != damageCount { positions.forgetHeld() }
         damageCount = moment.damageCount
-        gate.isDeltasVersionCommon.set(core.replication.isCommon(ReplicationMessage.deltasVersion))
-        if movesGate { gate.set(Self.closure(of: &core, at: moment)) }
+        gate.isDeltasVersionCommon.set(core.replication.isCommon(WireVersion.deltas))
+        if movesGate { gate.set(Self.unavailability(of: &core, at: moment)) }
         let deadline = core.nextDeadline
         // The ack of a probe puts the deadline off. Changes do so too often to set the timer each time.
         let mayBeAck = if case .arrived(_, on: .membership) = input { true } else { false }
@@ -402,7 +403,9 @@ package actor NodeDriver {
     }
 
     @inline(never)
-    private static func closure(of core: inout NodeCore, at moment: Moment) -> Closure? { core.closure(at: moment) }
+    private static func unavailability(of core: inout NodeCore, at moment: Moment) -> Unavailability? {
+        core.unavailability(at: moment)
+    }
 
     @inline(never)
     private static func ageOfCompleteData(of core: inout NodeCore, at moment: Moment) -> Duration? {
@@ -495,7 +498,7 @@ package actor NodeDriver {
         _ step: ExchangeStep, _ id: ExchangeID, over exchange: any Exchange
     ) async throws(ExchangeError) -> Bool {
         // A page is larger than the window of an exchange, so the next one is read while this one is sent.
-        var readAhead: Task<Result<WalkAnswer, StoreError>, Never>?
+        var readAhead: Task<Result<StoreAnswer, StoreError>, Never>?
         if case .ask(let question) = step.next, case .page = question { readAhead = Task { await answer(question) } }
         for plain in step.messages {
             let message: [UInt8] = step.mayCompress ? await Self.compressed(plain) : plain
@@ -508,7 +511,7 @@ package actor NodeDriver {
             guard let message = try await exchange.receive() else { return false }
             await feed(.exchange(id, .received(message)))
         case .ask(let question):
-            let result: Result<WalkAnswer, StoreError> =
+            let result: Result<StoreAnswer, StoreError> =
                 if let readAhead { await readAhead.value } else { await answer(question) }
             switch result {
             case .success(let answer): await feed(.exchange(id, .answered(answer)))
@@ -521,9 +524,9 @@ package actor NodeDriver {
     }
 
     @concurrent
-    private static func compressed(_ message: [UInt8]) async -> [UInt8] { WalkMessage.compressed(message) }
+    private static func compressed(_ message: [UInt8]) async -> [UInt8] { ReconciliationMessage.compressed(message) }
 
-    private func answer(_ question: WalkQuestion) async -> Result<WalkAnswer, StoreError> {
+    private func answer(_ question: StoreQuestion) async -> Result<StoreAnswer, StoreError> {
         do { return .success(try await store.answer(question)) } catch { return .failure(error) }
     }
 

@@ -16,7 +16,7 @@ final class ServingGate: Sendable {
     /// `.ready`, or the reason why the gate is closed.
     var readiness: NodeReadiness { reason.value }
 
-    func set(_ closure: Closure?) {
+    func set(_ closure: Unavailability?) {
         flag.set(closure == nil)
         reason.value = closure.map(NodeReadiness.closed) ?? .ready
     }

@@ -1,6 +1,6 @@
 internal import ACSAPIValues
 package import ACSNodeConfiguration
-package import ACSReplication
+package import ACSReplicatedData
 package import ACSStore
 
 /// The conflicts of some collections, page by page: by collection, and the latest first.

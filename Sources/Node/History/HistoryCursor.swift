@@ -1,5 +1,5 @@
 package import ACSNodeConfiguration
-package import ACSReplication
+package import ACSReplicatedData
 internal import ACSStore
 internal import Transport
 

@@ -1,6 +1,6 @@
 internal import ACSAPIValues
 package import ACSNodeConfiguration
-package import ACSReplication
+package import ACSReplicatedData
 package import ACSStore
 package import Transport
 

@@ -31,7 +31,7 @@ package struct Isolation: Hashable, Sendable {
         guard core.replication.hasOtherReplicas else { return }
         let unshared: UnsharedWrites = core.replication.unshared
         let earlier: UnsharedNote? = unshared.hasCompared ? nil : earlier
-        isCutOff = core.replication.isCutOff && core.closure(at: moment) != .copy
+        isCutOff = core.replication.isCutOff && core.unavailability(at: moment) != .copy
         isCountComplete = unshared.isComplete
         unsharedCount = unshared.count + (earlier?.count ?? 0)
         // An idle peer shows the writes only with its next heartbeat.

@@ -1,6 +1,6 @@
 internal import ACSAPIValues
 internal import ACSNodeConfiguration
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSStore
 
 /// One collection of a node as Swift types see it: its names, and the writes and queries for its rules.

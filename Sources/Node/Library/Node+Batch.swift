@@ -1,5 +1,6 @@
 internal import ACSAPIValues
 internal import ACSNodeConfiguration
+internal import ACSReplicatedData
 internal import ACSReplication
 internal import ACSStore
 

@@ -1,7 +1,7 @@
 internal import ACSCluster
 internal import ACSMembership
 internal import ACSNodeConfiguration
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSStore
 internal import Transport
 

@@ -1,4 +1,5 @@
 internal import ACSNodeConfiguration
+internal import ACSReplicatedData
 internal import ACSReplication
 
 extension Node {

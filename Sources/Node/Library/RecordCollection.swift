@@ -1,6 +1,6 @@
 public import struct Foundation.Date
 internal import ACSNodeConfiguration
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSRuntime
 internal import ACSStore
 

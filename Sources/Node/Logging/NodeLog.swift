@@ -1,4 +1,5 @@
 internal import ACSCluster
+internal import ACSReplicatedData
 internal import ACSReplication
 internal import Logging
 internal import Transport
@@ -28,7 +29,7 @@ struct NodeLog {
         case .dialled(let peer): membership.noteDialled(peer)
         case .dialFailed(let peer, let error): membership.noteDialFailure(error, peer: peer, at: now)
         case .unresolved(let seed): membership.noteUnresolved(seed, at: now)
-        case .walkServed(let peer, let outcome):
+        case .reconciliationServed(let peer, let outcome):
             logger.log(
                 .debug, "Served a peer's comparison",
                 [.peerAddress: peer, .merged: outcome.mergedCount, .sent: outcome.sentCount])

@@ -1,4 +1,5 @@
 internal import ACSCluster
+internal import ACSReplicatedData
 internal import ACSReplication
 internal import ACSRuntime
 internal import ACSStore
@@ -41,7 +42,7 @@ struct ReplicationLog {
                 )
             }
         case .becameSynced: logger.info("Node is synced")
-        case .walkFinished(let peer, let outcome):
+        case .reconciliationFinished(let peer, let outcome):
             if outcome.rescuedCount > 0 {
                 logger.log(
                     .warning,
@@ -63,13 +64,13 @@ struct ReplicationLog {
                     .sent: outcome.sentCount, .roundTrips: outcome.roundTrips,
                 ])
             repeated.clear("walk \(peer.nodeID)")
-        case .sameNode(let peer), .walkFailed(let peer, .refused(.sameNode)):
+        case .sameNode(let peer), .reconciliationFailed(let peer, .refused(.sameNode)):
             guard repeated.note("same \(peer.nodeID)", at: now) != nil else { return }
             logger.log(
                 .error,
                 "Two nodes have the same id: a database was copied. They exchange nothing; stop one, and run 'auto-cluster-sync adopt' on its file",
                 [.peerAddress: peer.address, .peerID: peer.nodeID])
-        case .walkFailed(let peer, let error):
+        case .reconciliationFailed(let peer, let error):
             guard let repeats = repeated.note("walk \(peer.nodeID)", at: now) else { return }
             logger.log(
                 .info, "Could not compare with a peer; trying again",
@@ -140,13 +141,14 @@ struct ReplicationLog {
         }
     }
 
-    private mutating func note(_ closure: Closure?) {
+    private mutating func note(_ closure: Unavailability?) {
         defer { isRetiring = closure == .retiring }
         switch closure {
-        case .guest where isRetiring: logger.warning("Leaving has failed: this node rejoins the cluster")
+        case .rejoining where isRetiring: logger.warning("Leaving has failed: this node rejoins the cluster")
         case nil where isRetiring: logger.warning("Leaving has failed: this node serves data again")
         case nil: if isReady { logger.info("Node serves data again") }
-        case .guest: logger.warning("This node was evicted or has old data: it serves no data until it has caught up")
+        case .rejoining:
+            logger.warning("This node was evicted or has old data: it serves no data until it has caught up")
         case .nameTaken:
             logger.error(
                 "Another node has taken this node's name, so this node stops serving. It may have writes that no other node has: give it another node.name, and start it again"
@@ -202,7 +204,7 @@ extension Logger {
     func note(_ stall: Stall) { log(.warning, "Work waits for other replicas", [.reason: stall.description]) }
 }
 
-extension WalkError {
+extension ReconciliationError {
     /// For the log.
     var reason: String {
         switch self {

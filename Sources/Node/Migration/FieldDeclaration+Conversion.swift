@@ -1,6 +1,6 @@
 internal import ACSAPIValues
 internal import ACSNodeConfiguration
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSStore
 
 /// Turns a stored value of another type into one of the field's type. Nothing is guessed, and a value has the precision of a write.

@@ -1,5 +1,5 @@
 internal import ACSNodeConfiguration
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSStore
 
 /// Brings the stored records of a collection in line with its declaration, a page at a time.

@@ -1,5 +1,5 @@
 internal import ACSCluster
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSStore
 
 /// A node's time and its machine's clock, for the operator.

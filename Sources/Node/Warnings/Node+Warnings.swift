@@ -1,7 +1,7 @@
 internal import ACSAPIValues
 internal import ACSMembership
 internal import ACSNodeConfiguration
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSRuntime
 package import ACSStore
 internal import Transport

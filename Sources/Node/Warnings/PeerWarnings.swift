@@ -1,5 +1,6 @@
 internal import ACSCluster
 internal import ACSMembership
+internal import ACSReplicatedData
 internal import ACSReplication
 internal import ACSStore
 internal import Transport
@@ -27,7 +28,7 @@ struct PeerWarnings: Sendable {
         areAllPresent = absent.isEmpty && living.allSatisfy { $0.status == .alive }
         if !core.isSynced(at: moment) { noteSyncWaits(core.syncWaits(at: moment)) }
         let remedy: String = "stop one, and run 'auto-cluster-sync adopt' on its file"
-        isCopy = core.closure(at: moment) == .copy
+        isCopy = core.unavailability(at: moment) == .copy
         guard !isCopy else {
             all.append(
                 Warning(.copy, "This node serves nobody while another one runs on a copy of its database: \(remedy)"))

@@ -1,5 +1,6 @@
 package import ACSCluster
 internal import ACSMembership
+internal import ACSReplicatedData
 internal import ACSReplication
 internal import ACSStore
 
@@ -12,7 +13,7 @@ extension NodeCore {
             "the first sync, which has \($0.rowCount) of \($0.totalCount) rows"
         }
         // The members take no copy, so their absence says nothing.
-        let awaited: [Awaited] = closure(at: moment) == .copy ? [] : replication.awaited
+        let awaited: [Awaited] = unavailability(at: moment) == .copy ? [] : replication.awaited
         return (load.map { [$0] } ?? []) + awaitedSeeds(at: moment).map(\.sentence)
             + awaited.map { $0.sentence(replication.absence(of:)) }
     }

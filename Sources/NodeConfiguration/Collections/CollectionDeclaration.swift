@@ -1,4 +1,5 @@
 package import ACSAPIValues
+package import ACSReplicatedData
 package import ACSReplication
 package import ACSStore
 internal import NIOCore

@@ -1,4 +1,5 @@
 internal import ACSAPIValues
+internal import ACSReplicatedData
 internal import ACSReplication
 internal import ACSStore
 

@@ -1,5 +1,5 @@
 package import ACSAPIValues
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSStore
 
 extension FieldDeclaration {

@@ -1,5 +1,5 @@
 package import ACSAPIValues
-package import ACSReplication
+package import ACSReplicatedData
 package import ACSStore
 
 extension FieldDeclaration {

@@ -1,5 +1,5 @@
 internal import ACSAPIValues
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSStore
 
 /// The time that an undo goes back to.

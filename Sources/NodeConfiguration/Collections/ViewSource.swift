@@ -1,5 +1,5 @@
 internal import ACSAPIValues
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSStore
 
 /// A view as the configuration has it. Its SQL is checked once all collections are known.

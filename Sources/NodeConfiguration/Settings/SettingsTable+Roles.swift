@@ -1,5 +1,5 @@
 internal import ACSAPIValues
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSStore
 
 /// The settings below `node.http.roles`, whose keys have the names of the user's roles.

@@ -2,6 +2,7 @@ internal import ACSAPIValues
 internal import ACSCluster
 internal import ACSNodeConfiguration
 internal import ACSOperations
+internal import ACSReplicatedData
 internal import ACSReplication
 internal import ACSRuntime
 internal import ACSStore

@@ -1,6 +1,6 @@
 internal import ACSNodeConfiguration
 internal import ACSOperations
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSStore
 internal import AutoClusterSyncNode
 internal import HTTPTypes

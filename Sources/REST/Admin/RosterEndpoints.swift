@@ -1,5 +1,6 @@
 internal import ACSAPIValues
 internal import ACSOperations
+internal import ACSReplicatedData
 internal import ACSReplication
 internal import ACSStore
 internal import AutoClusterSyncNode

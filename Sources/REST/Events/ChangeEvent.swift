@@ -1,6 +1,6 @@
 internal import ACSAPIValues
 internal import ACSOperations
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSStore
 internal import NIOCore
 

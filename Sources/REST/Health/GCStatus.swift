@@ -1,5 +1,6 @@
 internal import ACSAPIValues
 internal import ACSOperations
+internal import ACSReplicatedData
 internal import ACSReplication
 internal import ACSStore
 internal import AutoClusterSyncNode
@@ -48,7 +49,7 @@ struct GCStatus: Sendable, Equatable {
         json = .object(ifAny: [
             "tombstones": .integer(tombstoneCount),
             "overdue": .boolean(tombstoneCount > 0 && state.hasOverdueTombstones),
-            "floor": state.floor.isEmpty ? nil : .string(Timestamp.format(state.floor.time.milliseconds)),
+            "floor": state.watermark.isEmpty ? nil : .string(Timestamp.format(state.watermark.time.milliseconds)),
             "roster": .array(state.roster.replicas.map(\.name).sorted().map { .string($0) }),
             "held_up_by": .array(holdups), "rescued": .integer(figures.rescuedCount),
             "warning": warning.map { .string($0) },

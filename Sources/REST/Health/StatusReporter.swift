@@ -1,6 +1,7 @@
 internal import ACSCluster
 internal import ACSMembership
 internal import ACSNodeConfiguration
+internal import ACSReplicatedData
 internal import ACSReplication
 internal import ACSStore
 internal import AutoClusterSyncNode

@@ -1,5 +1,6 @@
 internal import ACSCluster
 internal import ACSMembership
+internal import ACSReplicatedData
 internal import ACSReplication
 internal import ACSStore
 internal import AutoClusterSyncNode
@@ -88,26 +89,31 @@ extension NodeMetrics {
         .counter(
             "acs_replication_started_walks_total",
             "Comparisons of hash trees that this node began with a peer. The first sync is one."
-        ) { $0.replication.stats.startedWalks },
+        ) { $0.replication.stats.startedReconciliations },
         .counter(
             "acs_replication_productive_walks_total",
             "Comparisons begun by this node that found and repaired a difference."
-        ) { $0.replication.stats.productiveWalks },
+        ) { $0.replication.stats.productiveReconciliations },
         .counter("acs_replication_failed_walks_total", "Comparisons begun by this node that failed or broke off.") {
-            $0.replication.stats.failedWalks
+            $0.replication.stats.failedReconciliations
         },
         .counter(
             "acs_replication_walk_round_trips_total",
             "Waits for a peer's answer in completed comparisons begun by this node: the rounds down the hash tree."
-        ) { $0.replication.stats.walkRoundTrips },
+        ) { $0.replication.stats.reconciliationRoundTrips },
         .counter(
             "acs_replication_served_walks_total",
             "Comparisons begun by peers that this node completed, or refused because of the version or the identity."
-        ) { $0.replication.stats.servedWalks },
+        ) { $0.replication.stats.servedReconciliations },
         .counters(
             "acs_replication_walk_rows_total", by: "direction",
             "Rows sent and received in completed comparisons, whichever side began them."
-        ) { [("sent", $0.replication.stats.walkRowsSent), ("received", $0.replication.stats.walkRowsReceived)] },
+        ) {
+            [
+                ("sent", $0.replication.stats.reconciledRowsSent),
+                ("received", $0.replication.stats.reconciledRowsReceived),
+            ]
+        },
         .counters(
             "acs_replication_exchange_bytes_total", by: "direction",
             "Bytes of replication's messages over direct connections: comparisons, changes too large for a broadcast, and their answers."

@@ -1,6 +1,7 @@
 internal import ACSAPIValues
 internal import ACSNodeConfiguration
 internal import ACSOperations
+internal import ACSReplicatedData
 internal import ACSReplication
 internal import ACSStore
 internal import AutoClusterSyncNode

@@ -1,7 +1,7 @@
 internal import ACSAPIValues
 internal import ACSNodeConfiguration
 internal import ACSOperations
-internal import ACSReplication
+internal import ACSReplicatedData
 package import ACSStore
 internal import AutoClusterSyncNode
 internal import NIOCore

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// The records to which a caller has one right.
 enum Reach: Equatable, Sendable {

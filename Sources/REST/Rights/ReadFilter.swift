@@ -1,6 +1,6 @@
 internal import ACSNodeConfiguration
 internal import ACSOperations
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSStore
 
 /// The values of a record that show it to a confined reader, in its collection or in one view.

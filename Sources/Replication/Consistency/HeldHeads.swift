@@ -3,13 +3,13 @@ internal import Transport
 /// The heads that this node holds although it does not follow their streams that far: those of earlier starts, of
 /// nodes that are down, and of nodes that it does not reach.
 ///
-/// A peer offers a head when it holds it. A whole walk with that peer which begins afterwards makes it a head of this
-/// node too. Offer and walk must be of one start of the peer: a copy of its database has its id, and other rows.
+/// A peer offers a head when it holds it. A whole reconciliation with that peer which begins afterwards makes it a head of this
+/// node too. Offer and reconciliation must be of one start of the peer: a copy of its database has its id, and other rows.
 struct HeldHeads: Sendable {
     static let limit: Int = 4_096
     private static let maxOffersPerPeer: Int = 64
 
-    /// Rows may have left the store at this time, so an earlier walk proves no head.
+    /// Rows may have left the store at this time, so an earlier reconciliation proves no head.
     let since: EngineInstant
     private var held: [StreamID: UInt64] = [:]
     private var offers: [NodeID: [StreamID: (head: UInt64, at: EngineInstant)]] = [:]
@@ -44,7 +44,7 @@ struct HeldHeads: Sendable {
         held[stream] = max(held[stream] ?? 0, head)
     }
 
-    /// An offer beyond `held` stays until its walk, since a walk that is under way counts only for earlier offers.
+    /// An offer beyond `held` stays until its reconciliation, since a reconciliation that is under way counts only for earlier offers.
     mutating func note(_ offer: ReplicationMessage.StreamHead, from peer: StreamID, held: UInt64, at now: EngineInstant)
     {
         let node: NodeID = peer.origin

@@ -2,7 +2,7 @@ internal import Transport
 
 /// The waits for `Wait.latest`, in rounds that begin at a bounded rate. See DESIGN.md, "Reading the latest".
 struct LatestWaits: Sendable {
-    /// The requests that have come by `began`. Any walk from then on serves them all.
+    /// The requests that have come by `began`. Any reconciliation from then on serves them all.
     struct Round: Sendable {
         let began: EngineInstant
         var ids: [UInt64]

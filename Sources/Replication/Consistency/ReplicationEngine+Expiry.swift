@@ -1,3 +1,4 @@
+internal import ACSReplicatedData
 package import Transport
 
 /// Decides when expired records become tombstones. See DESIGN.md, "Expiry".
@@ -6,7 +7,7 @@ extension ReplicationEngine {
     struct Sweep: Sendable {
         /// The store's earliest expiry, as of the present input.
         var nextExpiry: Int64?
-        /// The wait for nodes with lower ids, before this one walks.
+        /// The wait for nodes with lower ids, before this one reconciles.
         fileprivate var due = Turn()
         /// The same before it writes tombstones. Several nodes may get their last comparison at once.
         fileprivate var proved = Turn()
@@ -35,7 +36,7 @@ extension ReplicationEngine {
 
     /// Another replica's time may go back by the allowed skew, and its renewal may wait for its disk.
     private static let sweepMarginMilliseconds: Int64 = 3_000
-    /// A sweep costs a walk with each replica.
+    /// A sweep costs a reconciliation with each replica.
     private static let sweepPause: Duration = .seconds(2)
 
     /// See `WallReading.confirmedMilliseconds`.
@@ -62,13 +63,14 @@ extension ReplicationEngine {
     /// Whether comparisons of earlier processes stand in for the replicas that this one has not met. What they have proved
     /// stays true, also for an old copy of the file.
     private var maySweepUnsynced: Bool {
-        !gc.state.comparisons.isEmpty && isReady && closure == nil && !isLeaving && !hasObstacle && missesOnlyReplicas
+        !gc.state.comparisons.isEmpty && isReady && suspension == nil && !isLeaving && !hasObstacle
+            && missesOnlyReplicas
             && !ledger.isEmpty && ledger.lacking(.wholeRoster(mayBeSaved: true)).isEmpty
     }
 
     private func holdsUpSweep(_ node: NodeID) -> Bool { uses(.sweepProof) || table.has(node) }
 
-    /// Returns the time up to which the store is to sweep now, or else the peers to walk with.
+    /// Returns the time up to which the store is to sweep now, or else the peers to reconcile with.
     mutating func advanceSweep(at now: EngineInstant) -> (upTo: Int64?, open: [ReplicationPeer]) {
         let time: Int64 = sweepableMilliseconds(at: now)
         guard let earliest = sweep.nextExpiry, isSynced || maySweepUnsynced || !uses(.sweepProof), uses(.sweep),
@@ -83,7 +85,7 @@ extension ReplicationEngine {
         let maySweep: Bool = sweep.proved.hasCome(
             for: awaited.isEmpty ? earliest : nil, after: Self.sweepPause * rank, at: now)
         guard now >= sweep.notBefore else { return (nil, []) }
-        // While a replica is down, the turn of every node comes. A large cluster cannot afford those walks.
+        // While a replica is down, the turn of every node comes. A large cluster cannot afford those reconciliations.
         let isInVain: Bool = isLarge && !awaited.allSatisfy(table.has)
         sweep.began = mayWalk && !isInVain ? sweep.began ?? now : nil
         if let began = sweep.began {

@@ -6,38 +6,40 @@ extension ReplicationEngine {
     /// How long a wait relies on the messages of a peer whose heartbeats arrive. It may not hear this node.
     private static let messagePatience: Duration = .seconds(1)
 
-    /// Begins walks with the peers whose messages are overdue. `awaited`: since when a request waits for each one.
-    mutating func walk(withOverdue awaited: [NodeID: EngineInstant], at now: EngineInstant) -> [Effect] {
+    /// Begins reconciliations with the peers whose messages are overdue. `awaited`: since when a request waits for each one.
+    mutating func reconciliation(withOverdue awaited: [NodeID: EngineInstant], at now: EngineInstant) -> [Effect] {
         guard isReady, uses(.confirmingWalks) else { return [] }
         let overdue: [NodeID] = awaited.compactMap { node, since in
             now - since >= (isQuiet(node, at: now) ? Waits.askInterval : Self.messagePatience) ? node : nil
         }
         let candidates: [ReplicationPeer] =
-            overdue.sorted { (walks.lastEnd(with: $0), $0) < (walks.lastEnd(with: $1), $1) }.compactMap { table[$0] }
-        return begin(request(.confirmation, with: candidates, until: now), at: now).map(Effect.walk)
+            overdue.sorted { (reconciliations.lastEnd(with: $0), $0) < (reconciliations.lastEnd(with: $1), $1) }
+            .compactMap { table[$0] }
+        return begin(request(.confirmation, with: candidates, until: now), at: now).map(Effect.reconcile)
     }
 
-    /// A walk with this start of a peer has ended well. Each side that has stored all holds the other's earlier writes.
+    /// A reconciliation with this start of a peer has ended well. Each side that has stored all holds the other's earlier writes.
     mutating func confirm(
-        by walk: WalkUnderWay, _ outcome: WalkOutcome, with donor: StreamID, at now: EngineInstant
+        by reconciliation: ActiveReconciliation, _ outcome: ReconciliationOutcome, with donor: StreamID,
+        at now: EngineInstant
     ) -> [Effect] {
-        guard isReady, walk.began >= heldHeads.since, uses(.confirmingWalks) else { return [] }
-        if outcome.isHandedOver, !outcome.isBehind, let head = walk.ownHead {
+        guard isReady, reconciliation.began >= heldHeads.since, uses(.confirmingWalks) else { return [] }
+        if outcome.isHandedOver, !outcome.isBehind, let head = reconciliation.ownHead {
             waits.confirm(upTo: head, by: donor.origin)
         }
         guard outcome.isComplete else { return [] }
         let holding = Holding(unmerged: merges.firstUnmerged, now: now)
-        for told in walk.heads where held(told.stream, holding) < told.head {
+        for told in reconciliation.heads where held(told.stream, holding) < told.head {
             heldHeads.hold(told.head, of: told.stream)
         }
         // A donor tells no head of its whole store, but it had what an earlier token of its own names.
-        for entry in waits.entries where entry.began <= walk.began {
+        for entry in waits.entries where entry.began <= reconciliation.began {
             guard case .token(let token) = entry.wait else { continue }
             for named in token.heads where named.stream == donor.wholeStore {
                 heldHeads.hold(named.head, of: named.stream)
             }
         }
-        return confirm(walk.heads, through: donor.origin, at: now)
+        return confirm(reconciliation.heads, through: donor.origin, at: now)
     }
 
     /// This node has all data of the peer that told these heads. That peer is to tell the writers that are not heard here.

@@ -1,11 +1,12 @@
+internal import ACSReplicatedData
 internal import Transport
 
 /// Reads that wait for all that the replicas in reach have stored. See DESIGN.md, "Reading the latest".
 extension ReplicationEngine {
-    /// For so long a round tries a peer whose walks fail unanswered. Its link may just be coming up.
+    /// For so long a round tries a peer whose reconciliations fail unanswered. Its link may just be coming up.
     private static let dialPatience: Duration = .seconds(1)
 
-    /// Ends the rounds that are over, and begins the walks that the others lack.
+    /// Ends the rounds that are over, and begins the reconciliations that the others lack.
     mutating func advanceLatest(at now: EngineInstant) -> [Effect] {
         var effects: [Effect] = []
         while let began = waits.latest.rounds.first?.began, let end = endOfRound(since: began, at: now) {
@@ -34,18 +35,18 @@ extension ReplicationEngine {
         return end
     }
 
-    /// A blank peer has served no client, and a walk would disturb its bulk load.
+    /// A blank peer has served no client, and a reconciliation would disturb its bulk load.
     private func isAsked(_ node: NodeID) -> Bool { table.has(node) && !table.state(node).report.isBlank }
 
-    /// Whether a peer counts as absent, although membership has not failed it. A killed one refuses walks, a frozen one is
+    /// Whether a peer counts as absent, although membership has not failed it. A killed one refuses reconciliations, a frozen one is
     /// silent, and a firewall may pass only heartbeats. A peer that is merely slow shows none of that.
     private func isOutOfReach(_ node: NodeID, since began: EngineInstant, at now: EngineInstant) -> Bool {
-        guard walks[node]?.isAccepted != true, now - began >= Self.dialPatience else { return false }
-        let failure: EngineInstant? = walks.unansweredEnd(with: node)
+        guard reconciliations[node]?.isAccepted != true, now - began >= Self.dialPatience else { return false }
+        let failure: EngineInstant? = reconciliations.unansweredEnd(with: node)
         guard now - began >= Wait.latest.timeout else {
-            return !walks.isWalking(node) && failure.map { $0 >= began } == true
+            return !reconciliations.isWalking(node) && failure.map { $0 >= began } == true
         }
-        let hasAnswered: Bool = failure == nil && walks.lastEnd(with: node) >= began
+        let hasAnswered: Bool = failure == nil && reconciliations.lastEnd(with: node) >= began
         return failure != nil || (!hasAnswered && table.state(node).report.silence(at: now) > Wait.latest.timeout / 2)
     }
 }

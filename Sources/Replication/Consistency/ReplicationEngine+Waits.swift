@@ -1,10 +1,11 @@
+internal import ACSReplicatedData
 package import Transport
 
 /// Tokens and write concern. Both ask how far a node holds a stream. See DESIGN.md, "Tokens and write concern".
 extension ReplicationEngine {
     private typealias Head = ReplicationMessage.StreamHead
 
-    /// How long broadcasts and pulls get to bring a peer's write, before a token leads to a walk.
+    /// How long broadcasts and pulls get to bring a peer's write, before a token leads to a reconciliation.
     private static let streamPatience: Duration = .milliseconds(500)
 
     /// Covers all commits that `committed` was given.
@@ -102,7 +103,7 @@ extension ReplicationEngine {
         }
         effects += catchUp(at: now)
         if !lacking.isEmpty, uses(.tokenWalks) { effects += seek(lacking, asks: isDue, holding) }
-        if !awaited.isEmpty { effects += walk(withOverdue: awaited, at: now) }
+        if !awaited.isEmpty { effects += reconciliation(withOverdue: awaited, at: now) }
         return effects
     }
 
@@ -148,7 +149,7 @@ extension ReplicationEngine {
     }
 
     /// A heartbeat has come. One comparison with each start of a peer keeps the tokens of its earlier starts valid when
-    /// the peer fails. Under steady writes no root is equal, and that takes a walk.
+    /// the peer fails. Under steady writes no root is equal, and that takes a reconciliation.
     mutating func noteStart(of heartbeat: ReplicationMessage.Heartbeat, isEqual: Bool, at now: EngineInstant) {
         heldHeads.noteRunning(heartbeat.stream)
         guard uses(.earlierStarts), !heldHeads.holdsStarts(before: heartbeat.stream) else { return }
@@ -168,7 +169,7 @@ extension ReplicationEngine {
         heldHeads.hold(stored.head, of: stored.stream)
     }
 
-    /// The store has given todos up in a walk, so the heads that this node holds prove nothing.
+    /// The store has given todos up in a reconciliation, so the heads that this node holds prove nothing.
     mutating func noteGivenUp(at now: EngineInstant) {
         ledger.capComparisons(at: nil, since: now)
         guard isReady else { return }
@@ -233,19 +234,19 @@ extension ReplicationEngine {
         return effects
     }
 
-    /// Walks with a peer that has offered one of the heads, and asks the peers for offers.
+    /// Reconciliations with a peer that has offered one of the heads, and asks the peers for offers.
     private mutating func seek(_ lacking: [StreamID: UInt64], asks: Bool, _ holding: Holding) -> [Effect] {
         let streams = lacking.keys.sorted { $0.precedes($1) }
         let holders = peers.filter { peer in
             streams.contains { heldHeads.offer(of: peer.nodeID, in: $0) > held($0, holding) }
         }
-        let walks = begin(request(.token, with: holders), at: holding.now).map(Effect.walk)
-        guard asks else { return walks }
+        let reconciliations = begin(request(.token, with: holders), at: holding.now).map(Effect.reconcile)
+        guard asks else { return reconciliations }
         let heads = streams.shuffled(using: &generator).prefix(SyncToken.maxHeads).map {
             Head(stream: $0, head: lacking[$0] ?? 0)
         }
         let others = peers.map(\.nodeID).shuffled(using: &generator).prefix(8)
-        return walks + ask(Set(others + heads.map(\.stream.origin)).sorted(), for: heads)
+        return reconciliations + ask(Set(others + heads.map(\.stream.origin)).sorted(), for: heads)
     }
 
     private func ask(_ nodes: [NodeID], for heads: [Head]) -> [Effect] {

@@ -1,3 +1,4 @@
+internal import ACSReplicatedData
 internal import Transport
 
 /// Work that an open node cannot do until replicas return or the operator acts.

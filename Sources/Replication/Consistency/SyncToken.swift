@@ -1,3 +1,4 @@
+package import ACSReplicatedData
 package import Transport
 
 /// The writes of one client, as positions in the streams of the nodes that took them. See DESIGN.md, "Tokens and write

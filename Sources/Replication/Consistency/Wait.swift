@@ -23,7 +23,7 @@ package enum Wait: Hashable, Sendable {
     case caughtUp
     /// The same without this node's own edits, for a caller that takes over those of one collection itself.
     case caughtUpWithPeers
-    /// The same for a read of any client. These waits share their walks at a bounded rate, and are met without the replicas
+    /// The same for a read of any client. These waits share their reconciliations at a bounded rate, and are met without the replicas
     /// that do not answer.
     case latest
 

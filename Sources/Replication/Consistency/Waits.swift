@@ -40,7 +40,7 @@ struct Waits: Sendable {
     /// When the store last passed a row over. The streams have counted it, so they prove nothing until a later comparison.
     var passedOverAt: EngineInstant?
 
-    /// Whether a walk that begins now has to count as a comparison.
+    /// Whether a reconciliation that begins now has to count as a comparison.
     var needComparisons: Bool { !latest.rounds.isEmpty || entries.contains { $0.wait.isCatchUp } }
 
     func areCutShort(at now: EngineInstant) -> Bool { deadline.map { $0 <= now } ?? false }

@@ -1,3 +1,4 @@
+internal import ACSReplicatedData
 internal import Transport
 
 /// Messages with deltas, which count as arrived only once their rows are rebuilt.

@@ -1,3 +1,4 @@
+internal import ACSReplicatedData
 internal import Transport
 
 /// A short form of the `changes` message with the same header, in which a `RecordDelta` stands for some rows.
@@ -25,7 +26,7 @@ package struct DeltaMessage: Hashable, Sendable {
     /// The short form of the message with these rows; `nil`: none of them has a delta.
     static func encode(_ rows: ArraySlice<EncodedRow>, of whole: [UInt8]) -> [UInt8]? {
         guard whole.count <= Rebuilding.maxRowBytes, rows.contains(where: { $0.delta != nil }) else { return nil }
-        var bytes: [UInt8] = [ReplicationMessage.deltasVersion, ReplicationMessage.Kind.deltas.rawValue]
+        var bytes: [UInt8] = [WireVersion.deltas, ReplicationMessage.Kind.deltas.rawValue]
         bytes += whole[2..<ReplicationMessage.changesHeaderBytes]
         for row in rows { bytes += row.delta?[...] ?? row.bytes }
         return bytes

@@ -1,3 +1,4 @@
+package import ACSReplicatedData
 package import Transport
 
 /// A message with deltas becomes the whole message before anything else sees it. If that fails, it is a lost one.
@@ -5,7 +6,7 @@ extension ReplicationEngine {
     /// A heartbeat that has waited for longer behind a delta no longer shows its sender's clock.
     private static let maxFreshWait: Duration = .milliseconds(100)
 
-    var sendsDeltas: Bool { isCommon(ReplicationMessage.deltasVersion) && uses(.deltas) }
+    var sendsDeltas: Bool { isCommon(WireVersion.deltas) && uses(.deltas) }
 
     /// The next step for the last batch of arrivals. Call this when a merge of such a batch has ended.
     package mutating func continueArrivals(at now: EngineInstant) -> [Effect] {

@@ -2,7 +2,7 @@ internal import Transport
 
 /// Finds out which of two open nodes with one id has started later. That node stops serving while the other one runs.
 ///
-/// Each of the two opens a walk with the other once a second. The walk is refused, but its first message tells the
+/// Each of the two opens a reconciliation with the other once a second. The reconciliation is refused, but its first message tells the
 /// seniority of its sender.
 struct CopyWatch: Sendable {
     /// How long a node stands back after the last word of the earlier one.

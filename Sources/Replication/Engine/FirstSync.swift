@@ -1,12 +1,13 @@
+internal import ACSReplicatedData
 internal import Transport
 
-/// The first sync: walks with donors until a walk with a synced one has finished.
+/// The first sync: reconciliations with donors until a reconciliation with a synced one has finished.
 ///
-/// The first walk waits for a heartbeat from every peer, but no longer than `donorWait`. A heartbeat shows that the
+/// The first reconciliation waits for a heartbeat from every peer, but no longer than `donorWait`. A heartbeat shows that the
 /// peer's broadcasts reach this node. The donor tells how far its answer goes in each stream. Changes sent after that
 /// and before the first heartbeat are pulled.
 struct FirstSync: Hashable, Sendable {
-    /// How long the node listens to heartbeats after it has kept todos against a floor. They may show that the floor is
+    /// How long the node listens to heartbeats after it has kept todos against a watermark. They may show that the watermark is
     /// the cluster's.
     private static let doubtWait: Duration = .milliseconds(600)
 
@@ -24,7 +25,7 @@ struct FirstSync: Hashable, Sendable {
     private var isWaiting = false
     /// This node has no row, so every peer may have rows that it lacks.
     private var isEmpty: Bool
-    /// How often a walk is repeated that has not brought the donor's floor.
+    /// How often a reconciliation is repeated that has not brought the donor's watermark.
     private var entryRetries = 3
     private var doubtsUntil = EngineInstant.zero
 
@@ -32,7 +33,7 @@ struct FirstSync: Hashable, Sendable {
     enum Step: Hashable {
         case wait
         case open
-        /// Walk with one of these donors, within this time.
+        /// Reconciliation with one of these donors, within this time.
         case ask([ReplicationPeer], from: EngineInstant, until: EngineInstant)
     }
 
@@ -42,7 +43,7 @@ struct FirstSync: Hashable, Sendable {
         lastProgress = now
     }
 
-    /// Whether a walk with this donor is under way.
+    /// Whether a reconciliation with this donor is under way.
     func isAsking(_ node: NodeID) -> Bool { donor == node }
 
     /// Whether the node has asked all peers that can help, and only waits for others.
@@ -85,21 +86,21 @@ struct FirstSync: Hashable, Sendable {
         progressBeforeWalk = lastProgress
     }
 
-    /// The walk has merged or skipped rows, so it makes progress.
+    /// The reconciliation has merged or skipped rows, so it makes progress.
     mutating func noteProgress(with node: NodeID, at now: EngineInstant) { if donor == node { lastProgress = now } }
 
-    /// What follows from a walk that ended well.
+    /// What follows from a reconciliation that ended well.
     enum WalkEnd: Hashable {
-        /// The walk was not with the donor.
+        /// The reconciliation was not with the donor.
         case nothing
-        /// The donor was not synced, or its floor is not here yet, so `advance` chooses another one.
+        /// The donor was not synced, or its watermark is not here yet, so `advance` chooses another one.
         case goesOn
         case open
     }
 
     /// `isDonorSynced`: the donor says so, and its word counts.
-    mutating func walkFinished(
-        with node: NodeID, _ outcome: WalkOutcome, isDonorSynced: Bool, at now: EngineInstant
+    mutating func reconciliationFinished(
+        with node: NodeID, _ outcome: ReconciliationOutcome, isDonorSynced: Bool, at now: EngineInstant
     ) -> WalkEnd {
         guard donor == node else { return .nothing }
         donor = nil
@@ -115,7 +116,7 @@ struct FirstSync: Hashable, Sendable {
     }
 
     /// Rows that the store refuses are no progress. Otherwise a node with a full disk would never show the data that it has.
-    mutating func walkFailed(with node: NodeID, isStoreFault: Bool) {
+    mutating func reconciliationFailed(with node: NodeID, isStoreFault: Bool) {
         guard donor == node else { return }
         donor = nil
         if isStoreFault { lastProgress = progressBeforeWalk }
@@ -127,7 +128,7 @@ struct FirstSync: Hashable, Sendable {
     /// Each peer may be chosen again.
     mutating func forgetDonors() { unsyncedDonors = [] }
 
-    /// A donor that was not synced is synced now. It may be chosen again, since a walk with it ends the first sync.
+    /// A donor that was not synced is synced now. It may be chosen again, since a reconciliation with it ends the first sync.
     mutating func donorRecovered(_ node: NodeID) { unsyncedDonors.remove(node) }
 
     /// Peers that may have rows which this node lacks and has not asked for. A node with data leaves out peers without

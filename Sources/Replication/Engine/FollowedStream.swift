@@ -11,13 +11,13 @@ struct FollowedStream: Hashable, Sendable {
     private(set) var nextPull = EngineInstant.zero
     /// The highest number that other peers have reported; see `noteHeard`.
     private var heardEnd: UInt64 = 0
-    /// Walks with other peers have brought every change up to this number.
+    /// Reconciliations with other peers have brought every change up to this number.
     private(set) var coveredEnd: UInt64 = 0
     /// The number from which the stream is followed, as long as only the first sync can bring the changes before it.
     private var opened: UInt64?
     /// Pulls since the last one that helped.
     private var pulls = 0
-    /// A pull went out since the hole opened, and no walk has ended since.
+    /// A pull went out since the hole opened, and no reconciliation has ended since.
     private var hasPulled = false
 
     /// How the hole has changed since the last call of `noteGap`.
@@ -26,7 +26,7 @@ struct FollowedStream: Hashable, Sendable {
         case none
         case opened
         case stays
-        /// `afterPull`: pulls have closed the hole, without a walk.
+        /// `afterPull`: pulls have closed the hole, without a reconciliation.
         case closed(afterPull: Bool)
     }
 
@@ -73,7 +73,7 @@ struct FollowedStream: Hashable, Sendable {
         self.opened = sequence
     }
 
-    /// A walk with another node has brought every change up to `sequence`. The window moves no further than the numbers
+    /// A reconciliation with another node has brought every change up to `sequence`. The window moves no further than the numbers
     /// that the origin itself has told.
     mutating func noteCovered(upTo sequence: UInt64) {
         expect(upTo: sequence)
@@ -117,11 +117,11 @@ struct FollowedStream: Hashable, Sendable {
         window.repaired(upTo: sequence, lossCount: window.lossCount)
     }
 
-    /// A walk with the origin has ended well. It repairs only the stream that was followed when it began.
-    mutating func walkEnded(_ walk: WalkUnderWay) {
-        if let end = walk.end, walk.start == start {
+    /// A reconciliation with the origin has ended well. It repairs only the stream that was followed when it began.
+    mutating func walkEnded(_ reconciliation: ActiveReconciliation) {
+        if let end = reconciliation.end, reconciliation.start == start {
             opened = nil
-            window.repaired(upTo: end, lossCount: walk.lossCount)
+            window.repaired(upTo: end, lossCount: reconciliation.lossCount)
             pulls = 0
         }
         hasPulled = false
@@ -146,7 +146,7 @@ struct FollowedStream: Hashable, Sendable {
         nextPull = instant
     }
 
-    /// Asks for the missing numbers if one pull can bring them all, at most `limit` times in a row; `nil`: a walk has
+    /// Asks for the missing numbers if one pull can bring them all, at most `limit` times in a row; `nil`: a reconciliation has
     /// to repair the hole. `timeout`: how long the answer may take.
     /// `parked`: numbers that may yet arrive without a pull; see `DeltaInbox`.
     mutating func takePull(without parked: Set<UInt64>, limit: Int, timeout: Duration, at now: EngineInstant)

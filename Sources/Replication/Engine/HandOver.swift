@@ -1,7 +1,7 @@
 internal import Transport
 
 /// The hand-over: before this node leaves, it makes sure that another node has all its
-/// data, by equal roots or by a walk.
+/// data, by equal roots or by a reconciliation.
 package struct HandOver: Hashable, Sendable {
     /// Together with the end of open requests and the farewell, this is shorter than the time
     /// that a stopping node is given.
@@ -17,7 +17,7 @@ package struct HandOver: Hashable, Sendable {
         case unsure
     }
 
-    /// While edits wait, a walk proves nothing. It still saves the clients' writes, so one begins after each such pause.
+    /// While edits wait, a reconciliation proves nothing. It still saves the clients' writes, so one begins after each such pause.
     static let editPause: Duration = .milliseconds(200)
 
     let began: EngineInstant

@@ -1,3 +1,4 @@
+internal import ACSReplicatedData
 internal import Transport
 
 /// Merges that the store has not answered yet: the messages that their rows came in, and which of them to relay.

@@ -3,13 +3,13 @@ internal import Transport
 /// Finds out what keeps a peer's data from this node.
 ///
 /// Different roots prove nothing, since every write makes them differ for a moment. Without coverage or a witness in the
-/// `Ledger` for 10 s, the peer counts as obstructed if for as long it was silent, its stream had a hole, or walks with it
-/// failed. If this node's store makes walks fail, two of them are enough.
+/// `Ledger` for 10 s, the peer counts as obstructed if for as long it was silent, its stream had a hole, or reconciliations with it
+/// failed. If this node's store makes reconciliations fail, two of them are enough.
 struct ObstacleWatch: Hashable, Sendable {
-    /// Failed walks in a row that count. A single one may have come at a bad moment.
+    /// Failed reconciliations in a row that count. A single one may have come at a bad moment.
     private static let failuresThatCount = 2
 
-    /// Failed walks since the last proof.
+    /// Failed reconciliations since the last proof.
     private var failures = 0
     private var failingSince = EngineInstant.zero
     private var lastFailure = Obstacle.noAnswer
@@ -17,22 +17,22 @@ struct ObstacleWatch: Hashable, Sendable {
     private var hasStoreFailed = false
     /// When a peer went whose data this node's store kept out.
     private var inheritedAt: EngineInstant?
-    /// In its last walk with the peer, this node has kept todos against the peer's floor.
+    /// In its last reconciliation with the peer, this node has kept todos against the peer's watermark.
     var keepsTodos: Bool = false
     /// The obstacle at the last call of `look`.
     private(set) var obstacle: Obstacle?
 
-    /// A walk with the peer has failed since the last proof.
+    /// A reconciliation with the peer has failed since the last proof.
     var isFailing: Bool { failures > 0 }
-    /// Walks with the peer fail again and again, and this node's store is a cause.
+    /// Reconciliations with the peer fail again and again, and this node's store is a cause.
     var blamesStore: Bool { hasStoreFailed && failures >= Self.failuresThatCount }
-    /// A walk is needed to show whether a failure or an obstacle is over.
+    /// A reconciliation is needed to show whether a failure or an obstacle is over.
     var needsProof: Bool { isFailing || obstacle != nil }
 
-    /// An equal root or a complete walk has covered the peer.
+    /// An equal root or a complete reconciliation has covered the peer.
     mutating func noteCovered() { (failures, hasStoreFailed, keepsTodos) = (0, false, false) }
 
-    /// A walk with the peer has failed, or has left rows out.
+    /// A reconciliation with the peer has failed, or has left rows out.
     mutating func noteFailure(_ obstacle: Obstacle, at now: EngineInstant) {
         if failures == 0 { failingSince = now }
         failures += 1
@@ -52,7 +52,7 @@ struct ObstacleWatch: Hashable, Sendable {
 
     /// Looks for an obstacle; `true`: one has appeared or ended. `gapSince`: since when the peer's stream has had a
     /// hole. `isSilent`: the last heartbeat is so old that it matters. `patience`: how long data may be missing.
-    /// `isStoreFailing`: some peer's watch blames the store, so one failed walk is enough.
+    /// `isStoreFailing`: some peer's watch blames the store, so one failed reconciliation is enough.
     mutating func look(
         knownUntil: EngineInstant, gapSince: EngineInstant?, isSilent: Bool, isStoreFailing: Bool = false,
         patience: Duration, at now: EngineInstant

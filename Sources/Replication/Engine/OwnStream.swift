@@ -1,3 +1,4 @@
+internal import ACSReplicatedData
 internal import Transport
 
 /// This node's own stream: its commits in numbered messages, the latest of them kept for pulls, and
@@ -88,8 +89,8 @@ struct OwnStream: Sendable {
         recent.append([], time: .zero)
     }
 
-    /// Forgets the messages that may have a collected todo. A peer without this floor would pull and show that todo.
-    mutating func forget(under floor: Floor) { recent.remove(upTo: floor.time) }
+    /// Forgets the messages that may have a collected todo. A peer without this watermark would pull and show that todo.
+    mutating func forget(under watermark: Watermark) { recent.remove(upTo: watermark.time) }
 
     /// The messages that a peer asks for, as far as they are kept and the budget of this second allows.
     mutating func messages(for pull: ReplicationMessage.Pull, at now: EngineInstant) -> [[UInt8]] {

@@ -1,3 +1,4 @@
+package import ACSReplicatedData
 package import Transport
 
 /// The replication state of one peer, for `/health/info`.
@@ -11,12 +12,12 @@ package struct PeerReplicationStatus: Hashable, Sendable {
     package var summary: TreeSummary?
     /// Why its data does not arrive; `nil`: nothing is in the way.
     package var obstacle: Obstacle?
-    /// With `disputedFloor`: this node keeps rows that the peer takes for deleted. Otherwise it refuses those of the peer.
+    /// With `disputedWatermark`: this node keeps rows that the peer takes for deleted. Otherwise it refuses those of the peer.
     package var keepsTodos: Bool = false
 
     /// The obstacle, for the operator.
     package var obstacleText: String? {
-        guard obstacle == .disputedFloor else { return obstacle?.description }
+        guard obstacle == .disputedWatermark else { return obstacle?.description }
         let side: String =
             keepsTodos
             ? "this node keeps rows that the peer takes for deleted"

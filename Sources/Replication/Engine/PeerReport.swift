@@ -1,3 +1,4 @@
+internal import ACSReplicatedData
 internal import Transport
 
 /// What a peer's heartbeats say, and how the peer compares with this node.

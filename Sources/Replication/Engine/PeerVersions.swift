@@ -1,3 +1,4 @@
+internal import ACSReplicatedData
 internal import Transport
 
 /// The version of the replication channel that is spoken now, the peers that do not speak it, and the unknown versions
@@ -19,8 +20,8 @@ struct PeerVersions: Sendable {
     /// Versions of received messages that this node does not know.
     private var unknown: Set<UInt8> = []
 
-    init(own: ClosedRange<UInt8> = ReplicationMessage.versions) {
-        let known = ReplicationMessage.versions
+    init(own: ClosedRange<UInt8> = WireVersion.supported) {
+        let known = WireVersion.supported
         precondition(own.clamped(to: known) == own, "a node cannot speak \(own), the program has \(known)")
         (self.own, spoken) = (own, own.upperBound)
     }
@@ -79,7 +80,7 @@ extension ReplicationEngine {
     /// What heartbeats say of the versions above 4. While all replicas run, each one sees that for itself.
     var versionClaim: SeenVersions.Claim? {
         let common: SeenVersions.Claim = gc.state.versions.common
-        return common.version >= ReplicationMessage.deltasVersion && ledger.replicas.count > peers.count ? common : nil
+        return common.version >= WireVersion.deltas && ledger.replicas.count > peers.count ? common : nil
     }
 
     /// What `GCState.versions` should be. The word of a peer counts for replicas whose tags this node lacks.

@@ -1,3 +1,4 @@
+internal import ACSReplicatedData
 internal import Transport
 
 /// The phases of a start. See DESIGN.md, "The life cycle".
@@ -25,7 +26,7 @@ struct Readiness: Sendable {
     private(set) var beganAt = EngineInstant.zero
     /// See `ReplicationConfiguration.startLimit`; `nil`: this start has none.
     var limit: Duration?
-    /// The limit has ended the first sync, and no walk has been complete since.
+    /// The limit has ended the first sync, and no reconciliation has been complete since.
     var isCutShort: Bool = false
 
     /// When the first sync ends at the latest. A part of a bulk load is never served.

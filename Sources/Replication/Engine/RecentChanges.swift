@@ -1,3 +1,4 @@
+internal import ACSReplicatedData
 internal import DequeModule
 internal import Transport
 

@@ -1,3 +1,5 @@
+package import ACSReplicatedData
+
 /// The latest root hashes of this node. Under steady writes, two nodes pass through the same ones at different times.
 struct RecentRoots: Sendable {
     private static let maxCount: Int = 1_024

@@ -1,3 +1,4 @@
+package import ACSReplicatedData
 package import Transport
 
 /// Settings of the replication engine. The defaults work on a laptop and in a data centre.
@@ -7,7 +8,7 @@ package struct ReplicationConfiguration: Hashable, Sendable {
     package var maxMessageBytes = 1_200
     /// The versions of the replication channel that this node speaks. With fewer than the program has, the node acts
     /// like one of another release. Its member tags must tell the same versions.
-    package var versions = ReplicationMessage.versions
+    package var versions = WireVersion.supported
     /// Time between heartbeats. Half of it shows a silent loss twice as soon, and doubles idle traffic.
     package var heartbeatInterval: Duration = .seconds(1)
     /// The longest time between heartbeats that say nothing new, in whole seconds; `nil`: none is left out. A node keeps to
@@ -33,32 +34,32 @@ package struct ReplicationConfiguration: Hashable, Sendable {
     /// Range of the random delay before a pull. A message that is only late is then not asked for, and many nodes that
     /// see one loss do not ask its origin at the same time.
     package var pullDelay: ClosedRange<Duration> = .milliseconds(20)...(.milliseconds(80))
-    /// How long a pull waits for its answer before the next pull or a walk.
+    /// How long a pull waits for its answer before the next pull or a reconciliation.
     package var pullTimeout: Duration = .milliseconds(200)
-    /// Pulls for one hole before a walk has to repair it; 0: walks repair all holes.
+    /// Pulls for one hole before a reconciliation has to repair it; 0: reconciliations repair all holes.
     package var maxPulls = 2
     /// Own changes kept for pulls, in bytes.
     package var maxRecentBytes = 2 * 1024 * 1024
     /// Bytes sent for pulls in one second, to all peers together.
     package var maxPullBytesPerSecond = 4 * 1024 * 1024
-    /// Range of the random delay before a walk, so that many nodes that see one loss do not
+    /// Range of the random delay before a reconciliation, so that many nodes that see one loss do not
     /// ask one peer at the same time.
-    package var walkJitter: ClosedRange<Duration> = .milliseconds(50)...(.milliseconds(200))
-    /// Least time between two walks with one peer that repair holes, after a walk that found a difference.
-    package var walkInterval: Duration = .seconds(1)
-    /// The same time after walks that found nothing: it doubles with each, up to this. It is also the least time before
-    /// a walk for a differing root alone, since roots differ without any loss while nodes write.
-    package var maxWalkInterval: Duration = .seconds(5)
-    /// Time between the catch-ups that steady reads of the latest cause. Each costs a walk with every peer.
+    package var reconciliationJitter: ClosedRange<Duration> = .milliseconds(50)...(.milliseconds(200))
+    /// Least time between two reconciliations with one peer that repair holes, after a reconciliation that found a difference.
+    package var reconciliationInterval: Duration = .seconds(1)
+    /// The same time after reconciliations that found nothing: it doubles with each, up to this. It is also the least time before
+    /// a reconciliation for a differing root alone, since roots differ without any loss while nodes write.
+    package var maxReconciliationInterval: Duration = .seconds(5)
+    /// Time between the catch-ups that steady reads of the latest cause. Each costs a reconciliation with every peer.
     package var latestInterval: Duration = .milliseconds(250)
     /// How long an obstacle may keep away a peer's data before this node says that it is not synced.
     package var obstaclePatience: Duration = .seconds(10)
-    /// Walks that this node leads at the same time.
-    package var maxWalks = 2
-    /// Walks that this node answers at the same time. It refuses further ones as busy.
-    package var maxServedWalks = 8
-    /// How much a walk reads and holds at once.
-    package var walkLimit: WalkLimit = WalkLimit()
+    /// Reconciliations that this node leads at the same time.
+    package var maxReconciliations = 2
+    /// Reconciliations that this node answers at the same time. It refuses further ones as busy.
+    package var maxServedReconciliations = 8
+    /// How much a reconciliation reads and holds at once.
+    package var readLimit: ReadLimit = ReadLimit()
     /// How long the first sync may make no progress. After that the node opens and says that it is not synced.
     package var syncTimeout: Duration = .seconds(30)
     /// How long the start of a member with data may take. It then opens, and catches up while it serves. `nil`: it fetches
@@ -77,7 +78,7 @@ package struct ReplicationConfiguration: Hashable, Sendable {
     package var emptyWait: Duration = .seconds(10)
     /// The operator's word that no data lies behind any seed, of this node or of its peers.
     package var isBootstrap = false
-    /// Unsynced peers that a starting node walks with before it opens. That many mean that
+    /// Unsynced peers that a starting node reconciles with before it opens. That many mean that
     /// the whole cluster is starting.
     package var maxUnsyncedDonors = 3
     /// Origins whose streams are followed at the same time.

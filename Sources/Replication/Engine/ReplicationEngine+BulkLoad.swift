@@ -1,11 +1,12 @@
+package import ACSReplicatedData
 package import Transport
 
 /// The phase of a first sync in which the store keeps no indexes for lists. See DESIGN.md, "The bulk load".
 extension ReplicationEngine {
-    /// The question that the store gets in a walk with `peer`. Only the first sync may make a bulk load.
-    package mutating func admitBulkLoad(_ question: WalkQuestion, of peer: NodeID) -> WalkQuestion {
-        guard case .bulkLoad(let rows, let floor) = question else { return question }
-        guard readiness.sync?.isAsking(peer) == true, uses(.bulkLoad) else { return .merge(rows, from: floor) }
+    /// The question that the store gets in a reconciliation with `peer`. Only the first sync may make a bulk load.
+    package mutating func admitBulkLoad(_ question: StoreQuestion, of peer: NodeID) -> StoreQuestion {
+        guard case .bulkLoad(let rows, let watermark) = question else { return question }
+        guard readiness.sync?.isAsking(peer) == true, uses(.bulkLoad) else { return .merge(rows, from: watermark) }
         readiness.noteBulkLoad(from: peer)
         return question
     }
@@ -20,7 +21,7 @@ extension ReplicationEngine {
             || peers.map { table.state($0.nodeID).report }.contains { $0.isBlank && $0.summary?.count ?? 0 > own.count }
     }
 
-    /// Whether a whole walk with this donor has brought the rest. An unsynced donor that misses a node may have opened
+    /// Whether a whole reconciliation with this donor has brought the rest. An unsynced donor that misses a node may have opened
     /// without any data.
     func endsLoad(_ donor: NodeID, isSynced: Bool) -> Bool {
         let report: PeerReport = table.state(donor).report
@@ -33,7 +34,7 @@ extension ReplicationEngine {
         readiness.phase == .indexing && !isLeaving ? becomeReady(summary, at: now) : []
     }
 
-    /// Whether a peer is fetching all of its data now, or much of it. A walk that this node led would send it the same rows
+    /// Whether a peer is fetching all of its data now, or much of it. A reconciliation that this node led would send it the same rows
     /// again. A peer that is far behind gets only so much time, since it may be unable to dial or to store.
     func isLoading(_ node: NodeID, at now: EngineInstant) -> Bool {
         let report: PeerReport = table.state(node).report

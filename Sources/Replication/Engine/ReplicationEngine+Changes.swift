@@ -1,3 +1,4 @@
+package import ACSReplicatedData
 package import Transport
 
 /// Changes: those of this node go out, those of other nodes are merged and relayed.
@@ -14,7 +15,7 @@ extension ReplicationEngine {
         return effects
     }
 
-    /// Commits were dropped before `committed` got them. They take a number that no pull brings, so peers walk.
+    /// Commits were dropped before `committed` got them. They take a number that no pull brings, so peers reconciliation.
     package mutating func commitsDropped(at now: EngineInstant) {
         own.skipNumber()
         unshared.noteUncounted(at: now)
@@ -84,8 +85,8 @@ extension ReplicationEngine {
     /// Changes have come by exchange, since they are too large for a broadcast. `error`: they cannot be decoded, and
     /// the sender must not be told that they are stored.
     package mutating func receive(
-        _ push: WalkMessage.Push, at now: EngineInstant
-    ) -> (effects: [Effect], error: WalkError?) {
+        _ push: ReconciliationMessage.Push, at now: EngineInstant
+    ) -> (effects: [Effect], error: ReconciliationError?) {
         let sender = table[push.sender]?.address
         do throws(ReplicationMessage.Failure) {
             guard case .changes(let changes) = try ReplicationMessage.decode(push.changes[...], speaking: versions)
@@ -95,7 +96,7 @@ extension ReplicationEngine {
             collect(
                 changes, relayed: push.reachedEveryone ? nil : ChangesForms(changes, whole: push.changes), from: sender,
                 at: now)
-        } catch { return (note(error, from: sender), WalkError(error)) }
+        } catch { return (note(error, from: sender), ReconciliationError(error)) }
         return (mergeBatch(), nil)
     }
 
@@ -119,7 +120,7 @@ extension ReplicationEngine {
         guard !messages.isEmpty else { return [] }
         if outcome.passedOverCount > 0 { waits.passedOverAt = now }
         stats.fencedRows += outcome.refused.count
-        // The fence also refuses todos that nobody has deleted, if their writer was evicted. A walk tells which they are.
+        // The fence also refuses todos that nobody has deleted, if their writer was evicted. A reconciliation tells which they are.
         let hasRefused: Bool = outcome.postponedCount > 0 || outcome.refused.contains { !$0.isDeleted }
         for message in messages where message.rows.upperBound <= outcome.isNews.count {
             let newsCount = outcome.isNews[message.rows].count { $0 }
@@ -138,7 +139,7 @@ extension ReplicationEngine {
         return effects
     }
 
-    /// The store could not merge and has changed nothing. A walk has to bring the rows again.
+    /// The store could not merge and has changed nothing. A reconciliation has to bring the rows again.
     package mutating func mergeFailed(_ token: MergeToken, at now: EngineInstant) -> [Effect] {
         stats.failedMerges += 1
         for message in merges.end(token) { noteLost(message, at: now) }
@@ -227,7 +228,7 @@ extension ReplicationEngine {
     }
 
     private mutating func send(_ forms: ChangesForms, skipping: [PeerAddress]) -> [Effect] {
-        // There is no receiver. A node that joins later begins with a walk.
+        // There is no receiver. A node that joins later begins with a reconciliation.
         guard !table.isEmpty else { return [] }
         let message: [UInt8] = forms.whole
         var short: [[UInt8]]?
@@ -271,8 +272,8 @@ extension ReplicationEngine {
     }
 
     func push(_ message: [UInt8], reachesEveryone: Bool, to targets: [PeerAddress]) -> Effect {
-        let push = WalkMessage.Push(reachedEveryone: reachesEveryone, sender: own.id.origin, changes: message)
-        return .push(WalkMessage.push(push).encoded(), to: targets)
+        let push = ReconciliationMessage.Push(reachedEveryone: reachesEveryone, sender: own.id.origin, changes: message)
+        return .push(ReconciliationMessage.push(push).encoded(), to: targets)
     }
 
     /// max(4, ceil(ln n) + 2). That many random targets reach nearly all of n peers if each

@@ -1,3 +1,4 @@
+internal import ACSReplicatedData
 package import Transport
 
 /// What a node can tell of the replicas that it misses.

@@ -1,18 +1,19 @@
+internal import ACSReplicatedData
 internal import Transport
 
 /// Holes in the streams of other nodes, and gap pull: a receiver that misses a few numbers asks their origin for them.
 /// The origin keeps its latest changes for a while.
 ///
-/// A pull costs one round trip and the lost bytes. A walk costs three round trips and the sums on the way down, and
+/// A pull costs one round trip and the lost bytes. A reconciliation costs three round trips and the sums on the way down, and
 /// repairs what pulls did not bring.
 ///
 /// Where changes spread as an epidemic, a heartbeat reaches only some peers. A node that the epidemic missed would see
 /// the hole only when a heartbeat of the writer reaches it. So heartbeats also tell the heads of other nodes' streams.
 /// Such a head is hearsay: it leads to pulls from the writer, and is forgotten when they bring nothing. A node that
-/// does not reach the writer walks with the teller (`ToldHeads`). A node passes on only heads of changes that it has
+/// does not reach the writer reconciles with the teller (`ToldHeads`). A node passes on only heads of changes that it has
 /// received itself. So an invented head goes no further than the nodes it was sent to.
 extension ReplicationEngine {
-    /// Starts or stops the timer after which a hole in this origin's stream leads to a pull, and later to a walk.
+    /// Starts or stops the timer after which a hole in this origin's stream leads to a pull, and later to a reconciliation.
     mutating func noteGap(_ origin: NodeID, at now: EngineInstant) {
         switch streams.update(origin, { $0.noteGap(at: now) }) ?? .none {
         case .none: break
@@ -23,13 +24,13 @@ extension ReplicationEngine {
             streams.update(origin) { $0.planPulls(from: first) }
             if !isArmed(origin) { table.setTimer(origin, at: first) }
         case .stays:
-            // The timer is set again whenever nothing is under way: it may have run out while no walk could begin.
+            // The timer is set again whenever nothing is under way: it may have run out while no reconciliation could begin.
             guard !isArmed(origin), let followed = streams[origin] else { return }
             table.setTimer(origin, at: max(followed.nextPull, now + configuration.gapGrace))
         }
     }
 
-    private func isArmed(_ origin: NodeID) -> Bool { table.hasTimer(origin) || walks.isWalking(origin) }
+    private func isArmed(_ origin: NodeID) -> Bool { table.hasTimer(origin) || reconciliations.isWalking(origin) }
 
     mutating func advanceGaps(_ summary: TreeSummary, at now: EngineInstant) -> [Effect] {
         let due = table.takeTimers(at: now)
@@ -38,12 +39,12 @@ extension ReplicationEngine {
         return due.compactMap { node in streams[node]?.gapSince.flatMap { advanceGap(node, since: $0, at: now) } }
     }
 
-    /// The timer of a hole has run out: sends a pull, or asks for a walk.
+    /// The timer of a hole has run out: sends a pull, or asks for a reconciliation.
     private mutating func advanceGap(_ node: NodeID, since: EngineInstant, at now: EngineInstant) -> Effect? {
         guard let peer = table[node] else { return nil }
         let parked: Set<UInt64> = inbox.numbers(from: node, patience: configuration.pullTimeout, at: now)
         let step =
-            walks.isWalking(node)
+            reconciliations.isWalking(node)
             ? nil
             : streams.update(node) {
                 $0.takePull(without: parked, limit: configuration.maxPulls, timeout: configuration.pullTimeout, at: now)

@@ -1,3 +1,4 @@
+package import ACSReplicatedData
 package import Transport
 
 /// The collection of tombstones, and the roster that it waits for. See DESIGN.md, "Garbage collection".
@@ -37,9 +38,9 @@ extension ReplicationEngine {
         let effects: [Effect] = state.isFull && !gc.state.isFull ? [.emit(.rosterFull)] : []
         guard state.digest != gc.state.digest else { return effects }
         if state.mark != gc.state.mark { own.hastenHeartbeat(to: now + configuration.connectHeartbeatDelay) }
-        if state.floor != gc.state.floor {
-            gc.collector.floorRose(at: now)
-            own.forget(under: state.floor)
+        if state.watermark != gc.state.watermark {
+            gc.collector.watermarkRose(at: now)
+            own.forget(under: state.watermark)
         }
         gc.admission.noteRoster(state.roster, own: own.id.origin, at: now)
         let gone: [Roster.Replica] = gc.state.roster.replicas.filter {
@@ -110,14 +111,16 @@ extension ReplicationEngine {
             guard gc.tombstoneCount > 0, !isLeaving else { return [] }
             return gc.collector.survey(age: dueAge, at: now).map { [.collect($0)] } ?? []
         }
-        switch gc.collector.advance(ledger, gc.state, age: dueAge, isWalking: walks.count(of: .round) > 0, at: now) {
+        switch gc.collector.advance(
+            ledger, gc.state, age: dueAge, isWalking: reconciliations.count(of: .round) > 0, at: now)
+        {
         case .wait: return []
         case .ask(let request): return [.collect(request)]
-        case .walk(let nodes, let purpose, let step):
-            // The next heartbeat, or the end of a walk, asks again.
+        case .reconciliation(let nodes, let purpose, let step):
+            // The next heartbeat, or the end of a reconciliation, asks again.
             var request = request(.round, with: nodes.compactMap { table[$0] }, until: now)
             (request.purpose, request.step) = (purpose, step)
-            return begin(request, at: now).map(Effect.walk)
+            return begin(request, at: now).map(Effect.reconcile)
         }
     }
 
@@ -125,17 +128,17 @@ extension ReplicationEngine {
     private var dueAge: Duration {
         let retention: Duration = configuration.tombstoneRetention ?? configuration.gcInterval
         guard retention > configuration.gcInterval else { return retention }
-        return gc.state.delays.dueAge(retention: retention, at: gc.confirmedMilliseconds)
+        return gc.state.dueAge(retention: retention, at: gc.confirmedMilliseconds)
     }
 
-    /// A node that may lack rows of a replica must not raise the floor over them.
+    /// A node that may lack rows of a replica must not raise the watermark over them.
     private var mayLead: Bool {
         gc.admission.outSince == nil && (isSynced || (lacksOnlyAbsent && ledger.absent.isEmpty))
     }
 
     /// Whether the proof waits only for absent replicas, of this node or of its peers.
     private var lacksOnlyAbsent: Bool {
-        !ledger.isProved && knowsCluster && isReady && closure == nil && !isLeaving && !surroundings.isAsking
+        !ledger.isProved && knowsCluster && isReady && suspension == nil && !isLeaving && !surroundings.isAsking
             && hasComparedWithPeers
     }
 

@@ -1,3 +1,4 @@
+internal import ACSReplicatedData
 internal import Transport
 
 /// Heartbeats: each one tells the head of its sender's stream, the root of its tree, and its state.
@@ -70,7 +71,7 @@ extension ReplicationEngine {
             mark: gc.state.mark)
     }
 
-    /// Asks for a walk with each live member whose heartbeats do not arrive. Messages may be lost on a way that
+    /// Asks for a reconciliation with each live member whose heartbeats do not arrive. Messages may be lost on a way that
     /// exchanges do not take.
     private mutating func compareWithSilent(at now: EngineInstant) {
         for peer in peers where isQuiet(peer.nodeID, at: now) {
@@ -126,8 +127,8 @@ extension ReplicationEngine {
         }
         if let witness = heartbeat.witness, witness == membersSum { hear(witness: node) }
         let state = table.state(node)
-        // When two nodes differ, the one with the lower id walks first. The other one
-        // walks only if that does not help.
+        // When two nodes differ, the one with the lower id reconciliations first. The other one
+        // reconciliations only if that does not help.
         let patience = configuration.heartbeatInterval * (own.id.origin < node ? 0.9 : 2.9)
         if let since = state.report.differsSince, now - since >= patience {
             wantWalk(.comparison, with: node, at: now)

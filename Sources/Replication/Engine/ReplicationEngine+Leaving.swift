@@ -1,3 +1,4 @@
+package import ACSReplicatedData
 package import Transport
 
 /// The hand-over at the end of a run: another node gets all data of this one.
@@ -17,7 +18,7 @@ extension ReplicationEngine {
         return [heartbeat(summary, at: now)] + saving + advanceHandOver(summary, at: now)
     }
 
-    /// Walks that began before the hand-over do not count, since they may lack the last writes.
+    /// Reconciliations that began before the hand-over do not count, since they may lack the last writes.
     mutating func advanceHandOver(_ summary: TreeSummary, at now: EngineInstant) -> [Effect] {
         guard let handOver, handOver.end == nil else { return [] }
         for peer in peers {
@@ -28,16 +29,16 @@ extension ReplicationEngine {
         }
         if let end = judgeHandOver(handOver, at: now) { return endHandOver(end) }
         let heirs = ranked(peers, at: now)
-        var request: WalkRequest = request(.handOver, with: heirs, until: handOver.deadline)
+        var request: ReconciliationRequest = request(.handOver, with: heirs, until: handOver.deadline)
         if !edits.covers(handOver.began) {
             request.notBefore = handOver.began + HandOver.editPause
             request.rule.pause = HandOver.editPause
         }
-        return begin(request, at: now).map(Effect.walk)
+        return begin(request, at: now).map(Effect.reconcile)
     }
 
     private func judgeHandOver(_ handOver: HandOver, at now: EngineInstant) -> HandOver.End? {
-        // Other programs may write on, and a walk may lack what the store has taken over since its beginning.
+        // Other programs may write on, and a reconciliation may lack what the store has taken over since its beginning.
         let isShared: Bool = unshared.isComplete && unshared.count == 0
         let need: Need = .receipt(since: handOver.began, editsUpTo: handOver.began, mayInherit: false)
         if isShared, ledger.hasAny(need) { return .safe }

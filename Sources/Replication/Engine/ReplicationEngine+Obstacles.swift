@@ -38,7 +38,7 @@ extension ReplicationEngine {
             effects.append(.emit(obstacle.map { .obstructed(peer, $0) } ?? .unobstructed(peer)))
         }
         table.countObstructed()
-        // Only the next walk shows whether a failure is over.
+        // Only the next reconciliation shows whether a failure is over.
         for peer in peers where table.state(peer.nodeID).standing.needsProof {
             wantWalk(.comparison, with: peer.nodeID, at: now)
         }
@@ -51,8 +51,8 @@ extension ReplicationEngine {
         table.state(node).standing.obstacle == nil ? [] : lookForObstacles(at: now)
     }
 
-    /// A walk with a peer has failed. In a large cluster peers are busy now and then, which is no obstacle.
-    mutating func noteObstacle(_ error: WalkError, with node: NodeID, at now: EngineInstant) {
+    /// A reconciliation with a peer has failed. In a large cluster peers are busy now and then, which is no obstacle.
+    mutating func noteObstacle(_ error: ReconciliationError, with node: NodeID, at now: EngineInstant) {
         guard error != .refused(.busy) || !isLarge else { return }
         table.update(node) { $0.standing.noteFailure(Obstacle(error), at: now) }
     }
@@ -63,14 +63,14 @@ extension ReplicationEngine {
         table.update(node) { $0.standing.noteCovered() }
     }
 
-    /// A walk with a peer has ended well. `began`: when it began.
+    /// A reconciliation with a peer has ended well. `began`: when it began.
     mutating func noteCompared(
-        _ outcome: WalkOutcome, with node: NodeID, since began: EngineInstant, at now: EngineInstant
+        _ outcome: ReconciliationOutcome, with node: NodeID, since began: EngineInstant, at now: EngineInstant
     ) {
         guard !outcome.isComplete else { return noteCovered(node, until: began) }
         table.update(node) {
             if outcome.isWhole {
-                if outcome.keptCount + outcome.refusedCount > 0 { $0.standing.noteFailure(.disputedFloor, at: now) }
+                if outcome.keptCount + outcome.refusedCount > 0 { $0.standing.noteFailure(.disputedWatermark, at: now) }
             } else {
                 $0.standing.noteFailure(outcome.failedMergeCount > 0 ? .store : .passedOver, at: now)
             }

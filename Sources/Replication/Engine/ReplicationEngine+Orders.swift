@@ -1,3 +1,4 @@
+package import ACSReplicatedData
 package import Transport
 
 /// The operator's orders that change the roster: leave and evict.
@@ -38,7 +39,7 @@ extension ReplicationEngine {
     /// Ends a retirement that is confirmed, or whose time is over.
     mutating func judgeRetirement(at now: EngineInstant) -> [Effect] {
         guard let retirement = gc.retirement, let deadline = retirement.deadline else { return [] }
-        // A walk of the retirement may have rescued todos, and those are not handed over.
+        // A reconciliation of the retirement may have rescued todos, and those are not handed over.
         if hasHeir, gc.rescuedCount == 0 {
             gc.retirement?.deadline = nil
             return [.emit(.retirementEnded(.done))]
@@ -47,7 +48,7 @@ extension ReplicationEngine {
     }
 
     private mutating func amendOwnEntry(isIn: Bool) -> [Effect] {
-        for peer in peers { walks.resetBackoff(of: .mark, with: peer.nodeID) }
+        for peer in peers { reconciliations.resetBackoff(of: .mark, with: peer.nodeID) }
         var roster = gc.state.roster
         roster.retire(own.id.origin)
         if isIn, let local = gc.keeper.local { roster.admit(local) }

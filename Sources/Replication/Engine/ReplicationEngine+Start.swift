@@ -1,3 +1,4 @@
+package import ACSReplicatedData
 package import Transport
 
 /// The start of a node, until it is open.
@@ -35,13 +36,13 @@ extension ReplicationEngine {
     }
 
     /// Why the node has not opened yet.
-    package func startClosure(_ summary: TreeSummary) -> Closure {
+    package func startClosure(_ summary: TreeSummary) -> Unavailability {
         if readiness.sync?.isIdle(table, configuration) == false || readiness.phase == .indexing { return .syncing }
         return mismatch(summary) ?? (awaitsRestOfLoad(summary) ? .halfLoaded : .awaitingSeeds)
     }
 
-    /// The walk has merged or skipped rows, so it makes progress.
-    package mutating func walkProgressed(with node: NodeID, at now: EngineInstant) {
+    /// The reconciliation has merged or skipped rows, so it makes progress.
+    package mutating func reconciliationProgressed(with node: NodeID, at now: EngineInstant) {
         readiness.sync?.noteProgress(with: node, at: now)
     }
 
@@ -68,13 +69,13 @@ extension ReplicationEngine {
             guard let donor = begin(request(.firstSync, with: donors, from: notBefore, until: deadline), at: now).first
             else { return [] }
             readiness.sync?.walkBegan(with: donor.nodeID)
-            return [.emit(.syncStarted(donor: donor)), .walk(donor)]
+            return [.emit(.syncStarted(donor: donor)), .reconcile(donor)]
         }
     }
 
-    /// A walk that this node led has ended well. `began`: when it began.
+    /// A reconciliation that this node led has ended well. `began`: when it began.
     mutating func syncWalkFinished(
-        with node: NodeID, _ outcome: WalkOutcome, since began: EngineInstant, _ summary: TreeSummary,
+        with node: NodeID, _ outcome: ReconciliationOutcome, since began: EngineInstant, _ summary: TreeSummary,
         at now: EngineInstant
     ) -> [Effect] {
         if outcome.isComplete { readiness.isCutShort = false }
@@ -82,7 +83,7 @@ extension ReplicationEngine {
         if readiness.sync?.isAsking(node) == true, outcome.isWhole, endsLoad(node, isSynced: isDonorSynced) {
             readiness.noteWholeLoad()
         }
-        let end = readiness.sync?.walkFinished(with: node, outcome, isDonorSynced: isDonorSynced, at: now)
+        let end = readiness.sync?.reconciliationFinished(with: node, outcome, isDonorSynced: isDonorSynced, at: now)
         let counts = isDonorSynced && outcome.isComplete && (end == nil || end == .open)
         let effects = counts ? takeWord(since: began, summary) : []
         switch end {
@@ -115,7 +116,7 @@ extension ReplicationEngine {
         guard isReady else { return [.endBulkLoad] }
         _ = judgeProof()
         if !ledger.isProved { streams.expectNothing() }
-        // Holes may have opened while no walk could begin.
+        // Holes may have opened while no reconciliation could begin.
         for peer in peers { noteGap(peer.nodeID, at: now) }
         // The heartbeat tells the peers at once that this node can be a donor.
         return [.emit(.becameReady(isSynced: isSynced)), heartbeat(summary, at: now)] + tellFirstPeer(summary, at: now)

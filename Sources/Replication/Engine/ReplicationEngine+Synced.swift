@@ -1,9 +1,10 @@
+package import ACSReplicatedData
 package import Transport
 
 /// The one rule for "synced". See DESIGN.md, "Synced".
 extension ReplicationEngine {
     /// Whether this node has the cluster's data: a comparison has proved it, and the data of all peers keeps coming.
-    package var isSynced: Bool { isReady && ledger.isProved && !hasObstacle && closure == nil && !isLeaving }
+    package var isSynced: Bool { isReady && ledger.isProved && !hasObstacle && suspension == nil && !isLeaving }
 
     /// Whether the roster names the cluster's replicas. If not, this node confirms no majority and evicts nobody, since the
     /// nodes that it knows may be a few of many.
@@ -76,7 +77,7 @@ extension ReplicationEngine {
     /// A peer without any data says nothing about a seed behind which a node may run.
     func trustsWord(_ summary: TreeSummary) -> Bool { !isEmpty(summary) || surroundings.seeds <= .refusing }
 
-    func isEmpty(_ summary: TreeSummary) -> Bool { summary.count == 0 && gc.state.floor.isEmpty }
+    func isEmpty(_ summary: TreeSummary) -> Bool { summary.count == 0 && gc.state.watermark.isEmpty }
 
     var hasComparedWithPeers: Bool { !ledger.lacking(.coverage).contains(where: table.has) }
 
@@ -91,18 +92,20 @@ extension ReplicationEngine {
     }
 
     /// Why a node without data must not serve, however long it has waited.
-    func mismatch(_ summary: TreeSummary) -> Closure? {
+    func mismatch(_ summary: TreeSummary) -> Unavailability? {
         guard !ledger.isProved, surroundings.seeds >= .otherTransport, isEmpty(summary) else { return nil }
         return surroundings.seeds == .otherKey ? .otherKey : .otherTransport
     }
 
-    /// Asks for the next walk that the proof needs, since roots are seldom equal under steady writes. A large cluster
+    /// Asks for the next reconciliation that the proof needs, since roots are seldom equal under steady writes. A large cluster
     /// that starts as a whole gets by with heartbeats.
     mutating func seekProof(at now: EngineInstant) {
         guard !ledger.isProved, !isLarge || ledger.proof == .lost else { return }
         let synced = peers.map(\.nodeID).filter { table.state($0).report.isSynced }
         let uncompared = ledger.lacking(.coverage).filter(table.has)
-        let next = (synced.isEmpty ? uncompared : synced).min { walks.lastEnd(with: $0) < walks.lastEnd(with: $1) }
+        let next = (synced.isEmpty ? uncompared : synced).min {
+            reconciliations.lastEnd(with: $0) < reconciliations.lastEnd(with: $1)
+        }
         if let next { wantWalk(.comparison, with: next, at: now) }
     }
 

@@ -1,3 +1,4 @@
+internal import ACSReplicatedData
 internal import Transport
 
 /// The heads of third nodes' streams that one peer has told, and whose changes were missing here.
@@ -14,18 +15,18 @@ struct ToldHeads: Hashable, Sendable {
 
 /// Changes of writers that this node does not reach, brought by peers that reach them.
 ///
-/// A pull from such a writer is lost too, and a walk for a differing root would begin only seconds later. A told head
-/// moves no window, so an invented one leads to a walk and to nothing else.
+/// A pull from such a writer is lost too, and a reconciliation for a differing root would begin only seconds later. A told head
+/// moves no window, so an invented one leads to a reconciliation and to nothing else.
 extension ReplicationEngine {
     /// A peer whose data differs from this node's tells the heads of other streams. If their changes do not arrive
-    /// soon, this node walks with that peer. An earlier report of the same peer is checked first.
+    /// soon, this node reconciles with that peer. An earlier report of the same peer is checked first.
     mutating func noteTold(_ heads: [ReplicationMessage.StreamHead], from teller: NodeID, at now: EngineInstant) {
         guard isReady, !isLeaving, toldHeads[teller] == nil, toldHeads.count < ToldHeads.maxTellers else { return }
         let missing = heads.prefix(configuration.maxHeads).filter(isMissing)
         guard !missing.isEmpty else { return }
         let due = now + configuration.pullDelay.upperBound + configuration.pullTimeout
         toldHeads[teller] = ToldHeads(heads: missing, due: due)
-        walks.wake(at: due)
+        reconciliations.wake(at: due)
     }
 
     mutating func advanceToldHeads(_ summary: TreeSummary, at now: EngineInstant) -> [Effect] {
@@ -37,7 +38,7 @@ extension ReplicationEngine {
         let tellers = toldHeads.map { (table.state($0.key).report.silence(at: now), $0.key) }.sorted(by: <)
         return tellers.flatMap { _, teller -> [Effect] in
             guard let peer = table[teller], let told = toldHeads[teller] else { return [] }
-            var wish: WalkRequest = request(.toldHead, with: [peer], from: told.due)
+            var wish: ReconciliationRequest = request(.toldHead, with: [peer], from: told.due)
             if told.isLeftOver { wish.rule.interval = .zero }
             guard !begin(wish, at: now).isEmpty else { return [] }
             toldHeads[teller] = nil
@@ -45,7 +46,7 @@ extension ReplicationEngine {
             for (other, theirs) in toldHeads where !isLarge && !named.isSuperset(of: theirs.heads.map(\.stream)) {
                 toldHeads[other]?.isLeftOver = true
             }
-            return [.walk(peer)]
+            return [.reconcile(peer)]
         }
     }
 

@@ -2,7 +2,7 @@ package import Transport
 
 /// What is known of peers that this node does not hear, by way of peers that hear them.
 ///
-/// A witness hears all of its peers and lacks none of their data, by their own messages and its own walks alone. The
+/// A witness hears all of its peers and lacks none of their data, by their own messages and its own reconciliations alone. The
 /// word of another witness does not make a node one. Otherwise two nodes could assure each other
 /// of a third that neither hears.
 ///
@@ -14,7 +14,7 @@ extension ReplicationEngine {
     /// How far the data of a witness may be behind that of its peers: the age of the last heartbeat, that of the one
     /// before, and the time on the way.
     private var delay: Duration { .seconds(5 * configuration.silenceFactor) }
-    /// No walk is needed if the data of a witness was compared within this time.
+    /// No reconciliation is needed if the data of a witness was compared within this time.
     private var recent: Duration { .seconds(3 * configuration.silenceFactor) }
 
     /// The lower half of the exclusive or of the ids of this node and all of its peers.
@@ -33,7 +33,7 @@ extension ReplicationEngine {
             let gapSince = streams[peer.nodeID]?.gapSince
             return state.report.isHeard && state.report.silence(at: now) <= freshness
                 && !state.standing.isFailing && (gapSince.map { now - $0 <= freshness } ?? true)
-                // Rows that a peer had before it joined do not come by its stream, but by a walk, which may take long.
+                // Rows that a peer had before it joined do not come by its stream, but by a reconciliation, which may take long.
                 && ledger[peer.nodeID]?.stay?.coveredUntil != nil
                 && (state.report.differsSince.map { now - $0 <= usualDifference } ?? true)
         }
@@ -59,7 +59,7 @@ extension ReplicationEngine {
         for peer in peers where peer.nodeID != witness { ledger.note(.witness(until: until), from: peer.nodeID) }
     }
 
-    /// If a peer is silent, asks for a walk with a witness, unless equal roots or a walk have lately compared with one.
+    /// If a peer is silent, asks for a reconciliation with a witness, unless equal roots or a reconciliation have lately compared with one.
     mutating func askWitness(at now: EngineInstant) {
         guard peers.contains(where: { isQuiet($0.nodeID, at: now) }) else { return }
         let witnesses = peers.filter { [membersSum] in table.state($0.nodeID).report.witness == membersSum }

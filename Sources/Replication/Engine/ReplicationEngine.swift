@@ -1,7 +1,8 @@
+package import ACSReplicatedData
 package import Transport
 
 /// Brings every write to every replica: broadcasts local commits at once, merges changes that arrive, and repairs
-/// losses by walks of the hash tree.
+/// losses by reconciliations of the hash tree.
 ///
 /// A plain value without I/O. Feed it inputs and the time, carry out the effects it returns, and call `advance(to:)` no
 /// later than `nextDeadline`. Parameters named `summary` take the present root and row count of the store. The same
@@ -22,8 +23,8 @@ package struct ReplicationEngine: Sendable {
         case merge(MergeToken, [EncodedRow])
         /// Have the store rebuild these rows, then call `rebuilt`. Hand over no arrivals meanwhile.
         case rebuild(Rebuilding)
-        /// Lead a walk with this peer, then call `walkFinished` or `walkFailed`.
-        case walk(ReplicationPeer)
+        /// Lead a reconciliation with this peer, then call `reconciliationFinished` or `reconciliationFailed`.
+        case reconcile(ReplicationPeer)
         /// Have the store take over this identity, then call `enter`.
         case adopt(ClusterIdentity)
         /// Have the store carry out this request, then call `collected`.
@@ -45,7 +46,7 @@ package struct ReplicationEngine: Sendable {
     /// When the last heartbeat of a peer came; zero before the first.
     package internal(set) var heardAt = EngineInstant.zero
     /// Why the node serves no clients although it may be ready; `nil`: there is no such reason.
-    package internal(set) var closure: Closure?
+    package internal(set) var suspension: Unavailability?
 
     /// The writes that only this node may have.
     package internal(set) var unshared: UnsharedWrites = UnsharedWrites()
@@ -69,7 +70,7 @@ package struct ReplicationEngine: Sendable {
     var ledger = Ledger()
     var surroundings = Surroundings()
     var handOver: HandOver?
-    var walks = WalkScheduler()
+    var reconciliations = ReconciliationScheduler()
     var toldHeads: [NodeID: ToldHeads] = [:]
     var gc: GarbageCollection
     var copies: CopyWatch
@@ -116,9 +117,9 @@ package struct ReplicationEngine: Sendable {
             Occupancy("held heads", heldHeads.count, limit: HeldHeads.limit),
             Occupancy("incomplete messages", reassembly.count, limit: Reassembly.limit),
             Occupancy("bytes of parked deltas", inbox.parkedBytes, limit: DeltaInbox.maxParkedBytes),
-            Occupancy("walks led", walks.count, limit: configuration.maxLedWalks),
-            Occupancy("walks in the queue", walks.queue.count, limit: table.count * 3),
-            Occupancy("histories of walks", walks.historyCount, limit: table.count + 1),
+            Occupancy("walks led", reconciliations.count, limit: configuration.maxLedReconciliations),
+            Occupancy("walks in the queue", reconciliations.queue.count, limit: table.count * 3),
+            Occupancy("histories of walks", reconciliations.historyCount, limit: table.count + 1),
             Occupancy("bytes of recent changes", own.recentBytes, limit: configuration.maxRecentBytes),
         ]
     }
@@ -127,7 +128,7 @@ package struct ReplicationEngine: Sendable {
     package var brokenInvariants: [String] {
         let nodes: [NodeID] = peers.map(\.nodeID)
         let parts: [KeyValuePairs<String, Bool>] = [
-            ledger.invariants(peers: nodes), readiness.invariants, walks.invariants(peers: nodes),
+            ledger.invariants(peers: nodes), readiness.invariants, reconciliations.invariants(peers: nodes),
             waits.invariants(peers: nodes, ownHead: own.head),
         ]
         return parts.joined().filter { !$0.value }.map(\.key)
@@ -144,7 +145,7 @@ package struct ReplicationEngine: Sendable {
         if let handOver, handOver.end == nil { earliest = min(earliest, handOver.deadline) }
         if let ask = waits.nextAsk { earliest = min(earliest, ask) }
         if let look = waits.latest.nextLook { earliest = min(earliest, look) }
-        if let wake = walks.wakeTime { earliest = min(earliest, wake) }
+        if let wake = reconciliations.wakeTime { earliest = min(earliest, wake) }
         return earliest
     }
 
@@ -155,7 +156,7 @@ package struct ReplicationEngine: Sendable {
     /// Does what is due. `now` never decreases between calls.
     package mutating func advance(to now: EngineInstant, summary: TreeSummary) -> [Effect] {
         var effects: [Effect] = []
-        walks.awake()
+        reconciliations.awake()
         if now >= own.nextHeartbeat {
             effects += lookForObstacles(at: now)
             effects += regularHeartbeat(summary, at: now)
@@ -178,21 +179,21 @@ package struct ReplicationEngine: Sendable {
     ) -> [Effect] {
         if heardAt == .zero, !newPeers.isEmpty { heardAt = now }
         let confirming: [ReplicationPeer] = peers.filter {
-            waits.confirmed[$0.nodeID] != nil || walks.isWalking($0.nodeID)
+            waits.confirmed[$0.nodeID] != nil || reconciliations.isWalking($0.nodeID)
         }
         let change = table.replace(with: newPeers, own: own.id.origin, at: now)
         listReplicas(at: now)
         // Another disk may have that id at the new address, if a database was copied.
         for peer in confirming where table[peer.nodeID]?.address != peer.address {
             waits.confirmed[peer.nodeID] = nil
-            walks.update(peer.nodeID) { $0.ownHead = nil }
+            reconciliations.update(peer.nodeID) { $0.ownHead = nil }
         }
         table.isInRush = isInRush
         var effects: [Effect] = change.copies.map { .emit(.sameNode($0)) }
         for copy in change.copies where copy.nodeID == own.id.origin { copies.suspect(copy.address) }
         effects += change.leftOut.map { .emit(.versionLeftOut($0)) }
         for node in change.gone {
-            walks.forget(node)
+            reconciliations.forget(node)
             waits.forget(node)
             heldHeads.forget(node)
         }
@@ -274,7 +275,7 @@ package struct ReplicationEngine: Sendable {
         isSilent(node, for: usualDifference, at: now)
     }
 
-    /// Whether this peer has been silent for half that time. A walk that begins now ends before the silence counts.
+    /// Whether this peer has been silent for half that time. A reconciliation that begins now ends before the silence counts.
     func isQuiet(_ node: NodeID, at now: EngineInstant) -> Bool {
         isSilent(node, for: usualDifference / 2, at: now)
     }
@@ -295,7 +296,7 @@ package struct ReplicationEngine: Sendable {
         let witnessed = stay?.witnessedUntil
         func missing(since instant: EngineInstant) -> Duration { now - max(instant, witnessed ?? instant) }
         let silence = report.silence(at: now)
-        // A walk with a silent peer shows the same.
+        // A reconciliation with a silent peer shows the same.
         let proved: EngineInstant? = [witnessed, stay?.coveredUntil].compactMap { $0 }.max()
         var lag = isSilent(node, at: now) ? min(silence, proved.map { now - $0 } ?? silence) : .zero
         if lag <= usualDifference { lag = .zero }

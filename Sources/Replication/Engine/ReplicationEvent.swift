@@ -1,8 +1,9 @@
+package import ACSReplicatedData
 package import Transport
 
 /// Something that the engine has decided or noticed.
 package enum ReplicationEvent: Hashable, Sendable {
-    /// The first sync begins a walk with this donor.
+    /// The first sync begins a reconciliation with this donor.
     case syncStarted(donor: ReplicationPeer)
     /// The first sync goes on. Reported with each heartbeat.
     case syncProgressed(SyncProgress)
@@ -10,10 +11,10 @@ package enum ReplicationEvent: Hashable, Sendable {
     case becameReady(isSynced: Bool)
     /// Comparisons have proved that an open node has the cluster's data.
     case becameSynced
-    /// A walk that this node led has ended well.
-    case walkFinished(ReplicationPeer, WalkOutcome)
-    /// A walk that this node led could not begin, or broke off.
-    case walkFailed(ReplicationPeer, WalkError)
+    /// A reconciliation that this node led has ended well.
+    case reconciliationFinished(ReplicationPeer, ReconciliationOutcome)
+    /// A reconciliation that this node led could not begin, or broke off.
+    case reconciliationFailed(ReplicationPeer, ReconciliationError)
     /// An obstacle has kept this node from the peer's data for 10 s. Reported once, until it is over.
     case obstructed(ReplicationPeer, Obstacle)
     /// That obstacle is over: all data of the peer is here.
@@ -23,7 +24,7 @@ package enum ReplicationEvent: Hashable, Sendable {
     /// A peer has the id of this node or of another peer, since a database was copied. Nothing is exchanged with it.
     case sameNode(ReplicationPeer)
     /// The node stops serving clients for this reason; `nil`: the reason is over.
-    case closed(Closure?)
+    case closed(Unavailability?)
     /// Tombstones have waited for this replica for three rounds. Reported once, until it is over.
     case heldUp(Holdup)
     /// Work has waited for some seconds. Reported once, until it is over.

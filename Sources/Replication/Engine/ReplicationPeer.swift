@@ -1,3 +1,4 @@
+internal import ACSReplicatedData
 package import Transport
 
 /// A member that replicates.
@@ -12,11 +13,11 @@ package struct ReplicationPeer: Hashable, Sendable {
     package var idleHeartbeatInterval: Duration?
 
     /// Whether it runs a release before 0.4.0.
-    package var isOutdated: Bool { versions.upperBound < ReplicationMessage.versions.lowerBound }
+    package var isOutdated: Bool { versions.upperBound < WireVersion.supported.lowerBound }
 
     /// Creates a peer that speaks the same versions as this node, unless given others.
     package init(
-        nodeID: NodeID, address: PeerAddress, versions: ClosedRange<UInt8> = ReplicationMessage.versions
+        nodeID: NodeID, address: PeerAddress, versions: ClosedRange<UInt8> = WireVersion.supported
     ) {
         self.nodeID = nodeID
         self.address = address

@@ -18,7 +18,7 @@ package struct ReplicationStats: Hashable, Sendable {
     package var malformedMessages = 0
     /// Messages in an unknown version of the replication channel.
     package var unknownVersions = 0
-    /// Changes messages, and walks that this node led, with an unknown kind of row.
+    /// Changes messages, and reconciliations that this node led, with an unknown kind of row.
     package var unknownRecords = 0
     /// Changes messages passed on, since their sender did not reach everyone.
     package var relayedMessages = 0
@@ -32,7 +32,7 @@ package struct ReplicationStats: Hashable, Sendable {
     package var failedMerges = 0
     /// Holes that opened in the streams of other nodes.
     package var gaps = 0
-    /// Those of them that pulls closed without a walk.
+    /// Those of them that pulls closed without a reconciliation.
     package var pulledGaps = 0
     /// Pulls that this node sent.
     package var sentPulls = 0
@@ -40,20 +40,20 @@ package struct ReplicationStats: Hashable, Sendable {
     package var receivedPulls = 0
     /// Changes messages sent again in answer to pulls.
     package var answeredPulls = 0
-    /// Walks that this node led.
-    package var startedWalks = 0
-    /// Walks that this node led and that repaired a difference.
-    package var productiveWalks = 0
-    /// Walks that this node led and that could not begin, or broke off.
-    package var failedWalks = 0
-    /// Round trips of the walks that this node led and that ended well.
-    package var walkRoundTrips = 0
-    /// Walks that peers led with this node and that ended well.
-    package var servedWalks = 0
-    /// Rows sent in walks that ended well, led or served.
-    package var walkRowsSent = 0
-    /// Rows received in walks that ended well, led or served.
-    package var walkRowsReceived = 0
+    /// Reconciliations that this node led.
+    package var startedReconciliations = 0
+    /// Reconciliations that this node led and that repaired a difference.
+    package var productiveReconciliations = 0
+    /// Reconciliations that this node led and that could not begin, or broke off.
+    package var failedReconciliations = 0
+    /// Round trips of the reconciliations that this node led and that ended well.
+    package var reconciliationRoundTrips = 0
+    /// Reconciliations that peers led with this node and that ended well.
+    package var servedReconciliations = 0
+    /// Rows sent in reconciliations that ended well, led or served.
+    package var reconciledRowsSent = 0
+    /// Rows received in reconciliations that ended well, led or served.
+    package var reconciledRowsReceived = 0
 
     /// All counts are zero.
     package init() {}

@@ -3,13 +3,13 @@ package struct StreamWindow: Hashable, Sendable {
     /// Numbers remembered beyond a hole. With more of them the hole is given up: `isDamaged`.
     package static let maxPending = 4_096
 
-    /// Every change up to this number has arrived, or came by a walk.
+    /// Every change up to this number has arrived, or came by a reconciliation.
     package private(set) var head: UInt64
     /// The highest number known to exist, from messages and heartbeats.
     package private(set) var end: UInt64
-    /// A change was lost that no later arrival can replace: only a walk repairs it.
+    /// A change was lost that no later arrival can replace: only a reconciliation repairs it.
     package private(set) var isDamaged = false
-    /// Number of such losses. A walk repairs only those from before it began.
+    /// Number of such losses. A reconciliation repairs only those from before it began.
     package private(set) var lossCount = 0
     private var pending: Set<UInt64> = []
 
@@ -42,7 +42,7 @@ package struct StreamWindow: Hashable, Sendable {
         return ranges
     }
 
-    /// Whether the change with this number has arrived, or came by a walk.
+    /// Whether the change with this number has arrived, or came by a reconciliation.
     package func has(_ sequence: UInt64) -> Bool { sequence <= head || pending.contains(sequence) }
 
     /// Notes an arrival; `false` for a duplicate.
@@ -68,7 +68,7 @@ package struct StreamWindow: Hashable, Sendable {
         lossCount += 1
     }
 
-    /// A walk has brought every change up to `sequence`. `lossCount`: its value when the walk began.
+    /// A reconciliation has brought every change up to `sequence`. `lossCount`: its value when the reconciliation began.
     package mutating func repaired(upTo sequence: UInt64, lossCount: Int) {
         if lossCount == self.lossCount { isDamaged = false }
         guard sequence > head else { return }

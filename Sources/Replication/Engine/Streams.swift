@@ -41,7 +41,7 @@ struct Streams: Sendable {
         return body(&followed.values[index])
     }
 
-    /// Whether the change with this number of this start has arrived, or came by a walk.
+    /// Whether the change with this number of this start has arrived, or came by a reconciliation.
     func has(_ sequence: UInt64, of id: StreamID) -> Bool {
         followed[id.origin].map { $0.start == id.start && $0.window.has(sequence) } ?? false
     }
@@ -83,7 +83,7 @@ struct Streams: Sendable {
     /// Follows each stream anew from its end, as if its changes reached this node only from now on.
     mutating func skipToEnds() {
         followed = followed.mapValues { stream in
-            // A walk under way has noted the count of losses, so that count stays.
+            // A reconciliation under way has noted the count of losses, so that count stays.
             var window = stream.window
             window.repaired(upTo: window.end, lossCount: window.lossCount)
             return FollowedStream(start: stream.start, window: window, isExpectant: true)
@@ -99,7 +99,9 @@ struct Streams: Sendable {
     /// origins of streams with holes, in order.
     mutating func expect(_ heads: [ReplicationMessage.StreamHead]) -> [NodeID] {
         hasAnswer = false
-        answer = Dictionary(heads.prefix(WalkMessage.maxHeads).map { ($0.stream.origin, $0) }) { first, _ in first }
+        answer = Dictionary(heads.prefix(ReconciliationMessage.maxHeads).map { ($0.stream.origin, $0) }) { first, _ in
+            first
+        }
         for (origin, stream) in followed {
             let first = answered(StreamID(origin: origin, start: stream.start))
             update(origin) { $0.expect(upTo: first) }

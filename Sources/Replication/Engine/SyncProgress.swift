@@ -1,3 +1,5 @@
+package import ACSReplicatedData
+
 /// How far the first sync of an empty node has come. Rows are todos, records and tombstones.
 package struct SyncProgress: Hashable, Sendable {
     /// The rows in this node's store.

@@ -1,3 +1,4 @@
+internal import ACSReplicatedData
 internal import Transport
 
 /// This node's own place in the roster, and how it enters as a guest.
@@ -14,11 +15,11 @@ struct Admission: Sendable {
         case evictedUnproven
     }
 
-    /// Donors that have refused todos of this node in a walk under way.
+    /// Donors that have refused todos of this node in a reconciliation under way.
     private var refusers: Set<NodeID> = []
     /// Since when the stored roster has this node as out.
     private(set) var outSince: EngineInstant?
-    /// Lasts beyond the return to the roster, until all replicas have this node's floor.
+    /// Lasts beyond the return to the roster, until all replicas have this node's watermark.
     private(set) var past = Past.member
 
     /// Whether this node has shown todos that the cluster has deleted, and may have more of them.
@@ -34,11 +35,11 @@ struct Admission: Sendable {
         if outSince != nil { past = roster.isOutUnproven(own) ? .evictedUnproven : .evicted }
     }
 
-    /// All replicas run, and have this node's floor and roster.
+    /// All replicas run, and have this node's watermark and roster.
     mutating func noteAgreement() { if outSince == nil { past = .member } }
 
     mutating func noteRefusal(by donor: NodeID) { refusers.insert(donor) }
 
-    /// A walk that this node led has ended, well or not.
+    /// A reconciliation that this node led has ended, well or not.
     mutating func walkEnded(with peer: NodeID) { refusers.remove(peer) }
 }

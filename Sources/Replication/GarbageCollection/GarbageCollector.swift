@@ -1,9 +1,10 @@
+internal import ACSReplicatedData
 internal import Transport
 
 /// Decides when this node leads a round of garbage collection.
 ///
 /// Every replica may lead. Each waits by its rank among the ids, and starts its wait anew when it takes part in the round
-/// of another. So the replica with the least id leads as long as it can. Two rounds at once are safe, and cost more walks.
+/// of another. So the replica with the least id leads as long as it can. Two rounds at once are safe, and cost more reconciliations.
 struct GarbageCollector: Sendable {
     private enum Phase: Sendable {
         case waiting(since: EngineInstant)
@@ -16,17 +17,17 @@ struct GarbageCollector: Sendable {
     enum Step {
         case wait
         case ask(GCRequest)
-        case walk(with: [NodeID], WalkPurpose, step: Int)
+        case reconciliation(with: [NodeID], ReconciliationPurpose, step: Int)
     }
 
     private let node: NodeID
     private let interval: Duration
     private var phase = Phase.waiting(since: .zero)
-    /// Own rounds that were stuck since the floor last rose.
+    /// Own rounds that were stuck since the watermark last rose.
     private var stuckCount = 0
     private var roundCount: Int = 0
     private var lastSurvey = EngineInstant.zero
-    /// Running replicas whose walks prove nothing, and since when.
+    /// Running replicas whose reconciliations prove nothing, and since when.
     private(set) var failing: [NodeID: EngineInstant] = [:]
 
     init(node: NodeID, interval: Duration) {
@@ -34,7 +35,7 @@ struct GarbageCollector: Sendable {
         self.interval = interval
     }
 
-    /// All replicas must be peers. `age`: that of a tombstone which is due. `isWalking`: a round's walk is under way.
+    /// All replicas must be peers. `age`: that of a tombstone which is due. `isWalking`: a round's reconciliation is under way.
     mutating func advance(_ ledger: Ledger, _ state: GCState, age: Duration, isWalking: Bool, at now: EngineInstant)
         -> Step
     {
@@ -49,9 +50,9 @@ struct GarbageCollector: Sendable {
             return .ask(.select(age: age))
         case .walking(var round):
             switch round.advance(ledger, state, leader: node, isWalking: isWalking, at: now) {
-            case .walk(let nodes, let purpose):
+            case .reconciliation(let nodes, let purpose):
                 phase = .walking(round)
-                return .walk(with: nodes, purpose, step: round.step)
+                return .reconciliation(with: nodes, purpose, step: round.step)
             case .collect(let proposal, let ticket):
                 phase = .collecting(hasMore: round.selection.isFull)
                 return .ask(.collect(proposal, ticket))
@@ -94,19 +95,19 @@ struct GarbageCollector: Sendable {
         }
     }
 
-    /// Another node walks with this one for a round. Of two rounds, the one with the lesser leader goes on.
+    /// Another node reconciles with this one for a round. Of two rounds, the one with the lesser leader goes on.
     mutating func follow(_ leader: NodeID, at now: EngineInstant) {
         if case .walking = phase, node < leader { return }
         rest(at: now)
     }
 
     /// A round has ended well, here or elsewhere.
-    mutating func floorRose(at now: EngineInstant) {
+    mutating func watermarkRose(at now: EngineInstant) {
         (failing, stuckCount) = ([:], 0)
         rest(at: now)
     }
 
-    /// `step`: that of a round's walk. `isProof`: both sides have all that the other one had.
+    /// `step`: that of a round's reconciliation. `isProof`: both sides have all that the other one had.
     mutating func walkEnded(with peer: NodeID, step: Int?, isProof: Bool, at now: EngineInstant) {
         if isProof { failing[peer] = nil }
         guard case .walking(var round) = phase, round.step == step else { return }

@@ -1,10 +1,12 @@
+package import ACSReplicatedData
+
 /// A replica that keeps the cluster from collecting tombstones.
 package struct Holdup: Hashable, Sendable {
     /// Why the replica proves nothing.
     package enum Cause: String, Sendable, CaseIterable {
         /// It is no living member.
         case down
-        /// It runs, but its walks fail or leave rows out.
+        /// It runs, but its reconciliations fail or leave rows out.
         case behind
     }
 

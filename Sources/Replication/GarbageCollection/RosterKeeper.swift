@@ -1,3 +1,4 @@
+internal import ACSReplicatedData
 internal import Transport
 
 /// Keeps the roster in step with the members: adds new ones, notes absences, and evicts replaced and expired replicas.
@@ -52,7 +53,7 @@ struct RosterKeeper: Sendable {
         notBefore = now + Self.interval / 2
         var roster = complete(state.roster)
         if roster.isOut(local.nodeID) {
-            // The node returns by a walk, unless no other replica is left.
+            // The node returns by a reconciliation, unless no other replica is left.
             if roster.replicas.isEmpty, table.isEmpty { roster.admit(local) }
         } else if !roster.knows(local.nodeID) {
             roster.admit(local)

@@ -1,15 +1,16 @@
+internal import ACSReplicatedData
 internal import Transport
 
-/// One round of GC, as its leader sees it. The leader walks twice with every replica, and then collects.
+/// One round of GC, as its leader sees it. The leader reconciles twice with every replica, and then collects.
 ///
-/// After the first walks every replica has the chosen tombstones, and the leader has all rows and all buried creates. After
-/// the second walks every replica has these rows and the proposal.
+/// After the first reconciliations every replica has the chosen tombstones, and the leader has all rows and all buried creates. After
+/// the second reconciliations every replica has these rows and the proposal.
 struct Round: Sendable {
-    /// A round is given up if no walk runs and none has ended well for this long. Another leader may reach all replicas.
+    /// A round is given up if no reconciliation runs and none has ended well for this long. Another leader may reach all replicas.
     private static let patience: Duration = .seconds(30)
 
     enum Step {
-        case walk(with: [NodeID], WalkPurpose)
+        case reconciliation(with: [NodeID], ReconciliationPurpose)
         case collect(Proposal, Fence.Ticket)
         case giveUp
         /// Some replica has not been reached for `patience`.
@@ -17,9 +18,9 @@ struct Round: Sendable {
     }
 
     let selection: Selection
-    /// Numbers the two steps, across rounds. A walk of an earlier step proves nothing for a later one.
+    /// Numbers the two steps, across rounds. A reconciliation of an earlier step proves nothing for a later one.
     private(set) var step: Int
-    private var purpose = WalkPurpose.gather
+    private var purpose = ReconciliationPurpose.gather
     var lastProgress: EngineInstant
 
     init(_ selection: Selection, step: Int, at now: EngineInstant) {
@@ -40,6 +41,6 @@ struct Round: Sendable {
             (purpose, step) = (.propose(proposal), step + 1)
             return advance(ledger, state, leader: leader, isWalking: false, at: now)
         }
-        return isWalking || now - lastProgress < Self.patience ? .walk(with: open, purpose) : .stuck
+        return isWalking || now - lastProgress < Self.patience ? .reconciliation(with: open, purpose) : .stuck
     }
 }

@@ -1,3 +1,4 @@
+internal import ACSReplicatedData
 internal import Transport
 
 /// What the `Ledger` knows of one replica or peer.
@@ -18,7 +19,7 @@ struct Account: Sendable {
         let since: EngineInstant
         /// The replica seems to take turns with others, so it may soon be gone.
         let isVisit: Bool
-        /// The peer knows the replicas that this node had stored by then. A first walk tells it those from before its stay.
+        /// The peer knows the replicas that this node had stored by then. A first reconciliation tells it those from before its stay.
         var toldAt: EngineInstant
         var coveredUntil: EngineInstant?
         var witnessedUntil: EngineInstant?

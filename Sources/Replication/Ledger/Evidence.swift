@@ -4,7 +4,7 @@ internal import Transport
 enum Evidence: Sendable {
     /// A witness had all that the peer had at this time, and that is here.
     case witness(until: EngineInstant)
-    /// An equal root or a complete walk has shown that all which the peer had at this time is here.
+    /// An equal root or a complete reconciliation has shown that all which the peer had at this time is here.
     case coverage(until: EngineInstant)
     case comparison(PeerComparison)
     /// The peer knows all replicas that this node had stored at this time.
@@ -12,7 +12,7 @@ enum Evidence: Sendable {
     /// The replica has all that this node had at `since`, and the edits that `edits` covers. `mayInherit`: it is also
     /// synced, and has stored this node's roster.
     case receipt(since: EngineInstant, edits: EditBarrier, mayInherit: Bool)
-    /// Each side has all that the other one had, by a walk for this step of a `Round`.
+    /// Each side has all that the other one had, by a reconciliation for this step of a `Round`.
     case step(Int)
 }
 
@@ -32,7 +32,7 @@ enum Need: Sendable {
     case step(Int)
 }
 
-/// What a complete walk has proved that this node has led, and that has asked for the replica's edits.
+/// What a complete reconciliation has proved that this node has led, and that has asked for the replica's edits.
 struct PeerComparison: Sendable {
     /// All that the replica had at this instant is here, its edits included. It is zero for an earlier process.
     let until: EngineInstant

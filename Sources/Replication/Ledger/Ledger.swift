@@ -1,3 +1,4 @@
+internal import ACSReplicatedData
 internal import Transport
 
 /// Who has whose data: the one list of the other replicas, and the evidence for each. See DESIGN.md, "The ledger".
@@ -114,14 +115,20 @@ struct Ledger: Sendable {
         guard !absent.isEmpty else { return SavedComparisons() }
         let leaving: Int64 = least(\.wallMilliseconds) { accounts[$0]?.isReplica == false }
         var saved = SavedComparisons(under: roster)
-        for node in replicaIDs { saved.add(accounts[node]?.comparison, with: node, upTo: leaving) }
+        for node in replicaIDs {
+            guard let comparison = accounts[node]?.comparison, comparison.namesAll else { continue }
+            let wall: Int64 = min(comparison.wallMilliseconds, leaving)
+            saved.add(wall: wall, informed: min(wall, comparison.informedMilliseconds), of: node)
+        }
         return saved.isEmpty ? SavedComparisons() : saved
     }
 
     /// Takes over the comparisons of an earlier process, unless they are later than the wall time `latest`.
     mutating func restore(_ saved: SavedComparisons, under roster: Roster, upTo latest: Int64) {
         for node in replicaIDs {
-            guard let last = saved[node, roster], last.wallMilliseconds <= latest else { continue }
+            guard let (wall, informed) = saved[node, roster], wall <= latest else { continue }
+            let last = PeerComparison(
+                until: .zero, wallMilliseconds: wall, namesAll: true, informedMilliseconds: informed)
             accounts[node]?.note(.comparison(last))
             accounts[node]?.hasGone = true
         }

@@ -1,13 +1,14 @@
+internal import ACSReplicatedData
 internal import Transport
 
-/// Keeps the `Ledger`, and leads the walks that it lacks. See DESIGN.md, "The ledger".
+/// Keeps the `Ledger`, and leads the reconciliations that it lacks. See DESIGN.md, "The ledger".
 extension ReplicationEngine {
     /// The least time between two comparisons during one visit.
     private static let visitInterval: Duration = .seconds(3)
     /// Peers get this long to meet a new replica themselves.
     private static let rosterPatience: Duration = .seconds(3)
 
-    /// Whether the stored roster has every node that this one waits for. A donor tells this at the end of a walk.
+    /// Whether the stored roster has every node that this one waits for. A donor tells this at the end of a reconciliation.
     package var rosterNamesAll: Bool {
         let roster: Roster = gc.state.roster
         return missesOnlyReplicas && gc.keeper.members.allSatisfy { roster.knows($0.nodeID) }
@@ -39,7 +40,7 @@ extension ReplicationEngine {
             gc.state.comparisons, under: roster, upTo: gc.wallMilliseconds + WallReading.allowedSkewMilliseconds)
     }
 
-    /// Whether a walk has to tell this peer of a new replica, which it may never meet. Mostly its heartbeats soon show
+    /// Whether a reconciliation has to tell this peer of a new replica, which it may never meet. Mostly its heartbeats soon show
     /// that it knows the same replicas.
     mutating func mustTellRoster(after heartbeat: ReplicationMessage.Heartbeat, at now: EngineInstant) -> Bool {
         let node: NodeID = heartbeat.stream.origin
@@ -51,51 +52,52 @@ extension ReplicationEngine {
         return !isKnown && now - ledger.admittedAt >= Self.rosterPatience
     }
 
-    /// Notes what a walk of this node has proved beyond coverage. `isOfPeer`: the node itself has answered, and no other
+    /// Notes what a reconciliation of this node has proved beyond coverage. `isOfPeer`: the node itself has answered, and no other
     /// database at its address.
     mutating func noteEvidence(
-        of walk: WalkUnderWay, _ outcome: WalkOutcome, with node: NodeID, isOfPeer: Bool, at now: EngineInstant
+        of reconciliation: ActiveReconciliation, _ outcome: ReconciliationOutcome, with node: NodeID, isOfPeer: Bool,
+        at now: EngineInstant
     ) {
-        if outcome.isHandedOver, let edits = walk.edits {
-            unshared.noteCompared(asOf: walk.began, at: now)
+        if outcome.isHandedOver, let edits = reconciliation.edits {
+            unshared.noteCompared(asOf: reconciliation.began, at: now)
             let mayInherit: Bool = outcome.isPeerSynced && outcome.hasPeerRoster
-            ledger.note(.receipt(since: walk.began, edits: edits, mayInherit: mayInherit), from: node)
+            ledger.note(.receipt(since: reconciliation.began, edits: edits, mayInherit: mayInherit), from: node)
         }
-        if outcome.hasPeerRoster { ledger.note(.roster(since: walk.began), from: node) }
-        if outcome.isProof, let step = walk.step { ledger.note(.step(step), from: node) }
-        guard isOfPeer, outcome.isComplete, let until = walk.reach(of: outcome) else { return }
+        if outcome.hasPeerRoster { ledger.note(.roster(since: reconciliation.began), from: node) }
+        if outcome.isProof, let step = reconciliation.step { ledger.note(.step(step), from: node) }
+        guard isOfPeer, outcome.isComplete, let until = reconciliation.reach(of: outcome) else { return }
         let age: Int64 = now.wholeMilliseconds - until.wholeMilliseconds
         let own: Int64 = gc.confirmedMilliseconds - age
         let wall: Int64 =
-            uses(.clockHold) ? walk.donorEpoch.map { min(own, $0 + until.wholeMilliseconds) } ?? .min : own
+            uses(.clockHold) ? reconciliation.donorEpoch.map { min(own, $0 + until.wholeMilliseconds) } ?? .min : own
         let comparison = PeerComparison(
             until: until, wallMilliseconds: outcome.lacksRoster ? .min : wall, namesAll: outcome.namesAll,
-            informedMilliseconds: outcome.isHandedOver ? walk.offeredMilliseconds : .min,
+            informedMilliseconds: outcome.isHandedOver ? reconciliation.offeredMilliseconds : .min,
             isTogether: ledger.absent.isEmpty || !uses(.sweepProof))
         ledger.note(.comparison(comparison), from: node)
     }
 
-    /// Runs with each regular heartbeat, after each walk, and when a peer has become ready.
+    /// Runs with each regular heartbeat, after each reconciliation, and when a peer has become ready.
     mutating func advanceComparisons(at now: EngineInstant) -> [Effect] {
         let (upTo, unswept): (Int64?, [ReplicationPeer]) = advanceSweep(at: now)
         let visitors: [ReplicationPeer] = visitorsToCompare(at: now)
-        walks.wantedComparisons = Set((visitors + unswept).map(\.nodeID))
+        reconciliations.wantedComparisons = Set((visitors + unswept).map(\.nodeID))
         var effects: [Effect] = upTo.map { [.sweep(upTo: $0)] } ?? []
-        guard !walks.wantedComparisons.isEmpty else { return effects }
-        effects += begin(request(.visit, with: visitors, until: now), at: now).map(Effect.walk)
-        return effects + begin(request(.sweep, with: unswept, until: now), at: now).map(Effect.walk)
+        guard !reconciliations.wantedComparisons.isEmpty else { return effects }
+        effects += begin(request(.visit, with: visitors, until: now), at: now).map(Effect.reconcile)
+        return effects + begin(request(.sweep, with: unswept, until: now), at: now).map(Effect.reconcile)
     }
 
     /// The peers that may be gone by the time that the proof or a sweep needs a comparison with them.
     private func visitorsToCompare(at now: EngineInstant) -> [ReplicationPeer] {
-        guard isReady, !isLeaving, closure == nil, uses(.comparedUntil) else { return [] }
+        guard isReady, !isLeaving, suspension == nil, uses(.comparedUntil) else { return [] }
         let hasAbsent: Bool = !ledger.absent.isEmpty
         guard !isLarge || hasAbsent || sweep.nextExpiry != nil else { return [] }
         let provesInTurns: Bool =
             !ledger.isProved && (hasAbsent || peersMissNodes) && missesOnlyReplicas
             && !peers.contains { table.state($0.nodeID).report.isSynced }
         let unproved: Set<NodeID> = provesInTurns ? Set(ledger.lacking(.wholeRoster(mayBeSaved: false))) : []
-        // A donor serves few walks at a time. A large cluster that starts as a whole gets by with heartbeats.
+        // A donor serves few reconciliations at a time. A large cluster that starts as a whole gets by with heartbeats.
         let rank: Int = peers.count { $0.nodeID < own.id.origin }
         let delay: Duration = .seconds(isLarge ? 10 + 2 * rank : rank / 6)
         return peers.filter { peer in
@@ -123,7 +125,7 @@ extension ReplicationEngine {
         return end
     }
 
-    /// Begins the walks that those waits lack. One walk serves all earlier waits. The peer with the oldest walk comes
+    /// Begins the reconciliations that those waits lack. One reconciliation serves all earlier waits. The peer with the oldest reconciliation comes
     /// first, so new waits do not starve an old one.
     mutating func catchUp(at now: EngineInstant) -> [Effect] {
         guard let last = waits.entries.last(where: { $0.wait.isCatchUp }) else { return [] }
@@ -133,7 +135,9 @@ extension ReplicationEngine {
     mutating func catchUp(with nodes: [NodeID], at now: EngineInstant) -> [Effect] {
         guard uses(.catchUp) else { return [] }
         let open: [ReplicationPeer] =
-            nodes.sorted { walks.lastEnd(with: $0) < walks.lastEnd(with: $1) }.compactMap { table[$0] }
-        return begin(request(.catchUp, with: open), at: now).map(Effect.walk)
+            nodes.sorted { reconciliations.lastEnd(with: $0) < reconciliations.lastEnd(with: $1) }.compactMap {
+                table[$0]
+            }
+        return begin(request(.catchUp, with: open), at: now).map(Effect.reconcile)
     }
 }

@@ -1,3 +1,5 @@
+internal import ACSReplicatedData
+
 /// One `changes` message in the forms in which it may go out.
 struct ChangesForms: Sendable {
     let whole: [UInt8]
@@ -9,7 +11,7 @@ struct ChangesForms: Sendable {
     init(_ changes: @autoclosure () -> ReplicationMessage.Changes, whole: [UInt8], deltas: [UInt8]? = nil) {
         self.whole = whole
         self.deltas = deltas
-        newer = whole[0] > ReplicationMessage.livesVersion ? changes() : nil
+        newer = whole[0] > WireVersion.lives ? changes() : nil
     }
 
     /// See `BroadcastOptions.forListeners`: they read whole rows up to version 4. `nil`: they get what nodes get.

@@ -1,3 +1,4 @@
+internal import ACSReplicatedData
 internal import Transport
 
 /// The layout of a heartbeat after its version and its kind. A number without a type is a varint.
@@ -23,7 +24,7 @@ extension ReplicationMessage.Heartbeat {
         if let witness { bytes.append(bigEndian: witness) }
         cluster?.append(to: &bytes)
         if mark != 0 { bytes.append(bigEndian: mark) }
-        if version >= ReplicationMessage.deltasVersion, let versionClaim {
+        if version >= WireVersion.deltas, let versionClaim {
             bytes.append(versionClaim.version)
             bytes.append(bigEndian: versionClaim.replicaSum)
         }
@@ -47,16 +48,11 @@ extension ReplicationMessage.Heartbeat {
         if flags & 8 != 0 { witness = try reader.integer(UInt32.self) }
         if flags & 16 != 0 { cluster = try ClusterIdentity(from: &reader) }
         if flags & 32 != 0 { mark = try reader.integer() }
-        if version >= ReplicationMessage.deltasVersion {
+        if version >= WireVersion.deltas {
             versionClaim = SeenVersions.Claim(version: try reader.integer(), replicaSum: try reader.integer())
         }
         while !reader.isAtEnd { others.append(try streamHead()) }
     }
-}
-
-extension UInt8 {
-    /// A byte of flags, from the lowest bit on.
-    init(bits: Bool...) { self = bits.reversed().reduce(0) { $0 << 1 | ($1 ? 1 : 0) } }
 }
 
 extension [UInt8] {

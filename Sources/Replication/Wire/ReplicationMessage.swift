@@ -1,6 +1,7 @@
+package import ACSReplicatedData
 internal import Transport
 
-/// Messages of replication outside of walks. Integers are big-endian. Each message begins
+/// Messages of replication outside of reconciliations. Integers are big-endian. Each message begins
 /// with a version u8: the first version that has its layout.
 ///
 ///     changes    kind u8 1, origin u64, start u64, sequence u64, cluster u64, rows (see `RowCodec`) to the end
@@ -64,7 +65,7 @@ package enum ReplicationMessage: Hashable, Sendable {
         /// sender, by their own messages. The value is the lower half of the exclusive or of their ids and the
         /// sender's; `nil`: it is no witness.
         package var witness: UInt32?
-        /// The identity of the sender's cluster, until that is founded. So nodes that begin together need no walks to
+        /// The identity of the sender's cluster, until that is founded. So nodes that begin together need no reconciliations to
         /// become one cluster.
         package var cluster: ClusterIdentity?
         /// How far other nodes' streams that moved lately have come.
@@ -94,7 +95,7 @@ package enum ReplicationMessage: Hashable, Sendable {
 
     /// Asks the origin for changes that were lost.
     package struct Pull: Hashable, Sendable {
-        /// Numbers that one pull may ask for. A walk repairs larger holes.
+        /// Numbers that one pull may ask for. A reconciliation repairs larger holes.
         package static let maxNumbers = 64
 
         /// A stream of the node that is asked.
@@ -117,17 +118,8 @@ package enum ReplicationMessage: Hashable, Sendable {
         case unknownRecord
     }
 
-    /// The versions of the replication channel that this program has. `ReplicationConfiguration.versions` may limit a
-    /// node to some of them.
-    package static let versions: ClosedRange<UInt8> = 4...5
     /// The first bytes of known messages. A message keeps the version in which its layout began.
-    static let layouts: ClosedRange<UInt8> = 1...versions.upperBound
-    /// The version of a record without lives, as files of release 0.3.0 have them.
-    package static let recordsVersion: UInt8 = 3
-    /// The first version whose records have lives, entries and marks.
-    package static let livesVersion: UInt8 = 4
-    /// The first version in which a change travels as a delta, and whose records may have compacted sets.
-    package static let deltasVersion: UInt8 = 5
+    static let layouts: ClosedRange<UInt8> = 1...WireVersion.supported.upperBound
 
     /// The size of `changesHeader`.
     static let changesHeaderBytes: Int = 34
@@ -146,8 +138,8 @@ package enum ReplicationMessage: Hashable, Sendable {
     }
 
     /// The bytes of a heartbeat.
-    package static func encode(_ heartbeat: Heartbeat, version: UInt8 = versions.upperBound) -> [UInt8] {
-        let layout: UInt8 = version >= deltasVersion && heartbeat.versionClaim != nil ? deltasVersion : 2
+    package static func encode(_ heartbeat: Heartbeat, version: UInt8 = WireVersion.supported.upperBound) -> [UInt8] {
+        let layout: UInt8 = version >= WireVersion.deltas && heartbeat.versionClaim != nil ? WireVersion.deltas : 2
         var bytes = [layout, Kind.heartbeat.rawValue]
         heartbeat.append(to: &bytes, version: layout)
         return bytes
@@ -167,7 +159,7 @@ package enum ReplicationMessage: Hashable, Sendable {
 
     /// The bytes of a question or an answer.
     package static func encode(_ heads: Heads, as kind: Kind) -> [UInt8] {
-        var bytes: [UInt8] = beginning(of: kind, version: recordsVersion)
+        var bytes: [UInt8] = beginning(of: kind, version: WireVersion.records)
         bytes.append(bigEndian: heads.sender.origin.rawValue)
         bytes.append(bigEndian: heads.sender.start)
         for head in heads.heads { head.append(to: &bytes) }
@@ -197,7 +189,7 @@ package enum ReplicationMessage: Hashable, Sendable {
     /// Decodes a message of any kind, for a node that speaks `own`. Later versions keep layouts of earlier ones, so only
     /// the highest version counts.
     package static func decode(
-        _ bytes: ArraySlice<UInt8>, speaking own: ClosedRange<UInt8> = versions
+        _ bytes: ArraySlice<UInt8>, speaking own: ClosedRange<UInt8> = WireVersion.supported
     ) throws(Failure) -> Self {
         if let version = bytes.first, version > own.upperBound { throw .unknownVersion(version) }
         do {
@@ -221,12 +213,12 @@ package enum ReplicationMessage: Hashable, Sendable {
             changes.rows = try RowCodec.decodeAll(from: &reader)
             guard changes.rows.allSatisfy({ $0.wireVersion <= version }) else { throw Failure.unknownRecord }
             return .changes(changes)
-        case .deltas where version >= deltasVersion:
+        case .deltas where version >= WireVersion.deltas:
             return .deltas(try DeltaMessage(try readChangesHeader(&reader), from: &reader))
         case .heartbeat where version > 1: return .heartbeat(try Heartbeat(from: &reader, version: version))
         case .pull: return .pull(try readPull(&reader))
-        case .question where version >= recordsVersion: return .question(try readHeads(&reader))
-        case .answer where version >= recordsVersion: return .answer(try readHeads(&reader))
+        case .question where version >= WireVersion.records: return .question(try readHeads(&reader))
+        case .answer where version >= WireVersion.records: return .answer(try readHeads(&reader))
         case .fragment where version == Fragment.version: return .fragment(try Fragment(from: &reader))
         case .heartbeat, .question, .answer, .fragment, .deltas, nil: throw Failure.unknownKind
         }

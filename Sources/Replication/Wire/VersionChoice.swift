@@ -1,3 +1,5 @@
+internal import ACSReplicatedData
+
 /// The version of the replication channel that a node speaks, chosen from its own versions
 /// and those that its peers tell.
 ///
@@ -14,7 +16,7 @@ package struct VersionChoice: Hashable, Sendable {
     package let leftOut: [ReplicationPeer]
 
     /// `own`: the versions that this node speaks.
-    package init(among peers: [ReplicationPeer], own: ClosedRange<UInt8> = ReplicationMessage.versions) {
+    package init(among peers: [ReplicationPeer], own: ClosedRange<UInt8> = WireVersion.supported) {
         var best = (version: own.upperBound, speakerCount: -1)
         for version in own {
             let count = peers.count { $0.versions.contains(version) }

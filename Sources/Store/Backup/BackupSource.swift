@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 package import Transport
 
 /// The node and the cluster that a backup was made of.

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// Other programs can commit between a node's last transaction and its snapshot. The node takes these edits over later. If
 /// a restored node did so too, their increments would count twice.
@@ -28,7 +28,7 @@ extension Connection {
     func revertLateEditsOfOldBackup() throws(StoreError) {
         let columns: [String] = try texts("SELECT name FROM temp.pragma_table_info('acs_backup')")
         guard columns.contains("made_at"), !columns.contains("is_settled"),
-            try RecordTable.recordVersion(self) >= ReplicationMessage.livesVersion
+            try RecordTable.recordVersion(self) >= WireVersion.lives
         else { return }
         let end: String = "(SELECT made_at FROM acs_backup) + \(Self.snapshotDelayMilliseconds)"
         if try integer("SELECT max(at) <= \(end) FROM acs_times") == 1 { try revertLateEdits() }

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// Tables that keep what other programs have written and no record holds. The operator drops them, or their collection.
 enum AsideTables {

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// The SQL that makes a collection's table. All names in it were checked by `CollectionLayout`.
 extension CollectionLayout {

@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 
 /// The part of a declaration that shapes a collection's table. Rules for values are the business of the caller.
 package struct CollectionLayout: Hashable, Sendable {

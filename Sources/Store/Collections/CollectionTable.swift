@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// The ordinary table of one collection: a row for each living record, and a column for each declared field. For the
 /// thread of its connection. Writes run within the caller's transaction.

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// Makes the file's tables those of the declarations. `acs_tables` names the tables that are this node's, each with the
 /// layout that it was made for. For the writer's thread, within its transaction, so a crash leaves the old tables whole.

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import CACSSQLite
 
 /// Reads a computed value of a view as a time, in each form that SQLite's functions give.

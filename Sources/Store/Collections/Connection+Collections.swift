@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 extension Connection {
     /// The layout of a collection's table, without indexes; `nil`: the collection has no table.

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// The table `acs_edits`, in which triggers note the rows of collections that other programs have written, and the times of
 /// these writes. For the writer's thread, within its transaction.

@@ -1,5 +1,5 @@
 package import ACSAPIValues
-package import ACSReplication
+package import ACSReplicatedData
 
 /// The values of fields as clients write and read them.
 extension FieldType {

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import CACSSQLite
 
 /// A timestamp is stored as the text of `Timestamp`, whose order is that of the times.

@@ -1,5 +1,5 @@
 internal import ACSAPIValues
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import CACSSQLite
 
 /// Writes a JSON text anew, since programs spell one value in many ways. A text that is no JSON stays as it is.

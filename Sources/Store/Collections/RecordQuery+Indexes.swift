@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// What the collection's indexes can do for a query.
 extension RecordQuery {

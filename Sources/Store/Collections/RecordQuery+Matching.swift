@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 
 /// The conditions of a query, judged without SQLite and with its results.
 extension RecordQuery.Test {

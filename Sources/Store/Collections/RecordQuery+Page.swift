@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 
 extension RecordQuery {
     /// The rows of a page, and where the next one begins. Its strings share one buffer, since most go straight into JSON.

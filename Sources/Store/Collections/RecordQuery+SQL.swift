@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// A piece of SQL with the values of its parameters. Its text has only fixed words, checked names, and the SQL of views.
 struct SQLText {

@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 
 extension RecordQuery {
     /// What a column has to meet. NULL meets only `isNull`.

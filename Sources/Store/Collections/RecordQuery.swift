@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 
 /// One page of a list of records. Its results are SQLite's, and each value is a parameter of the SQL.
 package struct RecordQuery: Sendable {

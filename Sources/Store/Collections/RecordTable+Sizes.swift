@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// Measures collections. Each call is one short read.
 extension RecordTable {

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// A place in the order in which records expire.
@@ -285,10 +285,10 @@ extension RecordTable {
     /// header, so the rows count too.
     static func recordVersion(_ connection: borrowing Connection) throws(StoreError) -> UInt8 {
         if (try? connection.integer("SELECT 1 FROM collection WHERE part = '\(GCRecord.formatMark)'")) == 1 {
-            return ReplicationMessage.deltasVersion
+            return WireVersion.deltas
         }
         let stated: Int64 = try connection.integer("PRAGMA user_version")
-        let forms: ClosedRange<UInt8> = ReplicationMessage.recordsVersion...ReplicationMessage.deltasVersion
+        let forms: ClosedRange<UInt8> = WireVersion.records...WireVersion.deltas
         if let form = forms.last(where: { Schema.version(withRecordsOf: $0) <= stated }) { return form }
         // A file of 0.2.0 lacks these tables.
         func has(_ condition: String) -> Bool {
@@ -297,12 +297,12 @@ extension RecordTable {
             }
         }
         guard has("1") else { return 0 }
-        return has("substr(bytes, 2, 1) >= x'02'") ? ReplicationMessage.livesVersion : ReplicationMessage.recordsVersion
+        return has("substr(bytes, 2, 1) >= x'02'") ? WireVersion.lives : WireVersion.records
     }
 
     static func noteRecords(of version: UInt8, _ connection: borrowing Connection) throws(StoreError) {
         try connection.execute("PRAGMA user_version = \(Schema.version(withRecordsOf: version))")
-        guard version >= ReplicationMessage.deltasVersion else { return }
+        guard version >= WireVersion.deltas else { return }
         try connection.execute("REPLACE INTO collection VALUES ('\(GCRecord.formatMark)', x'', 0)")
     }
 }

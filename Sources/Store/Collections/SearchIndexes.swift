@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// Keeps an FTS5 index of trigrams for each collection that asks for one. See DESIGN.md, "Search". For the writer's
 /// thread, within its transaction.

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// The texts that a search index has. An index serves only queries of the same scope.
 struct SearchScope: Equatable {

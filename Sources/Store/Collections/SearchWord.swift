@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 internal import Foundation
 
 /// A word to look for in texts. Both are compared as `SearchFolding` has them.

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// The next table of a collection, which is filled in parts while the present one serves. See DESIGN.md, "Changing a
 /// table". A value, so that a rollback can restore it. All functions run within the writer's transaction.

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// Reads rows of a collection's table that other programs may have written. For the thread of its connection.
 final class TableReader {

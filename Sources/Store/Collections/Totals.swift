@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// Aggregates over groups of records. The result has one row for each group, and one row if there are no groups.
 package struct Totals: Sendable {

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// The sweep's work on counters and sets. `CompactionQueue` has its rules.
 extension Transaction {

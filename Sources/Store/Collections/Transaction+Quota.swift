@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// The limit for one owner's records. It is judged within the transaction, so parallel creates cannot pass it together.
 extension Transaction {

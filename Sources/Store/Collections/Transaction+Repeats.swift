@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// Receipts, and the corrections of repeated requests. `RepeatCorrector` has their rules.

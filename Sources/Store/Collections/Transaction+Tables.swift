@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// Keeps the tables of collections in step with their declarations.
 extension Transaction {

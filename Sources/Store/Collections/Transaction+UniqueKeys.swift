@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// Finds records by the fields of a `key`. Most have the id that is derived from it, but an import, SQL or an earlier
 /// declaration may have given them another.

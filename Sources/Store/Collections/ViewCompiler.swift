@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import CACSSQLite
 
 /// Prepares the SQL of one view, under SQLite's authorizer, and finds what it reads.

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// The SQL of a view. It is one SELECT, which reads nothing but `tables`.
 package struct ViewQuery: Hashable, Sendable {

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSRuntime
 
 /// The steps that make, change and index the tables of collections.

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// Data that the store can make anew from its rows. See DESIGN.md, "Derived data".
 protocol DerivedData {

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// The SQL tables of collections.
 enum DerivedTables: DerivedData {

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// Totals over the records of one collection. Expired records count until they are swept.
 package struct CollectionSize: Sendable, Equatable {

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSRuntime
 
 /// Measures the collections of one store, and remembers the results. It reads only after a caller has asked, so it costs

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// How far a reader has followed the changes of one collection on one node. See DESIGN.md, "The change feed".

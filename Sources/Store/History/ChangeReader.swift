@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// Reads one page of a collection's changes, within one snapshot. See DESIGN.md, "The change feed".

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// One step of a record on this node. A merge may bring many writes in one step, long after they were made. So their

@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 internal import Transport
 
 /// Some of the records that have changed on this node since a cursor.

@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 
 /// The removal of a collection, declared or not, from the cluster.
 extension Store {

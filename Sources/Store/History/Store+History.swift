@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 internal import ACSRuntime
 package import Transport
 

@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 internal import Transport
 
 /// Some of the records that have changed lately, by the arrival of their last change on this node, the latest first.

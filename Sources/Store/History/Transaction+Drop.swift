@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// The drops of collections that one transaction has met. See DESIGN.md, "Dropping a collection".

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// The traces of overwritten values: history and conflicts.

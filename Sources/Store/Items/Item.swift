@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 
 /// A todo or a record, as clients see it.
 package enum Item: Hashable, Sendable {

@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 package import Transport
 
 /// A change that a reader of this node can see. An expiry is one, and the later sweep is none.

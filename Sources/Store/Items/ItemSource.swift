@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// Items in the order of their keys, for exports.
 package enum ItemSource: Equatable, Sendable {

@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 
 /// Exports, and the todos and records that this node has set aside as a guest.
 extension Store {

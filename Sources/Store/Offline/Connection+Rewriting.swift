@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 extension Connection {
     /// Stores what `change` gives for each sound record and tombstone, and returns their number. `nil` leaves one as it

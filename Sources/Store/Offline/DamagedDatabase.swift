@@ -1,5 +1,5 @@
 internal import ACSMembership
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// The file of a node in which a check finds faults. It is only read. See DESIGN.md, "A damaged database".

@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 package import Transport
 
 /// An empty database of a founded cluster, which names the cluster's members. Each member starts with an adopted copy.

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 package import Transport
 
 /// Gives a database a new node id, while no node runs on it. The todos and their stamps stay.

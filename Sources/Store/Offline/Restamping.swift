@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 internal import Transport
 
 /// Moves stamps from the future back into the past, in the same way in all files of a cluster.

@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 package import Transport
 
 /// The stamps in a database file, read without a node and without changing the file.
@@ -127,7 +127,7 @@ package struct StampSurvey: Sendable {
             }
         }
         let gc: GCState = schemaVersion >= 5 ? try GCRecord.read(connection) : GCState()
-        latest = max(latest, gc.floor.time)
+        latest = max(latest, gc.watermark.time)
         confirmedMilliseconds = gc.time.confirmed
         (self.rowCount, self.laterCount, self.latest) = (rowCount, laterCount, latest)
         self.groups = Kind.allCases.flatMap { kind in

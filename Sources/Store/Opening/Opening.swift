@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// The first transactions on a file. One brings the file to this version and restores the saved tree. Without one it

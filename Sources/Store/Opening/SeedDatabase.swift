@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// The database of the program that this one replaces (the seed). Recognises it and checks its rows.

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// Reads one page of rows in key order, within the caller's snapshot.
 ///

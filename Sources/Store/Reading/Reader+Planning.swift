@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSRuntime
 
 /// The choices for a query that SQLite's planner cannot make. All functions run within the query's snapshot.

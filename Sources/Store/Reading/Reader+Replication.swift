@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// Answers for the replication engine. If a row was changed or removed since the index was
 /// read, its present state counts.
@@ -17,11 +17,11 @@ extension Reader {
     }
 
     func digests(
-        _ buckets: [Bucket], _ limit: WalkLimit, _ hasher: RowHasher
+        _ buckets: [Bucket], _ limit: ReadLimit, _ hasher: RowHasher
     ) throws(StoreError) -> [BucketDigests] {
         try snapshot { () throws(StoreError) in
             var answer: [BucketDigests] = []
-            var budget = WalkBudget(limit)
+            var budget = ReadBudget(limit)
             for bucket in buckets where answer.isEmpty || !budget.isSpent {
                 var digests = BucketDigests(bucket: bucket.number, entries: [])
                 digests.entries = try rows(bucket, &budget, hasher, &digests.hasSkipped, holdsRows: false).map(\.entry)
@@ -33,11 +33,11 @@ extension Reader {
 
     /// `buckets`: the first few buckets of `theirs`, in the same order.
     func compare(
-        _ theirs: [BucketDigests], _ buckets: [Bucket], _ limit: WalkLimit, _ hasher: RowHasher
+        _ theirs: [BucketDigests], _ buckets: [Bucket], _ limit: ReadLimit, _ hasher: RowHasher
     ) throws(StoreError) -> Comparison {
         try snapshot { () throws(StoreError) in
             var comparison = Comparison(ours: RowBatch(), wanted: [])
-            var budget = WalkBudget(limit)
+            var budget = ReadBudget(limit)
             for (their, bucket) in zip(theirs, buckets) where comparison.ours.bucketCount == 0 || !budget.isSpent {
                 let ours = try rows(bucket, in: their.span, &budget, hasher, &comparison.ours.hasSkipped)
                 let theirEntries = Set(their.entries)
@@ -52,11 +52,11 @@ extension Reader {
 
     /// `buckets`: the first few buckets of `wants`, in the same order.
     func rows(
-        _ wants: [BucketWant], _ buckets: [Bucket], _ limit: WalkLimit, _ hasher: RowHasher
+        _ wants: [BucketWant], _ buckets: [Bucket], _ limit: ReadLimit, _ hasher: RowHasher
     ) throws(StoreError) -> RowBatch {
         try snapshot { () throws(StoreError) in
             var batch = RowBatch()
-            var budget = WalkBudget(limit)
+            var budget = ReadBudget(limit)
             for (want, bucket) in zip(wants, buckets) where batch.bucketCount == 0 || !budget.isSpent {
                 let keyHashes = Set(want.keyHashes)
                 let ours: [Digested] = try rows(bucket, &budget, hasher, &batch.hasSkipped)
@@ -66,10 +66,10 @@ extension Reader {
         }
     }
 
-    func rows(at places: [RowPlace], _ limit: WalkLimit, _ hasher: RowHasher) throws(StoreError) -> RowBatch {
+    func rows(at places: [RowPlace], _ limit: ReadLimit, _ hasher: RowHasher) throws(StoreError) -> RowBatch {
         try snapshot { () throws(StoreError) in
             var batch = RowBatch()
-            var budget = WalkBudget(limit)
+            var budget = ReadBudget(limit)
             for (index, place) in places.enumerated() {
                 guard let row = try lookup.verifiedRow(RowReference(rawValue: place.reference)),
                     hasher.keyHash(row.key) == place.keyHash
@@ -89,7 +89,7 @@ extension Reader {
 
     /// Adds the wanted rows of a bucket to the answer.
     private func add(
-        _ rows: [Digested], to batch: inout RowBatch, _ budget: inout WalkBudget, _ isWanted: (Digested) -> Bool
+        _ rows: [Digested], to batch: inout RowBatch, _ budget: inout ReadBudget, _ isWanted: (Digested) -> Bool
     ) {
         for digested in rows {
             switch (isWanted(digested), digested.row) {
@@ -114,7 +114,7 @@ extension Reader {
 
     /// Sorted by the hash of the key. All rows are read, and held as far as there is room.
     private func rows(
-        _ bucket: Bucket, in span: ClosedRange<UInt64>? = nil, _ budget: inout WalkBudget, _ hasher: RowHasher,
+        _ bucket: Bucket, in span: ClosedRange<UInt64>? = nil, _ budget: inout ReadBudget, _ hasher: RowHasher,
         _ hasSkipped: inout Bool, holdsRows: Bool = true
     ) throws(StoreError) -> [Digested] {
         var rows: [Digested] = []

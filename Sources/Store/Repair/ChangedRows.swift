@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// Takes over or repairs rows that are not as this node wrote them. For the thread of its connection, within the
@@ -85,7 +85,8 @@ final class ChangedRows {
         self.isTakeOver = isTakeOver
         let state = try GCRecord.read(connection)
         floorTime =
-            state.floor.isEmpty && state.proposed == .zero ? nil : Fence(state).timeBeforeCreate(by: nodeID, at: wall)
+            state.watermark.isEmpty && state.proposed == .zero
+            ? nil : Fence(state).timeBeforeCreate(by: nodeID, at: wall)
         foreign = try Statement(RowTables.valuesByID, on: connection)
         editTimes = try EditTimes(on: connection)
         earlierCreatedAt = try? PreparedQuery(ChangeLog.createdAt, on: connection)

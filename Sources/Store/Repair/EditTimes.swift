@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// The table `acs_times`: when other programs have written which row, for todos and records alike. Triggers fill it. It
 /// only dates the writes that `ChangeLog` and `acs_edits` name, so a write without a time loses nothing.

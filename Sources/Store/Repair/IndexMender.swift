@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// Rebuilds indexes from their tables, within the caller's transaction. The tables count as right,
 /// since their rows have checksums.

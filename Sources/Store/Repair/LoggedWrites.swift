@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// Takes over the writes that `ChangeLog` names, and reads no other rows. For the writer's thread, within its transaction.

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// A pass that compares the hash tree with the tables, some buckets in each step. It finds damage in rows that no client
 /// and no peer asks for. When a pass has ended, the next one begins.

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// The first stage of a transaction: what other programs have done to the file becomes part of the writer's state.

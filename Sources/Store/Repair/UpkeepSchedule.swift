@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSRuntime
 package import Transport
 
@@ -20,7 +20,7 @@ package struct UpkeepSchedule: Sendable {
 
     /// What the schedule has to know of the store.
     package struct Status: Sendable {
-        let floor: Floor
+        let watermark: Watermark
         let tombstoneCount: Int
         let rescuedCount: Int
         var hasTableWork: Bool = false
@@ -57,7 +57,7 @@ package struct UpkeepSchedule: Sendable {
     private var isShrinkRepeated = false
     private var roundCount = 0
     /// A change of either may have freed pages.
-    private var last = (floor: Floor(), rescuedCount: 0)
+    private var last = (watermark: Watermark(), rescuedCount: 0)
     private var lastTombstoneCount: Int = 0
     private var scrubRest: Duration = .zero
     private var lastSuspicionCount: Int = 0
@@ -88,9 +88,9 @@ package struct UpkeepSchedule: Sendable {
         if deleteCount > (due.shrink == nil ? 0 : Self.manyDeletes), due.shrink != .zero {
             due.shrink = Self.tick(now, after: .seconds(10))
         }
-        if last != (store.floor, store.rescuedCount) {
+        if last != (store.watermark, store.rescuedCount) {
             // A busy garbage collection frees more pages first.
-            (last, due.shrink) = ((store.floor, store.rescuedCount), Self.tick(now, after: .seconds(1)))
+            (last, due.shrink) = ((store.watermark, store.rescuedCount), Self.tick(now, after: .seconds(1)))
         }
         scrubRest = min(.seconds(store.rowCount), Self.checkInterval)
         if exchange(&lastSuspicionCount, with: store.suspicionCount) != store.suspicionCount { wakeScrub(at: now) }
@@ -155,7 +155,7 @@ extension SharedIndex {
     var upkeepStatus: UpkeepSchedule.Status {
         let (state, tombstoneCount) = gc
         return UpkeepSchedule.Status(
-            floor: state.floor, tombstoneCount: tombstoneCount, rescuedCount: rescuedCount,
+            watermark: state.watermark, tombstoneCount: tombstoneCount, rescuedCount: rescuedCount,
             hasTableWork: tableWork.value.isDue, rowCount: read { index, _ in index.tree.count },
             suspicionCount: outsideChanges.mismatchedBuckets)
     }

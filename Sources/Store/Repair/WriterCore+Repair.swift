@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// Finds and repairs what other programs and the disk have done to the rows.
 extension WriterCore {

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// The table `acs_bulk_load`. It exists while the file lacks its indexes for lists, and has the last key that was loaded.
 /// See DESIGN.md, "The bulk load". All functions run within the caller's transaction.

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// The bound of the clock as it is in the database. The clock's own bound is ahead of it after a rollback.
 struct ClockBound: ~Copyable {

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// The row in `cluster`: the cluster that this database belongs to. See DESIGN.md, "Clusters".

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// The table `collection`: one row with a checksum for each part of the `GCState`. A missing part is empty.
 /// All functions run within the caller's transaction.

@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 internal import Transport
 
 /// Eight bytes beside the stamps of a row, which show whether the row is still as this program wrote it.

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// The SQL that selects replicated rows. The functions below depend on the order of its columns.

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// A table of replicated rows, with ids of its own. The raw value is its name.
 enum RowSpace: String, CaseIterable {

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// Reads the rows of one space, and verifies each against its checksum. Its users need to know no column. For the thread
 /// of its connection.

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// A row, and its place in the file.
 struct StoredRow {

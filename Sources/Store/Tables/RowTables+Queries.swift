@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// The SQL of readers, repairs and offline commands.
 extension RowTables {

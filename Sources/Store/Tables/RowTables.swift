@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// The statements for all replicated rows. They hold no state of a transaction, and touch no derived data. For the thread of
 /// their connection.

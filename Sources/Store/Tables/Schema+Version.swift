@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// The header of a file has this program's mark and the version of the tables. But `.dump` drops both, and tools for
 /// migrations put their own numbers there. So the tables count too.

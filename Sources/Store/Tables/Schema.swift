@@ -1,5 +1,5 @@
 internal import ACSMembership
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// The tables, and the migrations that make them. See DESIGN.md.
@@ -9,7 +9,7 @@ enum Schema {
     /// The number of the last migration (PRAGMA user_version).
     static let version: Int32 = 6
     /// The highest version that this program opens.
-    static let latestVersion: Int32 = version(withRecordsOf: ReplicationMessage.deltasVersion)
+    static let latestVersion: Int32 = version(withRecordsOf: WireVersion.deltas)
 
     /// Brings a blank database, the seed's, or an older one of this program to `version`. Runs within the caller's
     /// transaction, which reads all rows before it commits, so that a refused file stays as it was. Returns `true` if

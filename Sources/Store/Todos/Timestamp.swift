@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// Moments as text, in the database and in the REST API. They are written in one standard form, and read in every form
 /// that the seed's databases have.

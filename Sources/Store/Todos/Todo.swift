@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// A todo as the REST API shows it.
 package struct Todo: Hashable, Sendable {

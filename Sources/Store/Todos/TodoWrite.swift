@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 
 /// How a request names a todo.
 package enum TodoAddress: Sendable {

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// What a client's writes make of todos. `RecordWriter` has the same for records.

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// Answers questions of the replication engine from the index in memory, and reads rows through a reader.
 struct IndexedRows: Sendable {
@@ -14,14 +14,14 @@ struct IndexedRows: Sendable {
     }
 
     /// For the questions that change nothing.
-    func answer(_ question: WalkQuestion, _ reader: Reader) throws(StoreError) -> WalkAnswer {
+    func answer(_ question: StoreQuestion, _ reader: Reader) throws(StoreError) -> StoreAnswer {
         switch question {
         case .merge, .bulkLoad, .adopt, .collect: preconditionFailure("a change was asked of a reader")
         case .topSums:
             var top: TopSums = shared.topSums
             let want: BucketWant = LeadingRow.want(by: top.cluster.hasher)
-            let (buckets, hasher) = buckets([want.bucket], WalkLimit())
-            top.leadingRow = try reader.rows([want], buckets, WalkLimit(), hasher).rows.first.map {
+            let (buckets, hasher) = buckets([want.bucket], ReadLimit())
+            top.leadingRow = try reader.rows([want], buckets, ReadLimit(), hasher).rows.first.map {
                 LeadingRow($0, for: want)
             }
             return .topSums(top)
@@ -41,7 +41,7 @@ struct IndexedRows: Sendable {
     }
 
     /// The first few of these buckets: at least one, and further ones until they hold `maxRows` rows together.
-    private func buckets(_ numbers: [UInt16], _ limit: WalkLimit) -> ([Reader.Bucket], RowHasher) {
+    private func buckets(_ numbers: [UInt16], _ limit: ReadLimit) -> ([Reader.Bucket], RowHasher) {
         shared.read { index, cluster in
             var (buckets, rowCount) = ([Reader.Bucket](), 0)
             for number in numbers where buckets.isEmpty || rowCount < limit.maxRows {

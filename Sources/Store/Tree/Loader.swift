@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// Reads the whole database and builds the tree index. Writes of other programs become writes of this node. Damaged

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// The table `tree`: the hash tree as it was at one moment, and the changes since. See DESIGN.md, "The saved tree".

@@ -1,5 +1,5 @@
 internal import class Foundation.NSLock
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSRuntime
 
 /// The tree index and the counters. The writer changes them after each commit, other threads read them.

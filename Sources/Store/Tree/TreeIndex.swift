@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// The hash tree over all rows, and the references of the rows in each bucket. The store keeps it in memory: up to 2 MB,
 /// and about 3.5 bytes per row. A value: do not keep a copy for longer than one read.

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// Keeps the saved tree in step with the rows, and decides when it is saved anew. A value: the writer changes a copy in
 /// a transaction, and keeps the copy after the commit.

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// Compares the tree with the tables, after a start from a saved tree or a commit of another program. It reads the rows in
 /// the order of their ids, and subtracts them from the totals of the tree. The tree is right if nothing remains.

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// Takes the result of a request, on the writer's thread. If the request is given up, another thread calls this too,
 /// before or after the writer.

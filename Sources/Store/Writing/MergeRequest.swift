@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// Rows from a peer, merged in parts so that no transaction is long.
 ///
@@ -6,9 +6,9 @@ internal import ACSReplication
 final class MergeRequest {
     let rows: [EncodedRow]
     let bytes: Int
-    /// See `WalkQuestion.bulkLoad`.
+    /// See `StoreQuestion.bulkLoad`.
     let isBulk: Bool
-    private let floor: Floor
+    private let floor: Watermark
     private let reply: Reply<MergeOutcome>
     private var outcome = MergeOutcome(isNews: [])
     /// The result for the rows that are being written.
@@ -17,7 +17,10 @@ final class MergeRequest {
     private var refusal: StoreError?
     private(set) var isFinished = false
 
-    init(rows: [EncodedRow], from floor: Floor = Floor(), isBulk: Bool = false, reply: @escaping Reply<MergeOutcome>) {
+    init(
+        rows: [EncodedRow], from floor: Watermark = Watermark(), isBulk: Bool = false,
+        reply: @escaping Reply<MergeOutcome>
+    ) {
         (self.floor, self.isBulk) = (floor, isBulk)
         self.rows = rows
         self.reply = reply

@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 package import Transport
 
 /// What the steps of a merge need of a store, within one transaction. The simulator's model is such a store too.
@@ -79,7 +79,7 @@ extension RowMerger {
             !both.marks.isEmpty
         {
             let found: [Conflict] = ours.conflicts(
-                with: theirs, in: both, fence.state.floor, missed: fence.pendingFloor)
+                with: theirs, in: both, fence.state.watermark, missed: fence.pendingWatermark)
             if !found.isEmpty {
                 // A stamp of now would advance the clock before the writes that wait behind this merge.
                 try keep(found, of: [ours, theirs], at: wall.forWrite(arrivedAt: both.latestStamp.time.milliseconds))

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 extension Transaction {
     /// The changes of one transaction.

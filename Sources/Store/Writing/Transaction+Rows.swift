@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// Applies local writes and merges to rows.
@@ -63,8 +63,10 @@ extension Transaction {
         let endedCount: Int = changes.ended.count
         next.noteDisk(isNearlyFull: room?.admitsBuild(share: 0) == false)
         let answer: GCAnswer = try next.carryOut(request, on: &self, at: wallReading)
-        if case .enter = request, state.fence.hasMissedDeletes, next.state.floor.time > state.fence.state.floor.time {
-            changes.drops.missedUpTo = next.state.floor.time
+        if case .enter = request, state.fence.hasMissedDeletes,
+            next.state.watermark.time > state.fence.state.watermark.time
+        {
+            changes.drops.missedUpTo = next.state.watermark.time
         }
         // A removal first takes over the edit of its row, which may have ended a record's life.
         for ended in changes.ended.dropFirst(endedCount) { next.bury(ended, at: wallReading) }
@@ -192,7 +194,7 @@ extension Transaction {
 
     /// Notes a change for the file's format, the tree and the sweep.
     private mutating func noteStored(_ new: StoredRow?, over old: StoredRow?) {
-        if state.recordVersion < ReplicationMessage.deltasVersion, let record = new?.encoded.record {
+        if state.recordVersion < WireVersion.deltas, let record = new?.encoded.record {
             state.recordVersion = max(state.recordVersion, record.wireVersion)
         }
         func entry(_ row: StoredRow) -> TreeIndex.Entry {

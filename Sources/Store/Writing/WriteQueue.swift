@@ -1,6 +1,6 @@
+internal import ACSReplicatedData
 internal import DequeModule
 internal import class Foundation.NSCondition
-internal import ACSReplication
 internal import ACSRuntime
 internal import Transport
 

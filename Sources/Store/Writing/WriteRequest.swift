@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 
 /// A client's writes of todos or records, for the writer's queue. `body` runs in the transaction.
 struct WriteRequest<Value: Sendable>: Sendable {

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSRuntime
 
 /// The writer thread's way from requests to transactions. Each kind of upkeep is an extension in its feature's folder,

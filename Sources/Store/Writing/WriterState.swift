@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// What the writer knows of its file. A transaction changes a copy, and its commit makes that copy the writer's.
@@ -24,9 +24,9 @@ struct WriterState {
     /// Whether the node may write records of version 5. No write needs them, so a member's file waits for its replicas
     /// even while it runs standalone.
     func admitsDeltasVersion(_ context: WriterContext) -> Bool {
-        if recordVersion >= ReplicationMessage.deltasVersion { return true }
-        guard context.configuration.commonVersion() >= ReplicationMessage.deltasVersion else { return false }
-        return fence.state.commonVersion >= ReplicationMessage.deltasVersion
+        if recordVersion >= WireVersion.deltas { return true }
+        guard context.configuration.commonVersion() >= WireVersion.deltas else { return false }
+        return fence.state.commonVersion >= WireVersion.deltas
             || fence.state.roster.replicas.allSatisfy { $0.nodeID == context.nodeID }
     }
 

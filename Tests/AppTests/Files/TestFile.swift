@@ -1,4 +1,4 @@
-import ACSReplication
+import ACSReplicatedData
 import ACSStore
 import ArgumentParser
 import NIOCore

@@ -1,3 +1,4 @@
+@testable import ACSReplicatedData
 import ACSTestSupport
 import Transport
 
@@ -173,7 +174,7 @@ extension RandomValues {
         }
         if int(3) == 0 {
             let rows = records(upTo: 4)
-            let version = rows.map(\.wireVersion).max() ?? ReplicationMessage.recordsVersion
+            let version = rows.map(\.wireVersion).max() ?? WireVersion.records
             return ReplicationMessage.changesHeader(stream: stream, sequence: max(1, number()), version: version)
                 + rows.flatMap(\.bytes)
         }

@@ -1,3 +1,4 @@
+@testable import ACSReplicatedData
 import ACSSimulation
 import ACSSimulationSupport
 import ACSTestSupport
@@ -13,23 +14,25 @@ extension FuzzTarget {
                 (0..<200).map { _ in random.walkMessage().encoded() } + (try random.conversations()).flatMap { $0 }
             },
             check: { input in
-                guard let message = try? WalkMessage.decode(input) else { return }
+                guard let message = try? ReconciliationMessage.decode(input) else { return }
                 let encoded = message.encoded()
                 try require(encoded.count <= input.count, "\(input.count) bytes became \(encoded.count)")
-                try require(try WalkMessage.decode(encoded) == message, "a message is read as another")
+                try require(try ReconciliationMessage.decode(encoded) == message, "a message is read as another")
                 guard case .rows(let rows) = message else { return }
-                let bytes = WalkMessage.rowMessages(rows).reduce(0) { $0 + $1.count }
+                let bytes = ReconciliationMessage.rowMessages(rows).reduce(0) { $0 + $1.count }
                 try require(bytes <= 2 * input.count, "rows of \(input.count) bytes are sent as \(bytes)")
             }),
         FuzzTarget(
             name: "walk-initiator", samples: { try $0.scripts(toInitiator: true) },
-            check: { try checkWalk(WalkInitiator(node: NodeID(1)), replica: replica, $0) }),
+            check: { try checkWalk(ReconciliationInitiator(node: NodeID(1)), replica: replica, $0) }),
         FuzzTarget(
             name: "walk-initiator-empty", samples: { try $0.scripts(toInitiator: true) },
-            check: { try checkWalk(WalkInitiator(node: NodeID(1)), replica: MemoryReplica(nodeID: NodeID(1)), $0) }),
+            check: {
+                try checkWalk(ReconciliationInitiator(node: NodeID(1)), replica: MemoryReplica(nodeID: NodeID(1)), $0)
+            }),
         FuzzTarget(
             name: "walk-responder", samples: { try $0.scripts(toInitiator: false) },
-            check: { try checkWalk(WalkResponder(node: NodeID(1), isSynced: true), replica: replica, $0) }),
+            check: { try checkWalk(ReconciliationDonor(node: NodeID(1), isSynced: true), replica: replica, $0) }),
     ]
 
     private static let replica: MemoryReplica = {
@@ -39,7 +42,7 @@ extension FuzzTarget {
 
     /// The input is a script: length (u16) and message, repeated, as the other side sends them. One side of a walk
     /// reads them over its own replica, until the walk ends or a message is refused.
-    private static func checkWalk(_ walk: some Walk, replica: MemoryReplica, _ input: [UInt8]) throws {
+    private static func checkWalk(_ walk: some Reconciliation, replica: MemoryReplica, _ input: [UInt8]) throws {
         var (walk, replica) = (walk, replica)
         var reader = ByteReader(input)
         var turn = walk.begin()
@@ -48,7 +51,9 @@ extension FuzzTarget {
         while true {
             sentBytes += turn.messages.reduce(0) { $0 + $1.count }
             for message in turn.messages {
-                try require(message.count <= 2 * WalkMessage.targetBytes, "a message of \(message.count) bytes is sent")
+                try require(
+                    message.count <= 2 * ReconciliationMessage.targetBytes,
+                    "a message of \(message.count) bytes is sent")
             }
             // All rows, and the sums or digests that the other side asked for.
             try require(sentBytes <= 1 << 20 + 64 * input.count, "\(sentBytes) bytes are sent for \(input.count)")
@@ -58,7 +63,8 @@ extension FuzzTarget {
                 askedInARow += 1
                 try require(askedInARow < 300, "the store is asked for ever")
                 if case .digests(let buckets, _) = request {
-                    try require(buckets.count <= WalkInitiator.maxBatchBuckets, "\(buckets.count) buckets at once")
+                    try require(
+                        buckets.count <= ReconciliationInitiator.maxBatchBuckets, "\(buckets.count) buckets at once")
                 }
                 let answer = replica.answer(request, at: WallReading(milliseconds: 0))
                 guard let next = try? walk.answered(answer) else { return }
@@ -67,7 +73,7 @@ extension FuzzTarget {
                 askedInARow = 0
                 guard let length = try? reader.integer(UInt16.self) else { return }
                 let bytes = Array((try? reader.slice(Int(length))) ?? reader.rest)
-                guard let message = try? WalkMessage.decode(bytes),
+                guard let message = try? ReconciliationMessage.decode(bytes),
                     let next = try? walk.received(message)
                 else { return }
                 turn = next
@@ -77,7 +83,7 @@ extension FuzzTarget {
 }
 
 extension RandomValues {
-    fileprivate mutating func walkMessage() -> WalkMessage {
+    fileprivate mutating func walkMessage() -> ReconciliationMessage {
         let sums = (0..<256).map { _ in number(UInt64.self) }
         switch int(14) {
         case 0:
@@ -116,7 +122,7 @@ extension RandomValues {
         case 10: return .cluster(cluster())
         case 11:
             var state = GCState()
-            state.floor = proposal().floor
+            state.watermark = proposal().watermark
             state.roster.admit(Roster.Replica(nodeID: NodeID(number()), name: "node"))
             state.roster.evict(NodeID(number()))
             state.buried.raise(to: row().presence.stamp)
@@ -130,7 +136,8 @@ extension RandomValues {
     private mutating func proposal() -> Proposal {
         let rows = rows(upTo: 4).encoded
         return Proposal(
-            floor: Floor().collecting(rows, buried: VersionVector(), by: NodeID(number())) ?? Floor(), tombstones: rows)
+            watermark: Watermark().collecting(rows, buried: VersionVector(), by: NodeID(number())) ?? Watermark(),
+            tombstones: rows)
     }
 
     private mutating func cluster() -> ClusterIdentity {

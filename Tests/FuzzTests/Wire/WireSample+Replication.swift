@@ -1,3 +1,4 @@
+@testable import ACSReplicatedData
 import Transport
 
 @testable import ACSCluster

@@ -1,6 +1,5 @@
+@testable import ACSReplicatedData
 import Transport
-
-@testable import ACSReplication
 
 extension WireSample {
     static let cluster = ClusterIdentity(

@@ -1,3 +1,4 @@
+@testable import ACSReplicatedData
 import Transport
 
 @testable import ACSReplication
@@ -14,9 +15,9 @@ extension WireSample {
         state.roster.retire(NodeID(4))
         state.buried.raise(to: stamp(1, nodeB))
         state.absences.raise(to: stamp(2, NodeID(1)))
-        state.floor = try unwrap(Floor().collecting(tombstones, buried: state.buried, by: nodeB))
+        state.watermark = try unwrap(Watermark().collecting(tombstones, buried: state.buried, by: nodeB))
         state.proposed = stamp(5).time
-        let proposal = Proposal(floor: state.floor, tombstones: tombstones)
+        let proposal = Proposal(watermark: state.watermark, tombstones: tombstones)
 
         let first = BucketDigests.whole(0x0102).lowerBound
         let entries = [BucketDigests.Entry(keyHash: first + 5, rowHash: 0xabcd)]
@@ -25,7 +26,7 @@ extension WireSample {
             BucketDigests(bucket: 0x0102, entries: entries, span: (first + 1)...(first + 9)),
         ]
         let pushed = changes([EncodedRow(todo)]).encoded()
-        let messages: [(String, WalkMessage)] = [
+        let messages: [(String, ReconciliationMessage)] = [
             ("foreign-open", .foreignOpen(200...201)), ("sums", .sums([.init(top: 7, sums: sums)])),
             ("digests", .digests(digests)), ("rows", .rows([EncodedRow(todo), EncodedRow(compactedRecord)])),
             ("no-rows", .rows([])), ("wants", .wants([BucketWant(bucket: 0x0102, keyHashes: [first + 5, first + 6])])),
@@ -33,47 +34,47 @@ extension WireSample {
             ("push", .push(.init(reachedEveryone: true, sender: nodeB, changes: pushed))), ("gc", .gc(state)),
             ("proposal", .proposal(proposal)), ("refused", .refused(tombstones)),
         ]
-        let refusals = cases(of: WalkMessage.Refusal.self).map { walk("refusal-\($0)", .refusal($0)) }
+        let refusals = cases(of: ReconciliationMessage.Refusal.self).map { walk("refusal-\($0)", .refusal($0)) }
         let clusters = cases(of: ClusterStage.self).map { walk("cluster-\($0)", .cluster(cluster.at($0))) }
         let digest = WireSample("hash/gc", computed: bytes(of: state.digest) + bytes(of: state.mark))
         return messages.map(walk) + opens(proposal) + dones + refusals + clusters + [compressedRows, digest]
     }
 
-    private static func walk(_ name: String, _ message: WalkMessage) -> WireSample {
-        WireSample("walk/\(name)", message, encode: { $0.encoded() }, decode: { try WalkMessage.decode($0) })
+    private static func walk(_ name: String, _ message: ReconciliationMessage) -> WireSample {
+        WireSample("walk/\(name)", message, encode: { $0.encoded() }, decode: { try ReconciliationMessage.decode($0) })
     }
 
     private static func opens(_ proposal: Proposal) -> [WireSample] {
-        func open(_ errand: WalkErrand, isGuest: Bool = false) -> WalkMessage.Open {
-            WalkMessage.Open(
+        func open(_ errand: ReconciliationPlan, isGuest: Bool = false) -> ReconciliationMessage.Open {
+            ReconciliationMessage.Open(
                 highestVersion: 5, node: nodeA, cluster: cluster, summary: .empty, topSums: [],
-                terms: WalkTerms(errand, digest: 0x00d1_6e57, isGuest: isGuest))
+                terms: ReconciliationTerms(errand, digest: 0x00d1_6e57, isGuest: isGuest))
         }
-        var filled = open(WalkErrand(seniority: 12, donor: nodeB))
+        var filled = open(ReconciliationPlan(seniority: 12, donor: nodeB))
         filled.summary = TreeSummary(root: UInt128(7) << 100 | 9, count: 3)
         filled.topSums = sums
         let resumed = cases(of: RowKey.Kind.self).map { kind in
-            var resuming = open(WalkErrand())
+            var resuming = open(ReconciliationPlan())
             resuming.resumeKey = RowKey(kind, "things/a")
             return walk("open-resume-\(kind)", .open(resuming))
         }
         return resumed + [
-            walk("open", .open(filled)), walk("open-guest", .open(open(WalkErrand(), isGuest: true))),
-            walk("open-edits", .open(open(WalkErrand(asksForEdits: true)))),
-            walk("open-gather", .open(open(WalkErrand(purpose: .gather)))),
-            walk("open-propose", .open(open(WalkErrand(purpose: .propose(proposal))))),
+            walk("open", .open(filled)), walk("open-guest", .open(open(ReconciliationPlan(), isGuest: true))),
+            walk("open-edits", .open(open(ReconciliationPlan(asksForEdits: true)))),
+            walk("open-gather", .open(open(ReconciliationPlan(purpose: .gather)))),
+            walk("open-propose", .open(open(ReconciliationPlan(purpose: .propose(proposal))))),
         ]
     }
 
     private static var dones: [WireSample] {
-        let variants: [(String, (inout WalkMessage.Done) -> Void)] = [
+        let variants: [(String, (inout ReconciliationMessage.Done) -> Void)] = [
             ("synced", { $0.isSynced = true }), ("lacks-rows", { $0.hasAll = false }),
             ("behind", { $0.isBehind = true }), ("has-roster", { $0.hasRoster = true }),
             ("skipped", { $0.hasSkipped = true }), ("roster-names-all", { $0.rosterNamesAll = true }),
             ("edit-lag", { $0.editLagMilliseconds = 1_500 }),
         ]
         return variants.map { name, change in
-            var done = WalkMessage.Done(isSynced: false, hasAll: true)
+            var done = ReconciliationMessage.Done(isSynced: false, hasAll: true)
             change(&done)
             return walk("done-\(name)", .done(done))
         }
@@ -81,11 +82,11 @@ extension WireSample {
 
     /// The bytes depend on the version of zlib.
     private static var compressedRows: WireSample {
-        let rows = WalkMessage.rows(Array(repeating: EncodedRow(recordWithEntries), count: 8))
+        let rows = ReconciliationMessage.rows(Array(repeating: EncodedRow(recordWithEntries), count: 8))
         return WireSample("walk/compressed", rows, isReproducible: false) { rows in
-            WalkMessage.compressed(rows.encoded())
+            ReconciliationMessage.compressed(rows.encoded())
         } decode: { bytes in
-            bytes.starts(with: [4, 15]) ? try WalkMessage.decode(bytes) : nil
+            bytes.starts(with: [4, 15]) ? try ReconciliationMessage.decode(bytes) : nil
         }
     }
 }

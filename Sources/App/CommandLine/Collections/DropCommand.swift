@@ -3,7 +3,7 @@ internal import ACSCommands
 internal import ACSImport
 internal import ACSOperations
 internal import ACSREST
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ArgumentParser
 
 /// Removes a collection from the cluster.

@@ -4,7 +4,7 @@ internal import ACSImport
 internal import ACSNodeConfiguration
 internal import ACSOperations
 internal import ACSREST
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSStore
 internal import ArgumentParser
 

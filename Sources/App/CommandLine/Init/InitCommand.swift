@@ -2,7 +2,7 @@ internal import ACSAPIValues
 internal import ACSCommands
 internal import ACSImport
 internal import ACSNodeConfiguration
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSRuntime
 internal import ArgumentParser
 internal import Foundation

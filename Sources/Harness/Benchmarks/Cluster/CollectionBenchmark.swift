@@ -1,5 +1,5 @@
+internal import ACSReplicatedData
 internal import ACSWorkloads
-internal import ACSReplication
 internal import ACSReports
 internal import ACSRuntime
 internal import ACSStore

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// A limit that the manual tells users. It is the only reason for which a checker lets an acknowledged write go.

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// Every tombstone that a round has collected. The checkers judge a replica as if it still had them.
@@ -10,9 +10,9 @@ struct Graveyard {
     }
 
     /// By key the collected tombstone with the latest delete, and the floor of its round.
-    private(set) var graves: [ByteString: (tombstone: Row, floor: Floor)] = [:]
+    private(set) var graves: [ByteString: (tombstone: Row, floor: Watermark)] = [:]
     /// Creates that a replica of a round had stored, and that the round's tombstones ended: the floor of that round.
-    private(set) var buried: [Create: Floor] = [:]
+    private(set) var buried: [Create: Watermark] = [:]
     /// Todos for which the greatest stamp need not stand. A stranger made them before a collected delete, or a guest
     /// rescued a write to them, or the only floor over them was thrown away. They still have to be equal everywhere.
     /// A create or a delete after the stamp ends the contest.
@@ -25,12 +25,12 @@ struct Graveyard {
     var mergedLives: [Create: Set<Stamp>] = [:]
     /// Each round: its floor, the keys of its tombstones, and the databases that took part and have not been damaged or
     /// replaced since.
-    var rounds: [(floor: Floor, keys: Set<ByteString>, databases: Set<NodeID>)] = []
+    var rounds: [(floor: Watermark, keys: Set<ByteString>, databases: Set<NodeID>)] = []
     /// An operator or a fault has given some node a reason to be a guest with old rows.
     var expectsGuests = false
 
     /// `creates`: those of this key that a replica of the round had stored.
-    mutating func bury(_ tombstone: Row, with creates: [Create], under floor: Floor) {
+    mutating func bury(_ tombstone: Row, with creates: [Create], under floor: Watermark) {
         if !hasEnded(tombstone.key, tombstone.presence.stamp) { graves[tombstone.key] = (tombstone, floor) }
         // Two parts of a cluster may collect one delete, each with other edits.
         if let grave = graves[tombstone.key], grave.tombstone.presence == tombstone.presence {

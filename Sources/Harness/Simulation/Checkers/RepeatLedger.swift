@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// What clients with keys have sent, what nodes have executed, and what the clients were told.

@@ -1,6 +1,6 @@
 internal import ACSCluster
 internal import ACSMembership
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// Where nodes belong to several clusters, none of them may have anything of another cluster.

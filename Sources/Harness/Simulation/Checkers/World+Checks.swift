@@ -1,5 +1,6 @@
 internal import ACSCluster
 internal import ACSMembership
+internal import ACSReplicatedData
 internal import ACSReplication
 internal import ACSReports
 internal import ACSRuntime
@@ -97,7 +98,7 @@ extension World {
     package var areEqual: Bool {
         let first = present[0].replica
         return present.allSatisfy {
-            $0.replica.summary == first.summary && $0.replica.gc.state.floor == first.gc.state.floor
+            $0.replica.summary == first.summary && $0.replica.gc.state.watermark == first.gc.state.watermark
         }
     }
 

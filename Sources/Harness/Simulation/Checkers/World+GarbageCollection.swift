@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// Garbage collection brings no deleted todo back, takes no living one away, and leaves no tombstone for ever.
@@ -44,8 +44,8 @@ extension World {
     /// A node that joins a founded cluster gives up its own floor, and with it the deletes that no other floor has.
     /// Only an old file or an eviction can have let it collect them apart.
     private func noteAdoption(on node: SimulatedNode) {
-        guard !node.replica.gc.state.floor.includes(node.floorBeforeCommit) else { return }
-        node.floorBeforeCommit = Floor()
+        guard !node.replica.gc.state.watermark.includes(node.floorBeforeCommit) else { return }
+        node.floorBeforeCommit = Watermark()
         if excuses.isRewound(node.nodeID) || dismissed.contains(node.nodeID) { noteLoss(of: node) }
     }
 
@@ -74,7 +74,8 @@ extension World {
         let whole = replicas.filter {
             !$0.disk.isDamaged && !$0.isCopy && $0.discardedAt ?? .zero < leader.roundBeganAt
         }
-        graveyard.rounds.append((proposal.floor, Set(proposal.tombstones.map(\.key.text)), Set(whole.map(\.nodeID))))
+        graveyard.rounds.append(
+            (proposal.watermark, Set(proposal.tombstones.map(\.key.text)), Set(whole.map(\.nodeID))))
         // A loading replica has got these keys. A later create of one of them is no part of its load.
         for node in replicas { node.loadingKeys?.subtract(proposal.tombstones.map(\.key.text)) }
         for tombstone in proposal.tombstones {
@@ -84,9 +85,9 @@ extension World {
             // After a wrong clock, the floor covers only those creates of an evicted node that the leader saw end.
             let held = creates.filter { create in
                 replicas.contains { $0.heldCreates.contains(create) }
-                    && (proposal.floor.covers(create.stamp) || !isAheadAndOut(create.stamp.origin, on: leader))
+                    && (proposal.watermark.covers(create.stamp) || !isAheadAndOut(create.stamp.origin, on: leader))
             }
-            graveyard.bury(tombstone.todo, with: held, under: proposal.floor)
+            graveyard.bury(tombstone.todo, with: held, under: proposal.watermark)
         }
     }
 
@@ -170,7 +171,7 @@ extension World {
         // A living receipt is reported as deleted, but any create that the floor has buried later covers it.
         // The fence also refuses a record for an earlier life, which the header does not show.
         let lives: Set<Stamp> = graveyard.mergedLives[.init(key: row.key.text, stamp: row.presenceStamp)] ?? []
-        func isCovered(by floor: Floor) -> Bool {
+        func isCovered(by floor: Watermark) -> Bool {
             guard Receipt.isKey(row.key) else {
                 return floor.covers(row)
                     || lives.contains { $0 != .least && floor.covers($0) && graveyard.hasEnded(row.key.text, $0) }
@@ -197,7 +198,7 @@ extension World {
         graveyard.expectsGuests = true
         lost.heldCreates = []
         for index in graveyard.rounds.indices { graveyard.rounds[index].databases.remove(lost.nodeID) }
-        let floors = nodes.filter { $0 !== lost && !$0.isLost }.map(\.replica.gc.state.floor)
+        let floors = nodes.filter { $0 !== lost && !$0.isLost }.map(\.replica.gc.state.watermark)
         for (key, grave) in graveyard.graves where !floors.contains(where: { $0.includes(grave.floor) }) {
             graveyard.contest(key, upTo: .least, .lostDisk)
         }

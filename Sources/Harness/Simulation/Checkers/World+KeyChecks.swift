@@ -1,6 +1,6 @@
 internal import ACSCluster
 internal import ACSMembership
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Keys
 internal import Transport
 

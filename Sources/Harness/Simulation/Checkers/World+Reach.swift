@@ -1,4 +1,5 @@
 internal import ACSCluster
+internal import ACSReplicatedData
 internal import ACSReplication
 internal import Transport
 

@@ -1,5 +1,5 @@
 internal import ACSCluster
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// Promises of a cluster whose nodes have different releases.

@@ -1,5 +1,5 @@
 internal import ACSMembership
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSStore
 internal import DequeModule
 internal import Transport
@@ -53,7 +53,7 @@ final class MemoryDatabase: NodeDatabase {
 
     func knownMembers() -> [KnownMember] { members }
 
-    func answer(_ question: WalkQuestion, at wall: WallReading) -> WalkAnswer { replica.answer(question, at: wall) }
+    func answer(_ question: StoreQuestion, at wall: WallReading) -> StoreAnswer { replica.answer(question, at: wall) }
 
     func read(_ key: ByteString) -> FoundRow? { FoundRow(row: replica.rows[key]) }
 

@@ -1,6 +1,7 @@
 internal import ACSCluster
 internal import ACSMembership
-package import ACSReplication
+package import ACSReplicatedData
+internal import ACSReplication
 internal import ACSStore
 internal import Transport
 
@@ -74,7 +75,7 @@ protocol NodeDatabase: Replica, AnyObject {
     /// The members that were saved last.
     func knownMembers() -> [KnownMember]
     /// Answers a question of a walk that changes nothing.
-    func answer(_ question: WalkQuestion, at wall: WallReading) throws(StoreError) -> WalkAnswer
+    func answer(_ question: StoreQuestion, at wall: WallReading) throws(StoreError) -> StoreAnswer
     /// A client reads a todo. The result holds `nil` where there is no row, and is `nil` where the read fails.
     func read(_ key: ByteString) -> FoundRow?
     /// See `Store.rebuild`.
@@ -108,7 +109,7 @@ protocol NodeDatabase: Replica, AnyObject {
 
 /// See `StoreConfiguration.commonVersion` and `compaction`.
 struct StoreKnowledge: Sendable {
-    var commonVersion: UInt8 = ReplicationMessage.versions.upperBound
+    var commonVersion: UInt8 = WireVersion.supported.upperBound
     var compaction: Compaction = .standard
 
     /// At the start of a process.
@@ -123,9 +124,9 @@ struct FoundRow {
 /// One piece of work for a transaction.
 enum DatabaseWork {
     case write(ClientWrite)
-    case merge(ReplicationEngine.MergeToken, [EncodedRow], from: Floor)
+    case merge(ReplicationEngine.MergeToken, [EncodedRow], from: Watermark)
     /// Rows from a walk of the process.
-    case walkMerge(ExchangeID, [EncodedRow], from: Floor, isBulk: Bool)
+    case walkMerge(ExchangeID, [EncodedRow], from: Watermark, isBulk: Bool)
     case endBulkLoad
     /// A request of a walk, or of the process itself.
     case collect(GCRequest, for: ExchangeID?)

@@ -1,5 +1,5 @@
 internal import ACSMembership
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSRuntime
 internal import ACSStore
 internal import CACSSQLite
@@ -230,7 +230,7 @@ final class SQLiteDatabase: NodeDatabase {
 
     func knownMembers() -> [KnownMember] { (try? store?.knownMembers()) ?? [] }
 
-    func answer(_ question: WalkQuestion, at wall: WallReading) throws(StoreError) -> WalkAnswer {
+    func answer(_ question: StoreQuestion, at wall: WallReading) throws(StoreError) -> StoreAnswer {
         guard let store else { throw .closed }
         return try store.answer(question)
     }

@@ -1,3 +1,4 @@
+internal import ACSReplicatedData
 internal import ACSReplication
 internal import Transport
 
@@ -5,7 +6,7 @@ internal import Transport
 extension Chaos {
     private static let restart: ClosedRange<Duration> = .zero...(.seconds(2))
     private static let olderVersions: ClosedRange<UInt8> =
-        ReplicationMessage.livesVersion...ReplicationMessage.livesVersion
+        WireVersion.lives...WireVersion.lives
 
     /// Most nodes get an older release before their first start.
     func beginOld(_ world: World) {
@@ -36,7 +37,7 @@ extension Chaos {
                 return world.perform(in: .milliseconds(100), startWhenStopped)
             }
             if node.process == nil, !node.isDeparting {
-                world.restart(node.index, speaking: ReplicationMessage.versions)
+                world.restart(node.index, speaking: WireVersion.supported)
             }
         }
         world.perform(in: world.generator.duration(in: Self.restart), startWhenStopped)
@@ -71,7 +72,7 @@ extension Chaos {
 
 extension SimulatedNode {
     /// Whether the executable lacks the latest version.
-    var isOld: Bool { versions.upperBound < ReplicationMessage.versions.upperBound }
+    var isOld: Bool { versions.upperBound < WireVersion.supported.upperBound }
 
     /// Whether the executable can carry the records of this database.
     func carries(_ database: any NodeDatabase) -> Bool { database.recordVersion <= versions.upperBound }
@@ -89,7 +90,7 @@ extension World {
         start(index)
     }
 
-    func upgradeAll() { for node in oldNodes { restart(node.index, speaking: ReplicationMessage.versions) } }
+    func upgradeAll() { for node in oldNodes { restart(node.index, speaking: WireVersion.supported) } }
 
     /// After the faults: a mixed cluster has to become equal as it is, unless a node cannot carry the records. The other
     /// nodes then tell the operator to upgrade it.
@@ -102,6 +103,6 @@ extension World {
     func upgradeIfFileIsNewer(_ node: SimulatedNode) {
         guard !node.carries(node.replica) else { return }
         say("\(node.name) needs the present release for its database")
-        (node.versions, node.upgradedAt) = (ReplicationMessage.versions, now)
+        (node.versions, node.upgradedAt) = (WireVersion.supported, now)
     }
 }

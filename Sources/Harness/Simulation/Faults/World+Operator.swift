@@ -1,5 +1,6 @@
 internal import ACSCluster
 internal import ACSMembership
+internal import ACSReplicatedData
 internal import ACSReplication
 internal import Transport
 
@@ -13,7 +14,7 @@ extension World {
         decideDispute()
         let (ids, gone) = (Set(present.map(\.nodeID)), nodes.filter(\.isGone).map(\.index))
         for node in present {
-            guard let core = node.process?.core, core.isReady || core.closure(at: moment(node)) == .halfLoaded,
+            guard let core = node.process?.core, core.isReady || core.unavailability(at: moment(node)) == .halfLoaded,
                 core.replication.needsProof
             else { continue }
             for replica in node.replica.gc.state.roster.replicas where !ids.contains(replica.nodeID) {
@@ -30,7 +31,7 @@ extension World {
     private func decideDispute() {
         let disputes: [(node: SimulatedNode, peer: SimulatedNode, keeps: Bool)] = present.flatMap { node in
             (node.process?.core.replication.peerStatus(at: now) ?? []).compactMap { status in
-                guard status.obstacle == .disputedFloor else { return nil }
+                guard status.obstacle == .disputedWatermark else { return nil }
                 return present.first { $0.nodeID == status.nodeID }.map { (node, $0, status.keepsTodos) }
             }
         }

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// A request with an `Idempotency-Key`. Its client sends it unchanged, however often.

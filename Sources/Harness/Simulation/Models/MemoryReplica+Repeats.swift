@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 internal import Transport
 
 /// The corrections of repeated requests, without the mechanisms that are off.

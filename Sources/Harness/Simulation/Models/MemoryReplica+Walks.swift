@@ -1,10 +1,10 @@
-package import ACSReplication
+package import ACSReplicatedData
 internal import Transport
 
 /// The answers to the questions of walks.
 extension MemoryReplica {
     /// Answers any question of a walk.
-    package mutating func answer(_ question: WalkQuestion, at wall: WallReading) -> WalkAnswer {
+    package mutating func answer(_ question: StoreQuestion, at wall: WallReading) -> StoreAnswer {
         switch question {
         case .merge(let incoming, let floor): return .merge(merge(incoming, from: floor, at: wall))
         case .bulkLoad(let incoming, let floor): return .merge(bulkLoad(incoming, from: floor, at: wall))
@@ -36,9 +36,9 @@ extension MemoryReplica {
     package func bucketSums(tops: [UInt8]) -> [[UInt64]] { tops.map { tree.bucketSums(top: $0) } }
 
     /// Digests of the rows in the first of these buckets: of at least one bucket, and then within `limit`.
-    package func digests(buckets: [UInt16], limit: WalkLimit) -> [BucketDigests] {
+    package func digests(buckets: [UInt16], limit: ReadLimit) -> [BucketDigests] {
         var answer: [BucketDigests] = []
-        var budget = WalkBudget(limit)
+        var budget = ReadBudget(limit)
         for bucket in buckets where answer.isEmpty || !budget.isSpent {
             answer.append(digests(bucket, &budget))
         }
@@ -46,9 +46,9 @@ extension MemoryReplica {
     }
 
     /// The wanted rows of the first of these buckets, within `limit`.
-    package func rows(_ wants: [BucketWant], limit: WalkLimit) -> RowBatch {
+    package func rows(_ wants: [BucketWant], limit: ReadLimit) -> RowBatch {
         var batch = RowBatch()
-        var budget = WalkBudget(limit)
+        var budget = ReadBudget(limit)
         for want in wants where batch.bucketCount == 0 || !budget.isSpent {
             _ = digests(want.bucket, &budget)
             add(want.bucket, Set(want.keyHashes), to: &batch, &budget)
@@ -57,9 +57,9 @@ extension MemoryReplica {
     }
 
     /// The first of the rows that did not fit into an earlier answer, at least one.
-    package func rows(at places: [RowPlace], limit: WalkLimit) -> RowBatch {
+    package func rows(at places: [RowPlace], limit: ReadLimit) -> RowBatch {
         var batch = RowBatch()
-        var budget = WalkBudget(limit)
+        var budget = ReadBudget(limit)
         for (index, place) in places.enumerated() {
             let found = rows(in: UInt16(place.keyHash >> 48), with: [place.keyHash])
             guard budget.hold(found.reduce(0) { $0 + $1.bytes.count }) || batch.rows.isEmpty else {
@@ -72,7 +72,7 @@ extension MemoryReplica {
     }
 
     private func add(
-        _ bucket: UInt16, _ hashes: Set<UInt64>, to batch: inout RowBatch, _ budget: inout WalkBudget
+        _ bucket: UInt16, _ hashes: Set<UInt64>, to batch: inout RowBatch, _ budget: inout ReadBudget
     ) {
         for row in rows(in: bucket, with: hashes) {
             if budget.hold(row.bytes.count) {
@@ -84,7 +84,7 @@ extension MemoryReplica {
         batch.bucketCount += 1
     }
 
-    private func digests(_ bucket: UInt16, _ budget: inout WalkBudget) -> BucketDigests {
+    private func digests(_ bucket: UInt16, _ budget: inout ReadBudget) -> BucketDigests {
         let found = (buckets[bucket] ?? []).compactMap { self[$0] }
         for row in found { budget.noteRead(row.bytes.count) }
         let entries = found.map { row in
@@ -95,9 +95,9 @@ extension MemoryReplica {
     }
 
     /// Compares a peer's digests with the rows here: which rows to send, and which to ask for.
-    package func compare(_ theirs: [BucketDigests], limit: WalkLimit) -> Comparison {
+    package func compare(_ theirs: [BucketDigests], limit: ReadLimit) -> Comparison {
         var comparison = Comparison(ours: RowBatch(), wanted: [])
-        var budget = WalkBudget(limit)
+        var budget = ReadBudget(limit)
         for their in theirs where comparison.ours.bucketCount == 0 || !budget.isSpent {
             let our = digests(their.bucket, &budget).entries.filter { their.span.contains($0.keyHash) }
             let theirHashes = Dictionary(their.entries.map { ($0.keyHash, $0.rowHash) }) { first, _ in first }

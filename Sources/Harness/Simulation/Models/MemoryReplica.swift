@@ -1,4 +1,4 @@
-package import ACSReplication
+package import ACSReplicatedData
 package import ACSStore
 package import Transport
 
@@ -177,9 +177,9 @@ package struct MemoryReplica: Replica, Sendable {
 
     var terms: WriteTerms {
         WriteTerms(
-            writer: shareWriter, collectedUpTo: fence.state.floor.time,
+            writer: shareWriter, collectedUpTo: fence.state.watermark.time,
             keepsHistory: keepsHistory,
-            compaction: max(recordVersion, knowledge.commonVersion) >= ReplicationMessage.deltasVersion
+            compaction: max(recordVersion, knowledge.commonVersion) >= WireVersion.deltas
                 ? knowledge.compaction.applied(to: fence.state.roster) : .off, limits: limits)
     }
 
@@ -237,7 +237,7 @@ package struct MemoryReplica: Replica, Sendable {
     }
 
     /// Merges rows. The outcome tells for each of them whether it changed anything.
-    package mutating func merge(_ incoming: [EncodedRow], from floor: Floor = Floor(), at wall: WallReading)
+    package mutating func merge(_ incoming: [EncodedRow], from floor: Watermark = Watermark(), at wall: WallReading)
         -> MergeOutcome
     {
         let trust = fence.trust(in: floor)
@@ -251,8 +251,8 @@ package struct MemoryReplica: Replica, Sendable {
         return outcome
     }
 
-    /// See `WalkQuestion.bulkLoad`.
-    mutating func bulkLoad(_ incoming: [EncodedRow], from floor: Floor, at wall: WallReading) -> MergeOutcome {
+    /// See `StoreQuestion.bulkLoad`.
+    mutating func bulkLoad(_ incoming: [EncodedRow], from floor: Watermark, at wall: WallReading) -> MergeOutcome {
         if !isBulkLoadOver, let last = incoming.last { resumeKey = last.key }
         return merge(incoming, from: floor, at: wall)
     }

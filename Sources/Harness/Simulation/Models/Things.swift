@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSStore
 
 /// The collection of simulated clients. Its records have the fields of a todo, so most checkers judge them as todos, a counter and a set.

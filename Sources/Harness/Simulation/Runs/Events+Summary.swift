@@ -1,4 +1,5 @@
 internal import ACSMembership
+internal import ACSReplicatedData
 internal import ACSReplication
 
 // Events in a few words, for users who watch a run.
@@ -40,9 +41,9 @@ extension ReplicationEvent {
         case .syncProgressed(let progress): "has \(progress.rowCount) of \(progress.totalCount) rows"
         case .becameReady(let isSynced): isSynced ? "open, synced" : "open, not synced"
         case .becameSynced: "synced"
-        case .walkFinished(let peer, let outcome):
+        case .reconciliationFinished(let peer, let outcome):
             "walk with \(peer.nodeID): \(outcome.mergedCount) merged, \(outcome.sentCount) sent, \(outcome.keptCount) kept, ahead \(outcome.aheadCount)"
-        case .walkFailed(let peer, let error): "walk with \(peer.nodeID) failed: \(error)"
+        case .reconciliationFailed(let peer, let error): "walk with \(peer.nodeID) failed: \(error)"
         case .obstructed(let peer, let obstacle): "kept from what \(peer.nodeID) has: \(obstacle.rawValue)"
         case .unobstructed(let peer): "has what \(peer.nodeID) has"
         case .clockAhead(let count, _): "\(count) rows are ahead of its clock"

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// Clients that send each request with an `Idempotency-Key`, and repeat it on any node. They do not wait for an answer first,

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// Clients that each follow a few records of their own through some requests, on any nodes. The answers alone tell what all

@@ -1,5 +1,5 @@
 internal import ACSCluster
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// Three nodes on which clients create and delete todos, day after day.

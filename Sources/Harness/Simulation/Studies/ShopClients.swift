@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// The tills and the office's clerk in `ShopStudy`. Each reads and writes only on the node of its own site.

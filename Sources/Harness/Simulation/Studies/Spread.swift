@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// How long writes take to reach the nodes of a cluster. Only todos that are written once are measured.

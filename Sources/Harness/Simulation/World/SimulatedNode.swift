@@ -1,5 +1,6 @@
 internal import ACSCluster
 internal import ACSMembership
+internal import ACSReplicatedData
 internal import ACSReplication
 internal import ACSStore
 internal import DequeModule
@@ -12,7 +13,7 @@ final class SimulatedNode {
     /// The cluster that the node's configuration names.
     var clusterName = ClusterTag.defaultName
     /// The versions of replication that the executable on this machine speaks.
-    var versions = ReplicationMessage.versions
+    var versions = WireVersion.supported
     /// The profile of its next start; `nil`: the settings of the world.
     var profile: NetworkProfile?
     /// When an old release was last replaced here.
@@ -26,7 +27,7 @@ final class SimulatedNode {
     var isAwayUntil = EngineInstant.zero
     var replica: any NodeDatabase {
         didSet {
-            (view, heldCreates, floorBeforeCommit, rescuedCount, isReverted) = (NodeView(), [], Floor(), 0, false)
+            (view, heldCreates, floorBeforeCommit, rescuedCount, isReverted) = (NodeView(), [], Watermark(), 0, false)
             (loadingKeys, isOverruled) = (nil, false)
         }
     }
@@ -47,7 +48,7 @@ final class SimulatedNode {
     /// The keys of the todos that it has rescued.
     var rescued: Set<ByteString> = []
     /// The floor that the database had before its latest commit, or a lower one.
-    var floorBeforeCommit = Floor()
+    var floorBeforeCommit = Watermark()
     /// What clients have seen of the current database.
     var view = NodeView()
     var clock = NodeClock()

@@ -1,5 +1,6 @@
 internal import ACSCluster
 internal import ACSMembership
+internal import ACSReplicatedData
 internal import ACSReplication
 internal import DequeModule
 internal import Transport
@@ -179,7 +180,8 @@ extension World {
     /// Whether the node serves clients now.
     func isServing(_ index: Int) -> Bool {
         guard let process = nodes[index].process, !process.isPaused, !process.isLeaving else { return false }
-        return process.withCore { $0.isReady && $0.replication.closure == nil } || options.without.contains(.readiness)
+        return process.withCore { $0.isReady && $0.replication.suspension == nil }
+            || options.without.contains(.readiness)
     }
 
     // MARK: - Events
@@ -190,7 +192,7 @@ extension World {
         case .replication(let event): note(event, of: index)
         case .dialFailed(let peer, let error): say("\(nodes[index].name) did not reach \(peer): \(error)")
         case .clock(let state): say("\(nodes[index].name): the clock is \(state)")
-        case .keys, .malformed, .dialled, .unresolved, .walkServed, .serveFailed, .pushFailed: break
+        case .keys, .malformed, .dialled, .unresolved, .reconciliationServed, .serveFailed, .pushFailed: break
         }
     }
 
@@ -218,7 +220,7 @@ extension World {
     private func note(_ event: ReplicationEvent, of index: Int) {
         say("\(nodes[index].name): \(event.summary)")
         switch event {
-        case .walkFinished: stats.walks += 1
+        case .reconciliationFinished: stats.walks += 1
         case .becameSynced: checkEmptiness(of: nodes[index])
         case .retirementEnded(.done):
             checkHandOver(of: nodes[index])
@@ -226,9 +228,9 @@ extension World {
         case .handedOver(let end):
             nodes[index].handOver = end
             if end == .safe, options.hasCheckers { checkHandOver(of: nodes[index]) }
-        case .walkFailed:
+        case .reconciliationFailed:
             stats.walks += 1
-            stats.failedWalks += 1
+            stats.failedReconciliations += 1
         case .syncStarted(let donor):
             noteSyncStart(of: nodes[index])
             guard !isMended, chance(options.faults.donorDeaths), let victim = SimulatedNode.index(donor.address),

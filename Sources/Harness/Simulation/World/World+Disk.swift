@@ -1,4 +1,5 @@
 internal import ACSCluster
+internal import ACSReplicatedData
 internal import ACSReplication
 internal import ACSStore
 internal import Transport
@@ -65,8 +66,8 @@ extension World {
 
     /// See `StoreConfiguration.commonVersion`.
     private func commonVersion(on node: SimulatedNode) -> UInt8 {
-        let isCommon: Bool? = node.process?.withCore { $0.replication.isCommon(ReplicationMessage.deltasVersion) }
-        return isCommon == true ? ReplicationMessage.deltasVersion : ReplicationMessage.livesVersion
+        let isCommon: Bool? = node.process?.withCore { $0.replication.isCommon(WireVersion.deltas) }
+        return isCommon == true ? WireVersion.deltas : WireVersion.lives
     }
 
     /// `false` when the database refuses the work at once.
@@ -122,7 +123,7 @@ extension World {
             noteGC(result, on: node)
             noteCommit(result, on: node)
         }
-        node.floorBeforeCommit = node.replica.gc.state.floor
+        node.floorBeforeCommit = node.replica.gc.state.watermark
         node.process?.unanswered.append(results)
         schedule(.answer, on: index, in: step())
         schedule(.tell, on: index, in: step())

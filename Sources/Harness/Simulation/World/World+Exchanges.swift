@@ -1,5 +1,5 @@
 internal import ACSCluster
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSStore
 internal import Transport
 
@@ -90,7 +90,7 @@ extension World {
         }
     }
 
-    private func ask(_ question: WalkQuestion, for id: ExchangeID, on index: Int) {
+    private func ask(_ question: StoreQuestion, for id: ExchangeID, on index: Int) {
         let node = nodes[index]
         do throws(StoreError) {
             feed(.exchange(id, .answered(try node.replica.answer(question, at: reading(node)))), to: index)

@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import Transport
 
 /// Records that are full after a few elements. See `Faults.smallLimits`.

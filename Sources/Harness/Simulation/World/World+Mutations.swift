@@ -1,5 +1,6 @@
 internal import ACSCluster
 internal import ACSMembership
+internal import ACSReplicatedData
 internal import ACSReplication
 internal import Transport
 
@@ -25,8 +26,8 @@ extension World {
     }
 
     /// With `fence` off, every sender counts as having the receiver's floor.
-    func trusted(_ floor: Floor, by node: SimulatedNode) -> Floor {
-        options.without.contains(.fence) ? node.replica.gc.state.floor : floor
+    func trusted(_ floor: Watermark, by node: SimulatedNode) -> Watermark {
+        options.without.contains(.fence) ? node.replica.gc.state.watermark : floor
     }
 
     /// The request as the store gets it.
@@ -79,9 +80,9 @@ extension World {
             let isOff =
                 options.without.contains(.walks)
                 || (options.without.contains(.handOver) && nodes[index].process?.isLeaving == true)
-            guard isOff, case .open? = try? WalkMessage.decode(message) else { return true }
+            guard isOff, case .open? = try? ReconciliationMessage.decode(message) else { return true }
             answerFalsely(
-                [.accepted(wallMilliseconds: 0), .done(isSynced: false)].map { (message: WalkMessage) in
+                [.accepted(wallMilliseconds: 0), .done(isSynced: false)].map { (message: ReconciliationMessage) in
                     message.encoded()
                 },
                 number)
@@ -102,7 +103,7 @@ extension World {
 
     /// Whether the message has a part of a record that is too large for the transports, which take 1 MiB.
     private func hasPart(_ message: [UInt8], of index: Int) -> Bool {
-        guard case .rows(let rows)? = try? WalkMessage.decode(message) else { return false }
+        guard case .rows(let rows)? = try? ReconciliationMessage.decode(message) else { return false }
         return rows.contains { nodes[index].replica.rows[$0.key.text]?.bytes.count ?? 0 > 1 << 20 }
     }
 }

@@ -1,5 +1,6 @@
 internal import ACSCluster
 internal import ACSMembership
+internal import ACSReplicatedData
 internal import ACSReplication
 internal import ACSStore
 internal import Transport
@@ -125,8 +126,8 @@ extension World {
         replication.maxMessageBytes = model.maxMessageBytes
         if options.without.contains(.gapPull) { replication.maxPulls = 0 }
         if options.without.contains(.standing) { replication.obstaclePatience = .seconds(86_400) }
-        if hasSmallPages { (replication.walkLimit.pageBytes, replication.walkLimit.readAheadBytes) = (256, 256) }
-        if options.without.contains(.sortedMerges) { replication.walkLimit.sortedBytes = 0 }
+        if hasSmallPages { (replication.readLimit.pageBytes, replication.readLimit.readAheadBytes) = (256, 256) }
+        if options.without.contains(.sortedMerges) { replication.readLimit.sortedBytes = 0 }
         if hasQuickGC { replication.gcInterval = .seconds(1) }
         replication.tombstoneRetention = options.without.contains(.tombstoneRetention) ? nil : tombstoneRetention
         if hasShortRetention { replication.memberRetention = .seconds(2) }

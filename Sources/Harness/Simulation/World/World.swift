@@ -1,5 +1,6 @@
 internal import ACSCluster
 package import ACSMembership
+internal import ACSReplicatedData
 package import ACSReplication
 package import Transport
 

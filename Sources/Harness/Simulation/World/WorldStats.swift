@@ -33,7 +33,7 @@ package struct WorldStats: Hashable, Sendable {
     /// Walks that ended, well or not.
     package var walks = 0
     /// Walks that failed.
-    package var failedWalks = 0
+    package var failedReconciliations = 0
     /// Deltas that a store has rebuilt.
     package var rebuiltDeltas: Int = 0
     /// Attempts at that which have failed.

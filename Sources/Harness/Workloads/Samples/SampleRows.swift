@@ -1,4 +1,4 @@
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSRuntime
 package import ACSStore
 internal import Glibc

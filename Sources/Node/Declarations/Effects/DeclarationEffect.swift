@@ -1,5 +1,5 @@
 package import ACSNodeConfiguration
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSStore
 
 /// Harm that a change of declarations can do to stored records or to clients. A harmless change has no effect.

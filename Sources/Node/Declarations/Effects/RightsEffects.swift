@@ -1,6 +1,6 @@
 internal import ACSAPIValues
 internal import ACSNodeConfiguration
-internal import ACSReplication
+internal import ACSReplicatedData
 internal import ACSStore
 
 /// The effects of `access`, `owner`, `team`, `limits` and a field's `write`, from what each sort of caller may do.

@@ -1,0 +1,161 @@
+internal import Transport
+
+/// A value that has lost to a write or a delete which had not seen it.
+///
+/// The node that finds one in a merge writes it as an ordinary record with a time to live. So every node lists it.
+package struct Conflict: Hashable, Sendable {
+    /// The collection of these records. No declaration can have this name.
+    package static let collection: String = "acs_conflicts"
+    /// How long a node keeps the conflicts of a collection that it does not declare.
+    package static let defaultLifeMilliseconds: Int64 = 7 * 86_400_000
+
+    private static let prefix: [UInt8] = Array("\(collection)/".utf8)
+    private static let names: [ArraySlice<UInt8>] = [
+        "record", "field", "lost", "kept", "time", "origin", "owner", "team",
+    ].map {
+        ArraySlice($0.utf8)
+    }
+    private static let ownerFieldName: ArraySlice<UInt8> = ArraySlice("owner_field".utf8)
+    private static let teamFieldName: ArraySlice<UInt8> = ArraySlice("team_field".utf8)
+
+    /// The record.
+    package let key: RowKey
+    /// The stored name of the field.
+    package let field: ArraySlice<UInt8>
+    /// What the field showed on the side of the lost write.
+    package let lost: FieldValue
+    /// What it showed after the merge; null after a delete.
+    package let kept: FieldValue
+    /// That of the lost write.
+    package let stamp: Stamp
+    /// The owner and the team that the record had on both sides; null where they differed, or the finder knew of none.
+    package var ownership: Ownership = .init()
+    /// The stored names of the fields that `ownership` comes from, as strings. A finder of 0.5.0 leaves them null.
+    private var ownershipFields = Ownership()
+
+    /// See the properties.
+    package init(key: RowKey, field: ArraySlice<UInt8>, lost: FieldValue, kept: FieldValue, stamp: Stamp) {
+        (self.key, self.field, self.lost, self.kept, self.stamp) = (key, field, lost, kept, stamp)
+    }
+
+    /// Takes the stored names of the fields that a node declares as owner and team. A value that the finder took from another
+    /// field becomes null: board 1 is not project 1.
+    package mutating func bindOwnership(owner: ArraySlice<UInt8>?, team: ArraySlice<UInt8>?) {
+        func text(_ name: ArraySlice<UInt8>?) -> FieldValue {
+            name.map { FieldValue(tag: FieldType.string.rawValue, bytes: $0) } ?? .null
+        }
+        let fields = Ownership(owner: text(owner), team: text(team))
+        if ownershipFields.owner != .null, ownershipFields.owner != fields.owner { ownership.owner = .null }
+        if ownershipFields.team != .null, ownershipFields.team != fields.team { ownership.team = .null }
+        ownershipFields = fields
+    }
+
+    /// Whether this is the key of a conflict's own record.
+    package static func isKey(_ key: RowKey) -> Bool { key.kind == .record && key.text.utf8.starts(with: prefix) }
+
+    /// The beginning of the ids of one collection's conflicts.
+    package static func idPrefix(of collection: String) -> String { collection + ":" }
+
+    /// The beginning of the `ownKey`s of a collection's conflicts whose lost writes have this time.
+    static func keyPrefix(of collection: String, at time: HybridTime) -> String {
+        "\(Self.collection)/\(idPrefix(of: collection))" + String(~time.rawValue | 1 << 63, radix: 16)
+    }
+
+    /// The same on each node that finds the conflict. The conflicts of a collection are neighbours, the latest first.
+    package var ownKey: RowKey {
+        var bytes: [UInt8] = Array(field) + [0] + key.text.utf8
+        stamp.append(to: &bytes)
+        let (age, hash): (UInt64, UInt128) = (~stamp.time.rawValue | 1 << 63, SipHash(key0: 0, key1: 0).hash(bytes))
+        let id: String = Self.idPrefix(of: key.collection) + String(UInt128(age) << 64 | hash >> 64, radix: 16)
+        return RowKey(.record, ByteString("\(Self.collection)/\(id)"))
+    }
+
+    /// The create of the conflict's own record. A set that has outgrown a value is left out. The values are
+    /// defaults, so that a node which finds the conflict late does not undo its dismissal.
+    package func create(forMilliseconds life: Int64) -> RecordWrite {
+        let values: [FieldValue] = [
+            FieldValue(.string(key.text.string)), FieldValue(tag: FieldType.string.rawValue, bytes: field), lost, kept,
+            FieldValue(.integer(Int64(bitPattern: stamp.time.rawValue))),
+            FieldValue(.integer(Int64(bitPattern: stamp.origin.rawValue))), ownership.owner, ownership.team,
+        ]
+        var write: RecordWrite = RecordWrite(.create, ownKey)
+        // Finders may have met different versions. Each writes all fields, so that one finder's values win together.
+        write.defaults = zip(Self.names, values).map { ($0, $1.bytes.count <= FieldValue.maxBytes ? $1 : .null) }
+        if ownership.owner != .null { write.defaults.append((Self.ownerFieldName, ownershipFields.owner)) }
+        if ownership.team != .null { write.defaults.append((Self.teamFieldName, ownershipFields.team)) }
+        write.timeToLive = .milliseconds(life)
+        return write
+    }
+
+    /// Blanks the conflict's own record, which stays until it expires. After a delete, a late finder would create it again.
+    package var dismissal: RecordWrite { RecordWrite(.patch, ownKey, [0, 2, 3, 6, 7].map { (Self.names[$0], .null) }) }
+
+    /// The `stamp` in a conflict's own record, dismissed or not.
+    package static func lostStamp(in record: UserRecord) -> Stamp {
+        Stamp(
+            time: HybridTime(rawValue: UInt64(bitPattern: record[names[4]].count)),
+            origin: NodeID(UInt64(bitPattern: record[names[5]].count)))
+    }
+}
+
+extension Conflict {
+    /// Reads a conflict's own record; `nil` for a dismissed one, and for any other.
+    package init?(_ record: UserRecord) {
+        guard Self.isKey(record.key) else { return nil }
+        let values: [FieldValue] = Self.names.map { record[$0] }
+        guard case .string(let text)? = values[0].content else { return nil }
+        self.init(
+            key: RowKey(.record, ByteString(text)), field: values[1].bytes, lost: values[2], kept: values[3],
+            stamp: Self.lostStamp(in: record))
+        // A finder of 0.4.0 writes no owner, and its values beat the defaults.
+        if record.fields.shown(Self.names[0])?.stamp == .least {
+            ownership = Ownership(owner: values[6], team: values[7])
+            ownershipFields = Ownership(of: record, owner: Self.ownerFieldName, team: Self.teamFieldName)
+        }
+    }
+}
+
+extension UserRecord {
+    /// The values of both versions that are lost in their merge. This version is the stored one, and `watermark` is
+    /// that of its node. The node has applied all deletes under its watermark, so none of those ends the stored version.
+    /// Those under `missed` may; the version is rescued then. See `Fence.pendingWatermark`.
+    package func conflicts(
+        with other: UserRecord, in merged: UserRecord, _ watermark: Watermark, missed: Watermark = Watermark()
+    )
+        -> [Conflict]
+    {
+        losses(to: other, in: merged) { missed.covers($0) }
+            + other.losses(to: self, in: merged) { watermark.covers($0) }
+    }
+
+    /// Whether a conflict would list an old value of a life that the winner lacks.
+    func losesOldValues(to winner: UserRecord, in merged: UserRecord, isOld: (Field) -> Bool) -> Bool {
+        let all: [Conflict] = losses(to: winner, in: merged) { _ in false }
+        return !all.isEmpty && all != losses(to: winner, in: merged, isOld: isOld)
+    }
+
+    /// Records travel whole. So a side that has replaced a write of some node has seen all its earlier writes too.
+    private func losses(to winner: UserRecord, in merged: UserRecord, isOld: (Field) -> Bool) -> [Conflict] {
+        guard !winner.marks.isEmpty, !isDeleted else { return [] }
+        var latest: [ArraySlice<UInt8>: Stamp] = [:]
+        let dropped = DroppedEntries(merged.notes)
+        for (own, all) in [(fields, merged.fields), (entries, merged.entries)] {
+            for field in own.shown where field.stamp != .least {
+                guard let stamp = writeStamp(of: field, among: all),
+                    !winner.marks.contains(where: { $0.origin == stamp.origin && $0 >= stamp }),
+                    all.shown(field.name).map({ $0.stamp.origin != stamp.origin || $0.stamp < stamp }) ?? true,
+                    field.name != Self.expiryName, field.entryKind != .offset, !field.isNote, !field.isCorrection,
+                    !dropped.contains(field),
+                    field.entryKind != .element || all.shown(field.name)?.value != field.value
+                else { continue }
+                // The marks of a collected tombstone are gone, and every replica had seen this write before.
+                let isCollected: Bool = isOld(field) && !winner.has(life: min(field.life, presence.stamp))
+                if !isCollected { latest[field.fieldName] = max(stamp, latest[field.fieldName] ?? stamp) }
+            }
+        }
+        return latest.sorted { $0.key.lexicographicallyPrecedes($1.key) }.compactMap { name, stamp in
+            let (lost, kept): (FieldValue, FieldValue) = (self[name], merged.isDeleted ? .null : merged[name])
+            return lost == kept ? nil : Conflict(key: key, field: name, lost: lost, kept: kept, stamp: stamp)
+        }
+    }
+}

@@ -1,0 +1,130 @@
+package import Transport
+
+/// All that a replica keeps on its disk for the collection of tombstones.
+package struct GCState: Hashable, Sendable {
+    /// The parts, in the order of their encoding. A store writes each one only when it has changed.
+    package enum Part: String, CaseIterable, Sendable {
+        case roster
+        case watermark = "floor"
+        case buried, absences, proposed
+    }
+
+    /// The replicas that a garbage collection waits for.
+    package var roster = Roster() { didSet { if roster != oldValue { rehash() } } }
+    /// What was collected.
+    package internal(set) var watermark = Watermark() { didSet { rehash() } }
+    /// Covers every create that a delete or a later create has ended. A tombstone does not name the create that it ends.
+    package var buried = VersionVector()
+    /// Since when each absent replica is away, by this node's wall clock. A peer takes over the times of replicas that
+    /// are new to it.
+    package var absences = VersionVector()
+    /// The time of the watermark in the last proposal. Creates follow it, since this node may miss the end of that round.
+    /// Other nodes ignore this part.
+    package internal(set) var proposed = HybridTime.zero
+    /// The versions of replication that the replicas speak. Reconciliations carry neither them nor the next three.
+    package internal(set) var versions = SeenVersions()
+    /// What the comparisons of the last process have proved.
+    package internal(set) var comparisons = SavedComparisons()
+    var delays = DeleteDelays()
+    /// What the last process knew of the time.
+    package var time = SavedTime()
+    /// Whether the last look has found a tombstone beyond its retention. It is neither stored nor sent.
+    package internal(set) var hasOverdueTombstones: Bool = false
+    /// Whether the disk was nearly full at the last request. It is neither stored nor sent.
+    package internal(set) var isDiskNearlyFull: Bool = false
+    /// A hash of roster and watermark. Reconciliations exchange the states only if their digests differ.
+    package private(set) var digest: UInt64 = 0
+    /// A hash of the watermark and the roster's amendments, for heartbeats; 0: there are none.
+    package private(set) var mark: UInt32 = 0
+
+    /// The state of a new database.
+    package init() {}
+
+    /// A version of replication that all replicas were seen to speak, so also those that have stopped since; 0: none.
+    package var commonVersion: UInt8 { versions.common.version }
+
+    /// The age from which a tombstone has been on all replicas for `retention`: see `DeleteDelays`.
+    package func dueAge(retention: Duration, at wallMilliseconds: Int64) -> Duration {
+        delays.dueAge(retention: retention, at: wallMilliseconds)
+    }
+
+    /// Whether so many nodes are named that no round can add more. Garbage collection has stopped then.
+    package var isFull: Bool { roster.isFull || buried.isFull }
+
+    /// The file may have lost rows that comparisons have brought.
+    package mutating func forgetComparisons() { comparisons = SavedComparisons() }
+
+    /// For a file whose stamps were all moved in the same way.
+    package mutating func moveTimes(_ move: (HybridTime) -> HybridTime) {
+        watermark.moveTimes(move)
+        (buried, proposed, comparisons) = (buried.mapTimes(move), move(proposed), SavedComparisons())
+        time = SavedTime()
+    }
+
+    /// Whether this part is another in `other`. The answer costs nothing for a copy that has not changed.
+    package func differs(from other: Self, in part: Part) -> Bool {
+        switch part {
+        case .roster: roster != other.roster
+        case .watermark: watermark != other.watermark
+        case .buried: buried != other.buried
+        case .absences: absences != other.absences || versions != other.versions || comparisons != other.comparisons
+        case .proposed: proposed != other.proposed || delays != other.delays || time != other.time
+        }
+    }
+
+    /// The bytes of one part.
+    package func encoded(_ part: Part) -> [UInt8] {
+        var bytes: [UInt8] = []
+        switch part {
+        case .roster: roster.append(to: &bytes)
+        case .watermark: watermark.append(to: &bytes)
+        case .buried: buried.append(to: &bytes)
+        case .absences: absences.append(to: &bytes)
+        case .proposed: bytes.append(bigEndian: proposed.rawValue)
+        }
+        return bytes
+    }
+
+    /// The bytes of one part on disk. Earlier releases refuse a file with another part, and ignore the end of a part. So
+    /// `versions` and `comparisons` follow the absences, and `delays` and `time` the proposed time.
+    package func stored(_ part: Part) -> [UInt8] {
+        switch part {
+        case .roster, .watermark, .buried: encoded(part)
+        case .absences: encoded(part) + versions.encoded + comparisons.encoded
+        case .proposed: encoded(part) + delays.encoded + time.encoded
+        }
+    }
+
+    /// Replaces one part. Throws for bytes that neither `encoded` nor `stored` has made.
+    package mutating func decode(_ part: Part, from bytes: [UInt8]) throws {
+        var reader = ByteReader(bytes)
+        try decode(part, from: &reader)
+        if part == .proposed, !reader.isAtEnd { delays = try DeleteDelays(from: &reader) }
+        if part == .proposed, !reader.isAtEnd { time = try SavedTime(from: &reader) }
+        if part == .absences, !reader.isAtEnd { versions = try SeenVersions(from: &reader) }
+        if part == .absences, !reader.isAtEnd { comparisons = try SavedComparisons(from: &reader) }
+    }
+
+    /// Replaces one part by the next one of a message.
+    package mutating func decode(_ part: Part, from reader: inout ByteReader) throws {
+        switch part {
+        case .roster: roster = try Roster(from: &reader)
+        case .watermark: watermark = try Watermark(from: &reader)
+        case .buried: buried = try VersionVector(from: &reader)
+        case .absences: absences = try VersionVector(from: &reader)
+        case .proposed:
+            proposed = HybridTime(rawValue: try reader.integer())
+            guard proposed.milliseconds < Stamp.maxMilliseconds else { throw RowCodec.Failure.invalid }
+        }
+    }
+
+    private mutating func rehash() {
+        func hash(_ roster: Roster) -> UInt64 {
+            guard roster != Roster() || watermark != Watermark() else { return 0 }
+            var bytes = encoded(.watermark)
+            roster.append(to: &bytes)
+            return UInt64(truncatingIfNeeded: SipHash(key0: 0, key1: 0).hash(bytes)) | 1
+        }
+        (digest, mark) = (hash(roster), UInt32(truncatingIfNeeded: hash(roster.amendments)))
+    }
+}

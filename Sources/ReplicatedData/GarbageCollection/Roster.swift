@@ -1,0 +1,148 @@
+package import Transport
+
+/// The replicas of a cluster, running or not. Garbage collection waits for each of them.
+///
+/// A causal-length set (Yu and Rostad 2020): a node is in while its version is even, and the greater version wins.
+///
+///     count u16, then count x (node u64, version u32, length u8, name), ascending by node
+package struct Roster: Hashable, Sendable {
+    /// A node that is in the roster.
+    package struct Replica: Hashable, Sendable {
+        /// The id of its database.
+        package let nodeID: NodeID
+        /// Printable ASCII.
+        package let name: String
+
+        /// Creates a replica.
+        package init(nodeID: NodeID, name: String) {
+            self.nodeID = nodeID
+            self.name = name
+        }
+
+        /// Whether the node is known only from stamps in a file of release 0.1.0.
+        package var isNameless: Bool { name.utf8.first == UInt8(ascii: "+") && name == "+\(nodeID)" }
+    }
+
+    private struct Entry: Hashable, Sendable {
+        var version: UInt32
+        /// For a node that is out: empty, `unprovenMark` or `retiredMark`.
+        var name: String
+        var isOut: Bool { version % 2 == 1 }
+        var isEvicted: Bool { isOut && name != Roster.retiredMark }
+    }
+
+    private static let unprovenMark = "?"
+    /// Releases up to 0.5.0 pass this on, and take the entry for any other that is out.
+    private static let retiredMark: String = "."
+    private static let maxNameBytes = 128
+    /// With this many bytes of names, a whole `GCState` still fits into one message of an exchange.
+    private static let maxAllNameBytes = 256 << 10
+
+    private var entries: [NodeID: Entry] = [:]
+    private var nameBytes = 0
+
+    /// An empty roster.
+    package init() {}
+
+    /// Sorted by id.
+    package var replicas: [Replica] {
+        entries.compactMap { $1.isOut ? nil : Replica(nodeID: $0, name: $1.name) }.sorted { $0.nodeID < $1.nodeID }
+    }
+
+    /// Whether further nodes find no room.
+    var isFull: Bool { entries.count >= VersionVector.maxCount || nameBytes > Self.maxAllNameBytes - Self.maxNameBytes }
+
+    /// Whether the node has left for good, or was evicted.
+    package func isOut(_ node: NodeID) -> Bool { entries[node]?.isOut == true }
+
+    /// Whether the node was evicted by one that had no proof of its own data.
+    package func isOutUnproven(_ node: NodeID) -> Bool { isOut(node) && entries[node]?.name == Self.unprovenMark }
+
+    /// Number of nodes for which `isOutUnproven` holds.
+    var unprovenCount: Int { entries.keys.count(where: isOutUnproven) }
+
+    /// Whether some node has left for good, or was evicted.
+    package var hasFormerReplicas: Bool { entries.values.contains(where: \.isOut) }
+
+    /// Whether the node is out, and has neither left nor been replaced. It may run on, and return with its writes.
+    package func isEvicted(_ node: NodeID) -> Bool { entries[node]?.isEvicted == true }
+
+    /// Whether some node `isEvicted`.
+    package var hasEvictedReplicas: Bool { entries.values.contains { $0.isEvicted } }
+
+    /// The nodes that are out, in no order.
+    package var formerIDs: [NodeID] { entries.compactMap { $1.isOut ? $0 : nil } }
+
+    /// Whether the node is in or out.
+    package func knows(_ node: NodeID) -> Bool { entries[node] != nil }
+
+    /// Adds a node, takes it in again, or gives it a new name.
+    package mutating func admit(_ replica: Replica) {
+        let old = entries[replica.nodeID]
+        guard old?.isOut != false || old?.name != replica.name else { return }
+        let version = old.map { ($0.version | 1) &+ 1 } ?? 0
+        raise(replica.nodeID, to: Entry(version: version, name: String(replica.name.prefix(Self.maxNameBytes))))
+    }
+
+    /// Takes a node out. `isUnproven`: see `isOutUnproven`. A later eviction without it replaces such a one.
+    package mutating func evict(_ node: NodeID, isUnproven: Bool = false) {
+        let version = (entries[node]?.version ?? 0) &+ (isOutUnproven(node) && !isUnproven ? 1 : 0)
+        // The last version is even, so that a node can always come back.
+        raise(node, to: Entry(version: min(version | 1, .max - 2), name: isUnproven ? Self.unprovenMark : ""))
+    }
+
+    /// Takes a node out that leaves, or whose name another database has taken.
+    package mutating func retire(_ node: NodeID) {
+        evict(node)
+        if let entry = entries[node] { raise(node, to: Entry(version: entry.version, name: Self.retiredMark)) }
+    }
+
+    mutating func join(_ other: Self) { for (node, entry) in other.sorted { raise(node, to: entry) } }
+
+    /// The entries that have changed since they were made. Every node adds new members by itself, so only these entries
+    /// are news for other nodes.
+    var amendments: Self {
+        var roster = Self()
+        for (node, entry) in entries where entry.version > 0 { roster.raise(node, to: entry) }
+        return roster
+    }
+
+    private var sorted: [(key: NodeID, value: Entry)] { entries.sorted { $0.key < $1.key } }
+
+    private mutating func raise(_ node: NodeID, to entry: Entry) {
+        let old = entries[node]
+        let bytes = nameBytes + entry.name.utf8.count - (old?.name.utf8.count ?? 0)
+        guard
+            old.map({ ($0.version, $0.name) < (entry.version, entry.name) })
+                ?? (entries.count < VersionVector.maxCount),
+            bytes <= Self.maxAllNameBytes
+        else { return }
+        (entries[node], nameBytes) = (entry, bytes)
+    }
+
+    func append(to bytes: inout [UInt8]) {
+        bytes.append(bigEndian: UInt16(entries.count))
+        for (node, entry) in sorted {
+            bytes.append(bigEndian: node.rawValue)
+            bytes.append(bigEndian: entry.version)
+            // A name from a damaged table of members must not make the roster unreadable.
+            let name = entry.name.utf8.filter(Self.isPrintable)
+            bytes += [UInt8(name.count)] + name
+        }
+    }
+
+    init(from reader: inout ByteReader) throws {
+        var last: NodeID?
+        for _ in 0..<(try reader.integer(UInt16.self)) {
+            let (node, version) = (NodeID(try reader.integer()), try reader.integer(UInt32.self))
+            let name = try reader.slice(Int(try reader.integer(UInt8.self)))
+            guard last.map({ $0 < node }) ?? true, version < .max, name.count <= Self.maxNameBytes,
+                name.allSatisfy(Self.isPrintable)
+            else { throw RowCodec.Failure.invalid }
+            raise(node, to: Entry(version: version, name: String(decoding: name, as: UTF8.self)))
+            last = node
+        }
+    }
+
+    private static func isPrintable(_ byte: UInt8) -> Bool { (0x20...0x7e).contains(byte) }
+}

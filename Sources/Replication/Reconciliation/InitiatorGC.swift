@@ -1,0 +1,50 @@
+internal import ACSReplicatedData
+
+/// The initiator's part in GC during one reconciliation: it learns the donor's watermark, and enters if it lacks that watermark.
+struct InitiatorGC: Sendable {
+    let plan: ReconciliationPlan
+    /// The donor's watermark before it read any row.
+    private(set) var donorWatermark = Watermark()
+    /// The donor's buried creates, while this node may lack some of them.
+    private var buried: VersionVector?
+    private var hasMet = false
+    private var hasTold = false
+    /// The ticket at the opening, if this node is a guest.
+    private var ticket: Fence.Ticket?
+
+    init(_ plan: ReconciliationPlan) { self.plan = plan }
+
+    var isGuest: Bool { ticket != nil }
+
+    /// The next request that ends a whole reconciliation. `mayEnter`: the donor has judged all rows of this node, and has sent all
+    /// of its own. This node would refuse a living row that comes after the watermark.
+    mutating func nextEnding(mayEnter: Bool) -> GCRequest? {
+        if let buried = buried.take() { return .bury(buried) }
+        return mayEnter ? ticket.take().map { .enter(donorWatermark, $0) } : nil
+    }
+
+    /// The donor has told its state at the end of a round's first reconciliation.
+    mutating func noteReport(_ state: GCState) { buried = state.buried }
+
+    /// The donor has told its state in place of accepting. Throws if it has done so before.
+    mutating func meet(_ state: GCState) throws(ReconciliationError) -> GCRequest {
+        guard !hasMet else { throw .malformed }
+        (hasMet, donorWatermark, buried) = (true, state.watermark, state.buried)
+        return .meet(state)
+    }
+
+    /// The terms for `open`, and the messages that go before it.
+    mutating func open(_ top: TopSums) -> (terms: ReconciliationTerms, messages: [ReconciliationMessage]) {
+        // A donor that accepts without telling its state has the same digest.
+        if !hasMet { donorWatermark = top.gc.watermark }
+        ticket = top.gc.watermark.includes(donorWatermark) ? nil : top.ticket
+        if buried.map(top.gc.buried.includes) == true { buried = nil }
+        var messages: [ReconciliationMessage] = []
+        if hasMet, !hasTold {
+            hasTold = true
+            messages.append(.gc(top.gc))
+            if case .propose(let proposal) = plan.purpose { messages.append(.proposal(proposal)) }
+        }
+        return (ReconciliationTerms(plan, digest: top.gc.digest, isGuest: isGuest), messages)
+    }
+}

@@ -1,0 +1,48 @@
+internal import ACSReplicatedData
+
+/// Gathers the pages that a donor sends in key order, so that many share one commit.
+///
+/// A batch may be as large as all earlier ones together. So a connection that breaks often still makes progress.
+struct PageBuffer: Sendable {
+    /// About 4,000 todos. The donor must find room for as many while the store writes them.
+    private static let maxPageCount: Int = 8
+
+    private let pageBytes: Int
+    /// Not one array: the reconciliation is copied with each message, so each page would copy all rows before it.
+    private var pages: [[EncodedRow]] = []
+    private var byteCount: Int = 0
+    private var takenBytes: Int = 0
+
+    init(_ limit: ReadLimit) { pageBytes = limit.pageBytes }
+
+    var isEmpty: Bool { pages.isEmpty }
+    var isFull: Bool { byteCount > min(max(takenBytes, pageBytes), Self.maxPageCount * pageBytes) }
+
+    /// Whether the pages begin with the `LeadingRow`, or with a part of it, and have other rows too.
+    var hasLeadingRow: Bool { pages.count > 1 && pages[0].last?.key == .sharedDeclarations && pages[0].count == 1 }
+
+    /// The question that stores it alone. Its rights take effect after its commit, so no other row may share that.
+    mutating func takeLeadingRow(from watermark: Watermark) -> StoreQuestion {
+        let rows: [EncodedRow] = pages.removeFirst()
+        return question(for: rows, from: watermark)
+    }
+
+    mutating func append(_ page: [EncodedRow]) {
+        if !page.isEmpty { pages.append(page) }
+        for row in page { byteCount += row.bytes.count }
+    }
+
+    /// The question that stores the rows.
+    mutating func take(from watermark: Watermark) -> StoreQuestion {
+        defer { (pages, byteCount, takenBytes) = ([], 0, takenBytes + byteCount) }
+        var rows: [EncodedRow] = []
+        rows.reserveCapacity(pages.reduce(0) { $0 + $1.count })
+        for page in pages { rows += page }
+        return question(for: rows, from: watermark)
+    }
+
+    /// A single page is worth no bulk load.
+    private func question(for rows: [EncodedRow], from watermark: Watermark) -> StoreQuestion {
+        takenBytes + byteCount > pageBytes ? .bulkLoad(rows, from: watermark) : .merge(rows, from: watermark)
+    }
+}

@@ -1,0 +1,87 @@
+package import ACSReplicatedData
+package import Transport
+
+/// Why a node leads a reconciliation.
+package enum ReconciliationPurpose: Hashable, Sendable {
+    case repair
+    /// The first reconciliation of a `Round`. The donor tells its GC state at the end.
+    case gather
+    /// The second reconciliation of a `Round`. The donor keeps the proposal at the end.
+    case propose(Proposal)
+}
+
+/// What the leader of a reconciliation brings along.
+package struct ReconciliationPlan: Hashable, Sendable {
+    let purpose: ReconciliationPurpose
+    /// See `CopyWatch`.
+    let seniority: UInt64
+    /// The node that has to answer; `nil`: any member will do. An address may have changed hands.
+    let donor: NodeID?
+    /// The highest version that the leader speaks.
+    let version: UInt8
+    /// Whether to ask for the rest of an interrupted bulk load.
+    let mayResume: Bool
+    /// See `ReconciliationTerms.asksForEdits`.
+    let asksForEdits: Bool
+    /// Whether the donor knows `ReconciliationMessage.Done.rosterNamesAll`.
+    var expectsWholeRoster: Bool = false
+
+    /// By default an ordinary reconciliation.
+    package init(
+        purpose: ReconciliationPurpose = .repair, seniority: UInt64 = 0, donor: NodeID? = nil,
+        version: UInt8 = WireVersion.supported.upperBound, mayResume: Bool = false, asksForEdits: Bool = false
+    ) {
+        (self.donor, self.version, self.mayResume) = (donor, version, mayResume)
+        self.purpose = purpose
+        self.asksForEdits = asksForEdits
+        self.seniority = seniority
+    }
+}
+
+/// The part of `open` for garbage collection, copies and edits.
+///
+///     seniority u64, digest of the GC state u64, step u8, flags u8 (1: guest, 2: donor u64 follows, 4: asks for edits)
+package struct ReconciliationTerms: Hashable, Sendable {
+    /// The purpose, without its proposal.
+    enum Step: UInt8, Sendable { case repair, gather, propose }
+
+    let seniority: UInt64
+    let digest: UInt64
+    let step: Step
+    /// The initiator lacks the donor's watermark, and wants to know which of its rows the donor refuses.
+    let isGuest: Bool
+    /// The donor is to take over its waiting edits first, or else to tell their lag. Releases up to 0.5.0 ignore this.
+    package let asksForEdits: Bool
+    let donor: NodeID?
+
+    init(_ plan: ReconciliationPlan, digest: UInt64, isGuest: Bool) {
+        (seniority, donor) = (plan.seniority, plan.donor)
+        self.digest = digest
+        self.isGuest = isGuest
+        asksForEdits = plan.asksForEdits
+        step =
+            switch plan.purpose {
+            case .repair: .repair
+            case .gather: .gather
+            case .propose: .propose
+            }
+    }
+
+    func append(to bytes: inout [UInt8]) {
+        bytes.append(bigEndian: seniority)
+        bytes.append(bigEndian: digest)
+        bytes += [step.rawValue, UInt8(bits: isGuest, donor != nil, asksForEdits)]
+        if let donor { bytes.append(bigEndian: donor.rawValue) }
+    }
+
+    init(from reader: inout ByteReader) throws {
+        seniority = try reader.integer()
+        digest = try reader.integer()
+        guard let step = Step(rawValue: try reader.integer()) else { throw ReconciliationMessage.Failure.malformed }
+        self.step = step
+        let flags = try reader.integer(UInt8.self)
+        isGuest = flags & 1 != 0
+        asksForEdits = flags & 4 != 0
+        donor = flags & 2 != 0 ? NodeID(try reader.integer()) : nil
+    }
+}
