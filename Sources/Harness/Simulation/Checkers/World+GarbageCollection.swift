@@ -173,8 +173,7 @@ extension World {
         let lives: Set<Stamp> = graveyard.mergedLives[.init(key: row.key.text, stamp: row.presenceStamp)] ?? []
         func isCovered(by floor: Watermark) -> Bool {
             guard Receipt.isKey(row.key) else {
-                return floor.covers(row)
-                    || lives.contains { $0 != .least && floor.covers($0) && graveyard.hasEnded(row.key.text, $0) }
+                return floor.covers(row) || lives.contains { $0 != .least && floor.covers($0) }
             }
             return floor.covers(row.presenceStamp) || lives.contains { floor.covers($0) }
         }
