@@ -108,7 +108,7 @@ def test_writes_of_an_outage_merge_and_deleted_records_stay_deleted(nodes: list[
     b.start_ready()
     b.ask("PATCH", "/api/products/tea", {"stock": {"$add": -20}})
     b.ask("DELETE", "/api/products/chai")
-    assert "some rows cannot be read" in replace_database(a)
+    assert "rows cannot be read" in replace_database(a)
     await_settled(nodes)
     for node in nodes:
         assert shown(node) == ({"tea": (400, 75), "sencha": (500, 1)}, len(FILLERS), ["new"])

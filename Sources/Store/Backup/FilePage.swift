@@ -68,18 +68,10 @@ struct FilePage {
     }
 
     private mutating func keepCell(at start: Int, isLeaf: Bool, isTable: Bool) -> Bool {
-        if !isLeaf { links.append((integer(4, at: start), .tree)) }
-        var end: Int = isLeaf ? start : start + 4
-        let payload: Int = isLeaf || !isTable ? varint(at: &end) : 0
-        if isTable { _ = varint(at: &end) }
-        guard payload >= 0 else { return false }
-        let maxLocal: Int = isTable ? bytes.count - 35 : (bytes.count - 12) * 64 / 255 - 23
-        guard payload > maxLocal else { return keep(max(4, end + payload - start), at: start) }
-        let minLocal: Int = (bytes.count - 12) * 32 / 255 - 23
-        let fitting: Int = minLocal + (payload - minLocal) % (bytes.count - 4)
-        let local: Int = fitting <= maxLocal ? fitting : minLocal
-        links.append((integer(4, at: end + local), .overflow(rest: payload - local)))
-        return keep(end + local + 4 - start, at: start)
+        guard let cell = PageCell(at: start, of: bytes, isLeaf: isLeaf, isTable: isTable) else { return false }
+        if let child = cell.child { links.append((child, .tree)) }
+        if let overflow = cell.overflow { links.append((overflow.number, .overflow(rest: overflow.byteCount))) }
+        return keep(max(4, cell.end - start), at: start)
     }
 
     private mutating func keep(_ count: Int, at start: Int) -> Bool {
@@ -91,20 +83,5 @@ struct FilePage {
         return true
     }
 
-    /// Big-endian; 0 beyond the page.
-    private func integer(_ count: Int, at start: Int) -> Int {
-        start + count <= bytes.count ? (start..<start + count).reduce(0) { $0 << 8 | Int(bytes[$1]) } : 0
-    }
-
-    private func varint(at place: inout Int) -> Int {
-        var value: Int = 0
-        for _ in 0..<8 {
-            let byte: Int = integer(1, at: place)
-            place += 1
-            value = value << 7 | byte & 0x7f
-            if byte < 0x80 { return value }
-        }
-        place += 1
-        return value << 8 | integer(1, at: place - 1)
-    }
+    private func integer(_ count: Int, at start: Int) -> Int { bytes.bigEndian(count, at: start) }
 }

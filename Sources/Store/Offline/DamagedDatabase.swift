@@ -12,7 +12,9 @@ package struct DamagedDatabase {
         package fileprivate(set) var todoCount: Int = 0
         /// Of records and todos.
         package fileprivate(set) var tombstoneCount: Int = 0
-        /// Whether some rows are damaged, or lie on damaged pages.
+        /// Records and todos that are set aside, since their pages may have been free ones.
+        package fileprivate(set) var rescuedCount: Int = 0
+        /// Whether some rows are damaged, or may have lain on damaged pages.
         package fileprivate(set) var lacksRows: Bool = false
         /// Whether the file has writes by SQL that its node has not taken over. They have no stamps to merge by.
         package fileprivate(set) var lacksEdits: Bool = false
@@ -20,30 +22,82 @@ package struct DamagedDatabase {
         package fileprivate(set) var lacksCluster: Bool = false
     }
 
-    /// The rows of one merge have about this many bytes.
-    private static let batchBytes: Int = 1 << 20
-
     private let path: String
+    /// Why SQLite cannot read the header or the schema.
+    private var schemaFault: StoreError?
 
-    /// `nil` for a sound file, for a backup, and for a file whose schema cannot be read or is not that of a node.
+    /// `nil` for a sound file, for a backup, and for a file whose schema is not that of a node. If the schema cannot be
+    /// read, only `salvage` can tell.
     package init?(_ name: String) {
-        guard let path = SystemFiles.resolved(name), (try? Self.isBackup(path)) == false,
-            (try? FileCheck(path))?.faults.isEmpty != true
-        else { return nil }
+        guard let path = SystemFiles.resolved(name) else { return nil }
         self.path = path
+        do throws(StoreError) {
+            guard try !Self.isBackup(path), (try? FileCheck(path))?.faults.isEmpty != true else { return nil }
+        } catch {
+            guard error.isDamage else { return nil }
+            schemaFault = error
+        }
     }
 
     private static func isBackup(_ path: String) throws(StoreError) -> Bool {
         try FileCheck.open(path, mayBeTruncated: true).kind(of: "acs_backup") == "table"
     }
 
-    /// Makes a database of the same cluster in the empty file `target`, and merges all readable rows into it.
+    /// Makes a database of the same cluster in the empty file `target`, and merges all intact rows into it. Throws for a
+    /// file without a readable schema if its pages show a backup, or have no row of a node.
     ///
     /// The floor stays behind. With it, the new database would take each row that it lacks for a deleted one.
     package func salvage(into target: String) throws(StoreError) -> Salvage {
         let revision = FileRevision(of: path)
-        let source = try FileCheck.open(path, mayBeTruncated: true)
+        let source: Connection = try open()
         var salvage = Salvage()
+        var pages: DamagedPages?
+        let hasClusterTables: Bool = (try? source.execute("SELECT 1 FROM cluster, members, collection LIMIT 0")) != nil
+        if schemaFault != nil || !hasClusterTables { pages = try DamagedPages(path) }
+        if let schemaFault, pages?.isBackup == true { throw schemaFault }
+        let store: SteppedStore
+        if let found = pages?.used, !hasClusterTables {
+            store = try Self.makeStore(at: target, inClusterOf: found.connection, &salvage)
+            if try found.connection.integer("SELECT 1 FROM collection") == 0 { salvage.lacksCluster = true }
+        } else {
+            store = try Self.makeStore(at: target, inClusterOf: source, &salvage)
+        }
+        var brokenKinds: Set<RowKey.Kind> = []
+        do {
+            defer { Self.close(store, at: target) }
+            for space in schemaFault == nil ? try RowSpace.all(in: source) : RowSpace.allCases {
+                var batch = Batch(of: space, into: store)
+                if try !Self.read(space, of: source, into: &batch, &salvage) {
+                    salvage.lacksRows = true
+                    brokenKinds.insert(space.kind)
+                    if pages == nil { pages = try DamagedPages(path) }
+                    try pages?.used.scan(space) { (row) throws(StoreError) in try batch.add(row) }
+                }
+                try batch.finish(&salvage)
+            }
+        }
+        salvage.rescuedCount = try pages?.rescueDoubtful(of: brokenKinds, into: target) ?? 0
+        for query in ["SELECT 1 FROM acs_edits WHERE collection <> ''", RowTables.findRemoval]
+        where (try? source.integer(query)) == 1 {
+            salvage.lacksEdits = true
+        }
+        try revision.confirm(readBy: source)
+        let counts: [Int] = [salvage.recordCount, salvage.todoCount, salvage.tombstoneCount, salvage.rescuedCount]
+        if let schemaFault, counts.allSatisfy({ $0 == 0 }) { throw schemaFault }
+        return salvage
+    }
+
+    /// An empty database stands in for a file that SQLite cannot open.
+    private func open() throws(StoreError) -> Connection {
+        do throws(StoreError) { return try FileCheck.open(path, mayBeTruncated: true) } catch {
+            guard error.isDamage else { throw error }
+            return try Connection(path: ":memory:", mode: .readWrite)
+        }
+    }
+
+    private static func makeStore(at target: String, inClusterOf source: borrowing Connection, _ salvage: inout Salvage)
+        throws(StoreError) -> SteppedStore
+    {
         var configuration = StoreConfiguration(path: target)
         configuration.synchronous = .normal
         if let (place, identity) = try? ClusterRecord.read(source) {
@@ -53,62 +107,89 @@ package struct DamagedDatabase {
             salvage.lacksCluster = true
         }
         let store = try SteppedStore(configuration)
-        defer {
-            store.close()
-            _ = Ballast.release(of: target, in: configuration.files)
-        }
-        if let state = try? GCRecord.read(source) {
-            for request in [
-                GCRequest.amend(state.roster, absences: state.absences), .bury(state.buried), .keep(state.time),
-            ] {
-                try store.commit { store.collect(request, then: $0) }
+        do throws(StoreError) {
+            if let state = try? GCRecord.read(source) {
+                for request in [
+                    GCRequest.amend(state.roster, absences: state.absences), .bury(state.buried), .keep(state.time),
+                ] {
+                    try store.commit { store.collect(request, then: $0) }
+                }
+            } else {
+                salvage.lacksCluster = true
             }
-        } else {
-            salvage.lacksCluster = true
+            if let members = try? source.knownMembers() {
+                try store.commit { store.saveKnownMembers(members, then: $0) }
+            }
+        } catch {
+            close(store, at: target)
+            throw error
         }
-        if let members = try? source.knownMembers() { try store.commit { store.saveKnownMembers(members, then: $0) } }
-        for space in try RowSpace.all(in: source) { try merge(space, of: source, into: store, &salvage) }
-        for query in ["SELECT 1 FROM acs_edits WHERE collection <> ''", RowTables.findRemoval]
-        where (try? source.integer(query)) == 1 {
-            salvage.lacksEdits = true
-        }
-        try revision.confirm(readBy: source)
-        return salvage
+        return store
     }
 
-    private func merge(
-        _ space: RowSpace, of source: borrowing Connection, into store: SteppedStore, _ salvage: inout Salvage
-    ) throws(StoreError) {
-        var batch: [EncodedRow] = []
-        var bytes: Int = 0
-        var count: Int = 0
-        func flush() throws(StoreError) {
-            guard !batch.isEmpty else { return }
-            let outcome: MergeOutcome = try store.commit { store.merge(batch, then: $0) }
-            count += zip(batch, outcome.isNews).count { $1 && !$0.key.isBookkeeping }
-            if outcome.passedOverCount > 0 { salvage.lacksRows = true }
-            batch = []
-            bytes = 0
-        }
+    private static func close(_ store: SteppedStore, at target: String) {
+        store.close()
+        _ = Ballast.release(of: target, in: SystemFiles())
+    }
+
+    /// Takes the rows that SQLite can reach. Returns `false` if it has met damage.
+    private static func read(
+        _ space: RowSpace, of source: borrowing Connection, into batch: inout Batch, _ salvage: inout Salvage
+    ) throws(StoreError) -> Bool {
+        var hasDamagedRow: Bool = false
         let isWhole: Bool = try ReadableRows(space: space).scan(source) { (rows) throws(StoreError) in
             guard let row = rows.verifiedRow() else {
                 switch rows.state(RowHasher(key0: 0, key1: 0)) {
                 case .inserted, .edited, .invalid: salvage.lacksEdits = true
-                case .damaged, .verified: salvage.lacksRows = true
+                case .damaged, .verified: hasDamagedRow = true
                 }
                 return false
             }
-            batch.append(row)
-            bytes += row.bytes.count
-            if bytes >= Self.batchBytes { try flush() }
+            try batch.add(row)
             return true
         }
-        try flush()
-        if !isWhole { salvage.lacksRows = true }
-        switch space {
-        case .records: salvage.recordCount += count
-        case .todos: salvage.todoCount += count
-        case .tombstones, .recordTombstones: salvage.tombstoneCount += count
+        return isWhole && !hasDamagedRow
+    }
+
+    /// Merges the rows of one space, some at a time, and counts them.
+    private struct Batch {
+        private static let maxBytes: Int = 1 << 20
+
+        private let space: RowSpace
+        private let store: SteppedStore
+        private var rows: [EncodedRow] = []
+        private var bytes: Int = 0
+        private var mergedCount: Int = 0
+        private var passedOverCount: Int = 0
+
+        init(of space: RowSpace, into store: SteppedStore) {
+            self.space = space
+            self.store = store
+        }
+
+        mutating func add(_ row: EncodedRow) throws(StoreError) {
+            rows.append(row)
+            bytes += row.bytes.count
+            if bytes >= Self.maxBytes { try flush() }
+        }
+
+        mutating func finish(_ salvage: inout Salvage) throws(StoreError) {
+            try flush()
+            if passedOverCount > 0 { salvage.lacksRows = true }
+            switch space {
+            case .records: salvage.recordCount += mergedCount
+            case .todos: salvage.todoCount += mergedCount
+            case .tombstones, .recordTombstones: salvage.tombstoneCount += mergedCount
+            }
+        }
+
+        private mutating func flush() throws(StoreError) {
+            guard !rows.isEmpty else { return }
+            let outcome: MergeOutcome = try store.commit { store.merge(rows, then: $0) }
+            mergedCount += zip(rows, outcome.isNews).count { $1 && !$0.key.isBookkeeping }
+            passedOverCount += outcome.passedOverCount
+            rows = []
+            bytes = 0
         }
     }
 }

@@ -19,7 +19,12 @@ struct FileRevision: Equatable {
 
     /// Throws if the connection may have read parts of different commits.
     func confirm(readBy connection: borrowing Connection) throws(StoreError) {
-        guard connection.isImmutable || connection.mode == .frozen, self != Self(of: path) else { return }
+        if connection.isImmutable || connection.mode == .frozen { try confirm() }
+    }
+
+    /// Throws if the file has changed.
+    func confirm() throws(StoreError) {
+        guard self != Self(of: path) else { return }
         throw .cannotOpen(path: path, reason: "it has changed while it was read. Stop its program, and try again")
     }
 }

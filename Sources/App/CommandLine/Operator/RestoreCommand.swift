@@ -17,7 +17,7 @@ struct RestoreCommand: ParsableCommand {
 
         The node also needs its collections and views, which 'declare BACKUP' prints.
 
-        From the damaged database of a stopped node, it takes all records, todos and deletes that can be read. Keep \
+        From the damaged database of a stopped node, it takes all records, todos and deletes that are intact. Keep \
         the -wal file beside that database. A damaged backup is refused.
         """, failure: "no database was made")
 
@@ -47,7 +47,7 @@ struct RestoreCommand: ParsableCommand {
         try finish(target)
         let doubts: [String] =
             (salvage.lacksRows
-                ? ["some rows cannot be read, so what only this node had written to them is missing"] : [])
+                ? ["some pages or rows cannot be read, so what only this node had written there is missing"] : [])
             + (salvage.lacksEdits ? ["writes by SQL that the node had not taken over are left out"] : [])
             + (salvage.lacksCluster
                 ? ["what it knew of its cluster cannot be read, so its node has to reach a seed"] : [])
@@ -55,11 +55,18 @@ struct RestoreCommand: ParsableCommand {
         let contents: String =
             "\(salvage.recordCount.counted("record")), \(salvage.todoCount.counted("todo")) and "
             + salvage.tombstoneCount.counted("delete")
+        var next: String = nextSteps
+        if salvage.rescuedCount > 0 {
+            next +=
+                "\nIts list of free pages is damaged, so \(salvage.rescuedCount.counted("more row")) may have been "
+                + "deleted.\nThe node keeps these apart until you decide: see 'auto-cluster-sync rescued --help'."
+        }
         try result.show(
-            "Restored \(to) from a damaged database, with \(contents)\n\(nextSteps)",
+            "Restored \(to) from a damaged database, with \(contents)\n\(next)",
             .object(ifAny: [
                 "file": .string(to), "todo_count": .integer(salvage.todoCount),
-                "record_count": .integer(salvage.recordCount), "warning": warning?.json,
+                "record_count": .integer(salvage.recordCount), "rescued_count": .integer(salvage.rescuedCount),
+                "warning": warning?.json,
             ]))
         warning?.show()
     }
