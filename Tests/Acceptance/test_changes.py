@@ -13,7 +13,7 @@ from harness.clients import Client, cluster
 from harness.files import drop, execute, query
 from harness.manual import blocks
 from harness.nodes import PATIENCE_SECONDS, Node, await_settled, eventually, executable, run
-from test_clocks import NIGHT, library, shop  # noqa: F401 (they are fixtures)
+from test_clocks import DAY, EPOCH, NIGHT, library, shop, timestamp  # noqa: F401 (two are fixtures)
 from test_owners import moment
 from test_reload import reload
 from test_room import batch, fill, on_disks
@@ -286,6 +286,53 @@ def test_a_cursor_holds_when_a_slow_clock_is_set(shop):  # noqa: F811
     till.set_clock(0)
     eventually("the history has the true time", lambda: query(till.database, times)[0] > time.time() - NIGHT / 2)
     assert job.run() == ["first"]
+
+
+def cut_power(till, error, true_error):
+    """The till boots with a wrong clock and sells. Then its clock is set, which dates that sale anew."""
+    till.kill()
+    till.boot(error)
+    till.ask("POST", "/api/products", {})
+    till.set_clock(true_error)
+    last, least = 'SELECT max(at) / 1000 FROM "acs_history:products"', time.time() + true_error - NIGHT / 2
+    eventually("the history has the true time", lambda: query(till.database, last)[0] > least)
+
+
+def test_a_cursor_holds_across_power_cuts_and_a_restamping(shop):  # noqa: F811
+    [till] = shop(1)
+    jobs = [Job(till), Job(till, "orders")]
+    for nights, error in enumerate([EPOCH, EPOCH, -NIGHT, 0], 1):
+        # The last sales are later than the time that the till has saved.
+        for job in jobs * 30:
+            till.ask("POST", f"/api/{job.collection}", {})
+        for job in jobs:
+            job.run()
+        cut_power(till, error, nights * NIGHT)
+        assert len(jobs[0].run()) == 1
+        jobs[1].run()
+    till.stop()
+    run(executable(), "clock", till.database, "--restamp", "--at", timestamp(time.time() - 2 * DAY))
+    till.boot(0)
+    assert [job.run() for job in jobs] == [[], []]
+
+
+def test_a_cursor_tells_two_futures_of_a_file_apart_after_both_were_dated_anew(shop, tmp_path):  # noqa: F811
+    [till] = shop(1)
+    early, late = Job(till), Job(till)
+    till.ask("POST", "/api/products", {})
+    early.run()
+    till.stop()
+    shutil.copyfile(till.database, tmp_path / "snapshot")
+    till.boot(0)
+    cut_power(till, EPOCH, NIGHT)
+    late.run()
+    till.stop()
+    shutil.copyfile(tmp_path / "snapshot", till.database)
+    till.boot(0)
+    till.ask("POST", "/api/products", {})
+    cut_power(till, EPOCH, NIGHT)
+    late.begin_anew("gone back")
+    assert len(early.run()) == 2
 
 
 def test_records_come_back_when_the_clock_goes_back_over_their_expiry(shop):  # noqa: F811

@@ -3,6 +3,7 @@ struct ChangeFeed {
     /// A row of the history. A file that went back in time and grew again has none with the same place and time.
     struct Mark: Equatable, Sendable {
         var place: Int64
+        /// The time that the row had first: see `FirstArrivals`.
         var arrival: Int64
     }
 
@@ -10,7 +11,7 @@ struct ChangeFeed {
     let generation: Int64
     /// The last row that was trimmed. Later rows have greater places, also if the history has been empty.
     let trimmed: Mark
-    /// The sum of all steps by which rows were dated anew.
+    /// The sum of all steps by which release 0.7.0 has dated rows anew. It kept no first times.
     let shiftedMilliseconds: Int64
 
     /// `nil`: the collection has no history in this file.
@@ -54,17 +55,14 @@ extension ChangeFeed {
         "UPDATE acs_feeds SET generation = random() WHERE name = '\(collection)'"
     }
 
-    /// Run this before the history loses its rows up to this place.
-    static func noteTrimming(of collection: String, upTo place: Int64) -> String {
-        let rows: String = "FROM \(HistoryTables.table(of: collection)) WHERE place <= \(place)"
-        return """
-            UPDATE acs_feeds SET (trimmed_place, trimmed_at) = (SELECT place, at \(rows) ORDER BY place DESC LIMIT 1)
-              WHERE name = '\(collection)' AND EXISTS (SELECT 1 \(rows))
-            """
-    }
-
-    static func noteShift(of collection: String, by milliseconds: Int64) -> String {
-        "UPDATE acs_feeds SET shifted_by = shifted_by + \(milliseconds) WHERE name = '\(collection)'"
+    /// Call this before the history loses its rows up to this place.
+    static func noteTrimming(of collection: String, upTo place: Int64, _ connection: borrowing Connection)
+        throws(StoreError)
+    {
+        guard let last = try FirstArrivals.lastMark(in: collection, upTo: place, connection) else { return }
+        try Statement("UPDATE acs_feeds SET trimmed_place = ?1, trimmed_at = ?2 WHERE name = ?3", on: connection)
+            .run(last.place, last.arrival, collection)
+        try FirstArrivals.forget(collection, upTo: place, connection)
     }
 
     /// Begins a generation for each of these histories that is new, has had a gap, or was trimmed or numbered anew by an older

@@ -61,9 +61,7 @@ final class ChangeReader {
     }
 
     private func lastMark(upTo place: Int64, in feed: ChangeFeed) throws(StoreError) -> ChangeFeed.Mark {
-        let row = try Statement(
-            "SELECT place, at FROM \(table) WHERE place <= \(place) ORDER BY place DESC LIMIT 1", on: reader.connection)
-        return try row.step() ? ChangeFeed.Mark(place: row.integer(0), arrival: row.integer(1)) : feed.trimmed
+        try FirstArrivals.lastMark(in: layout.name, upTo: place, reader.connection) ?? feed.trimmed
     }
 
     // MARK: The four sources. Each returns `false` if the page is full before its end.

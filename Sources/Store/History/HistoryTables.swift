@@ -96,6 +96,7 @@ struct HistoryTables {
                 }
             }
             dropped.append(name)
+            try FirstArrivals.forget(name, connection)
             try connection.execute(
                 """
                 DROP TABLE \(Self.table(of: name)); DROP TABLE IF EXISTS \(Self.notes(of: name));
@@ -132,20 +133,19 @@ struct HistoryTables {
     /// Dates the changes anew that were noted by a slow time, so that they stay for their whole age.
     func shift(by shift: ExpiryShift, _ connection: borrowing Connection) throws(StoreError) {
         let end: Int64 = shift.before + shift.milliseconds
+        func moved(_ column: String) -> String { "min(\(column) + \(shift.milliseconds), \(end))" }
+        func isSlow(_ column: String) -> String { "\(column) BETWEEN \(shift.since) AND \(end)" }
         func update(_ table: String, _ column: String, where condition: String) throws(StoreError) {
             try connection.execute(
-                """
-                UPDATE \(table) SET \(column) = min(\(column) + \(shift.milliseconds), \(end))
-                  WHERE \(condition) AND \(column) BETWEEN \(shift.since) AND \(end)
-                """)
+                "UPDATE \(table) SET \(column) = \(moved(column)) WHERE \(condition) AND \(isSlow(column))")
         }
         for name in tables.keys.sorted() {
-            let first: Int64 = try connection.lastPlace(in: name, upTo: shift.since - 1)
-            try update(Self.table(of: name), "at", where: "place > \(first)")
-            try update(Self.notes(of: name), "at", where: "(place = 0 OR place > \(first))")
+            let later: String = "place > \(try connection.lastPlace(in: name, upTo: shift.since - 1))"
+            try FirstArrivals.note(in: name, where: "\(later) AND \(isSlow("at"))", newTime: moved("at"), connection)
+            try update(Self.table(of: name), "at", where: later)
+            try update(Self.notes(of: name), "at", where: "(place = 0 OR \(later))")
             try update("acs_histories", "complete_since", where: "name = '\(name)'")
-            try connection.execute(
-                "\(ChangeFeed.noteShift(of: name, by: shift.milliseconds)); \(ChangeFeed.keepCursors)")
+            try connection.execute(ChangeFeed.keepCursors)
         }
     }
 
@@ -256,11 +256,12 @@ struct HistoryTables {
     func trim(_ excess: [String: Int64], _ connection: borrowing Connection) throws(StoreError) {
         for (name, last) in excess.sorted(by: <) {
             let rows: String = "FROM \(Self.table(of: name)) WHERE place <= \(last)"
+            try ChangeFeed.noteTrimming(of: name, upTo: last, connection)
             try connection.execute(
                 """
                 UPDATE acs_histories SET complete_since = max(complete_since, coalesce((SELECT max(at) \(rows)), 0))
                   WHERE name = '\(name)';
-                \(ChangeFeed.noteTrimming(of: name, upTo: last)); \(ChangeFeed.keepCursors);
+                \(ChangeFeed.keepCursors);
                 DELETE \(rows); DELETE FROM \(Self.notes(of: name)) WHERE place BETWEEN 1 AND \(last)
                 """)
         }
