@@ -12,16 +12,16 @@ extension Connection {
         var tables = try CollectionTables(on: self)
         let records: RowScanner = try RowScanner(.records, .key, on: self)
         try tables.open(self)
-        func revert(_ edit: CollectionTables.Edit) throws(StoreError) -> Bool {
+        func revert(_ edit: WaitingEdits.Edit) throws(StoreError) -> Bool {
             let record: UserRecord?
             // The check of the rows reports damage.
             do throws(StoreError) { record = try records.record(key: edit.key)?.encoded.record } catch .rowChanged {
                 return true
             }
-            try tables.tables[edit.key.collection]?.show(record, key: edit.key)
+            try tables.live[edit.key.collection]?.show(record, key: edit.key)
             return true
         }
-        while try tables.takeEdits(revert) > 0 {}
+        while try tables.edits.takeEdits(revert) > 0 {}
     }
 
     /// The same for a backup of 0.4.0, unless somebody has edited the backup itself.

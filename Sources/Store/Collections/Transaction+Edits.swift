@@ -12,7 +12,7 @@ extension Transaction {
     /// Takes over one part of the edits that wait, of one collection or of all. Returns the number of their entries.
     @discardableResult
     mutating func takeNextEdits(of collection: String? = nil) throws(StoreError) -> Int {
-        changes.outside.invalidIDs += try state.tables.setInvalidRowsAside(
+        changes.outside.invalidIDs += try state.tables.edits.setInvalidRowsAside(
             among: EditLog.nextPart(of: collection), database.connection)
         if changes.outside.invalidIDs > 0 { changes.asideTables = try AsideTables.names(database.connection) }
         let count: Int = try takeEdits(of: collection, inPart: true, until: context.queue.beginPart())
@@ -29,13 +29,13 @@ extension Transaction {
     {
         let wall: WallReading = context.wallForEdits
         var bytes: Int = 0
-        func takeOne(_ edit: CollectionTables.Edit) throws(StoreError) -> Bool {
+        func takeOne(_ edit: WaitingEdits.Edit) throws(StoreError) -> Bool {
             bytes += try take(edit, at: wall, broadcasts: bytes <= 2 * Self.editPartBytes)
             return !inPart || bytes < min(Self.editPartBytes, bytesForLog) && !isOver()
         }
         let before: Range<Int>? = try state.tables.log.rowids()
         var count: Int = 0
-        while case let part = try state.tables.takeEdits(of: collection, takeOne), part > 0 {
+        while case let part = try state.tables.edits.takeEdits(of: collection, takeOne), part > 0 {
             count += part
             if inPart { break }
         }
@@ -55,20 +55,20 @@ extension Transaction {
     /// Takes over a waiting edit of one row. Call this before reading a record in order to change it.
     mutating func takeEdit(of key: RowKey) throws(StoreError) {
         guard state.tableWork.editCount > 0, context.configuration.takesEditFirst, try hasWaitingEdit(of: key),
-            let edit = try state.tables.takeEdit(of: key)
+            let edit = try state.tables.edits.takeEdit(of: key)
         else { return }
         _ = try take(edit, at: context.wallForEdits, broadcasts: true)
     }
 
     /// Returns the size of the record.
-    private mutating func take(_ edit: CollectionTables.Edit, at wall: WallReading, broadcasts: Bool) throws(StoreError)
+    private mutating func take(_ edit: WaitingEdits.Edit, at wall: WallReading, broadcasts: Bool) throws(StoreError)
         -> Int
     {
         let stored: StoredRow? = try row(edit.key)
         let old: UserRecord? = stored?.encoded.record
         guard let new = try record(after: edit, over: old, at: wall).map({ EncodedRow($0) }) else {
             // The row may differ from the record in its form alone.
-            try state.tables.tables[edit.key.collection]?.show(old, after: old, key: edit.key)
+            try state.tables.live[edit.key.collection]?.show(old, after: old, key: edit.key)
             return stored?.encoded.bytes.count ?? 0
         }
         try writeLocal(new, over: stored, broadcasts: broadcasts)
@@ -80,7 +80,7 @@ extension Transaction {
 
     /// The record that shows what its row has; `nil`: `old` does. Only changed columns count, so a value that the table
     /// hides stays. Each gets the time of its own change. Other programs see expired rows, so these count as living.
-    private func record(after edit: CollectionTables.Edit, over old: UserRecord?, at wall: WallReading)
+    private func record(after edit: WaitingEdits.Edit, over old: UserRecord?, at wall: WallReading)
         throws(StoreError) -> UserRecord?
     {
         let living: UserRecord? = old?.isDeleted == false ? old : nil
@@ -148,7 +148,7 @@ extension Transaction {
     /// The record that an insert begins, before it has the row's values. A row that was deleted and inserted again keeps
     /// the values that the table hides, since `REPLACE` does just that if recursive triggers are on.
     private func created(
-        by edit: CollectionTables.Edit, over old: UserRecord?, at wall: WallReading, _ terms: WriteTerms
+        by edit: WaitingEdits.Edit, over old: UserRecord?, at wall: WallReading, _ terms: WriteTerms
     )
         throws(StoreError) -> UserRecord
     {

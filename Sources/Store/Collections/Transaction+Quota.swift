@@ -39,7 +39,7 @@ extension Transaction {
     )
         throws(StoreError) -> Int
     {
-        guard let layout = state.tables.tables[name]?.layout,
+        guard let layout = state.tables.live[name]?.layout,
             let column = layout.fields.first(where: { $0.storedName == owner.name })
         else { throw .tableChanges(name: name) }
         let alive: String = layout.hasExpiry ? " AND coalesce(\(CollectionLayout.Column.expiresAt.quoted) > ?2, 1)" : ""

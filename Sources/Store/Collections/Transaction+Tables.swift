@@ -3,25 +3,25 @@ internal import ACSReplicatedData
 /// Keeps the tables of collections in step with their declarations.
 extension Transaction {
     /// The collections that wait for their table.
-    private var replaced: [CollectionLayout] { collections.filter { state.tables.isReplaced($0.name) } }
+    private var replaced: [CollectionLayout] { collections.filter { state.tables.missing.contains($0.name) } }
 
     /// An older release has no rowids in its tables, and does not maintain the search index.
     private var searched: [SearchScope] {
-        collections.filter { $0.hasSearchIndex && state.tables.isCurrent($0.name) }.map { SearchScope($0) }
+        collections.filter { $0.hasSearchIndex && state.tables.live.isCurrent($0.name) }.map { SearchScope($0) }
     }
 
     var hasBuilds: Bool {
         !state.search.areComplete || !replaced.isEmpty || !state.tables.outdated.isEmpty
-            || !state.tables.postponed.isEmpty
+            || !state.tables.postponed.tables.isEmpty
     }
 
     /// Makes the tables those of these collections. Throws `nameTaken`.
     mutating func declare(_ layouts: [CollectionLayout]) throws(StoreError) {
-        state.tables.declared = layouts
-        state.tables.isPreparing = false
-        state.tables.unindexed = []
+        state.tables.declare(layouts)
         try reconcileCollections()
-        if let taken = layouts.first(where: { state.tables.tables[$0.name] == nil && !state.tables.isReplaced($0.name) }
+        if let taken = layouts.first(where: {
+            state.tables.live[$0.name] == nil && !state.tables.missing.contains($0.name)
+        }
         ) {
             throw .nameTaken(path: path, name: taken.name)
         }
@@ -42,7 +42,7 @@ extension Transaction {
         let renewed: [CollectionLayout] = try state.tables.log.isEmpty() ? state.tables.outdated : []
         changes.outside += try state.tables.reconcile(
             renewing: renewed, withViews: state.hasManyColumns, savesRoom: options.savesRoom, database.connection)
-        if state.tables.hasIndexedLargeTable { try checkRoomForBuild() }
+        if state.tables.postponed.hasIndexedLargeTable { try checkRoomForBuild() }
         try state.search.create(searched, database.connection)
         try countEdits()
         changes.asideTables = try AsideTables.names(database.connection)
@@ -54,7 +54,7 @@ extension Transaction {
             isFull: room?.admitsMerges == false, savesRoom: options.savesRoom, database.connection)
         if !changing.isEmpty {
             let names: String = changing.map(\.literalForSQL).joined(separator: ", ")
-            changes.outside.invalidIDs += try state.tables.setInvalidRowsAside(
+            changes.outside.invalidIDs += try state.tables.edits.setInvalidRowsAside(
                 among: "SELECT * FROM acs_edits WHERE collection IN (\(names))",
                 database.connection)
         }
@@ -62,7 +62,7 @@ extension Transaction {
             if try database.room()?.admitsMerges == false { throw .diskFull(path: path) }
         }
         guard !isShortOfRoom else { return }
-        changes.outside.invalidIDs += try state.tables.setInvalidRowsAside(
+        changes.outside.invalidIDs += try state.tables.edits.setInvalidRowsAside(
             among: EditLog.nextPart(of: nil), database.connection)
         try takeEdits(inPart: true)
     }
@@ -74,7 +74,7 @@ extension Transaction {
             return
         }
         guard !state.tables.isPreparing else { return }
-        if !state.tables.postponed.isEmpty {
+        if !state.tables.postponed.tables.isEmpty {
             guard room?.admitsMerges != false else { throw .diskFull(path: path) }
             return try reconcileCollections()
         } else if !replaced.isEmpty {
@@ -100,7 +100,7 @@ extension Transaction {
 
     /// Builds a part of the tables for the next declarations. Returns whether more follows.
     mutating func prepareTables(for layouts: [CollectionLayout]) throws(StoreError) -> Bool {
-        let changed: [CollectionLayout] = layouts.filter { !state.tables.fits($0) }
+        let changed: [CollectionLayout] = layouts.filter { !state.tables.live.fits($0) }
         state.tables.isPreparing = true
         guard try state.tables.buildPart(of: changed, until: context.queue.beginPart(), database.connection) else {
             return false

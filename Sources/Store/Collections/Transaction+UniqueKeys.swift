@@ -16,8 +16,8 @@ extension Transaction {
             if write.action == .delete { deleteCount += 1 }
             guard let values = write.uniqueKey?.values, case let name = write.key.collection else { continue }
             // One row may be the write's own, and each delete may have ended another.
-            guard !state.tables.unindexed.contains(name),
-                let ids = try state.tables.tables[name]?.ids(
+            guard !state.tables.postponed.unindexed.contains(name),
+                let ids = try state.tables.live[name]?.ids(
                     with: values, aliveAt: wallReading.milliseconds, upTo: deleteCount + 2)
             else {
                 if mode == .separate { throw .tableChanges(name: name) }

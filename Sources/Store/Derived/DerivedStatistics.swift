@@ -17,7 +17,7 @@ enum DerivedStatistics: DerivedData {
     static func rebuild(_ part: DerivedPart, in transaction: inout Transaction) throws(StoreError) {
         if part.hasDamagedPages { try transaction.database.connection.discard(part) }
         try remove(where: "\(isOfOwnTable) OR tbl IN (SELECT name FROM acs_tables)", transaction.database.connection)
-        for table in transaction.state.tables.tables.values { table.statistics = TableStatistics() }
+        for table in transaction.state.tables.live.all { table.statistics = TableStatistics() }
     }
 
     /// Some builds of SQLite keep samples of the values.

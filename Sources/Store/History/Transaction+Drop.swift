@@ -57,7 +57,7 @@ extension Transaction {
     /// Gives records to the next rows that other programs have written, so that the drop deletes them too. Returns the last
     /// key if further ones wait.
     private mutating func takeEdits(of collection: String, after last: RowKey?) throws(StoreError) -> RowKey? {
-        guard state.tableWork.editCount > 0, let layout = state.tables.tables[collection]?.layout else { return nil }
+        guard state.tableWork.editCount > 0, let layout = state.tables.live[collection]?.layout else { return nil }
         let next = try Statement(
             """
             SELECT record_id FROM acs_times _t WHERE collection = ?1 AND record_id > ?2

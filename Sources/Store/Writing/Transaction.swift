@@ -70,7 +70,7 @@ struct Transaction {
         try makeRoomForDeletes()
         try state.search.flush(database.connection)
         // Otherwise a repair is about to follow, and an index may be damaged.
-        if state.tree.isWhole { try state.tables.gatherStatistics(database.connection) }
+        if state.tree.isWhole { try state.tables.live.gatherStatistics(database.connection) }
         if shared.isBulkLoadOver.isSet { changes.lastBulkKey = nil }
         if let key = changes.lastBulkKey { try BulkLoad.note(key, database.connection) }
         state.tableWork.hasBuilds = hasBuilds
@@ -104,7 +104,7 @@ struct Transaction {
         let isReloaded: Bool = changes.reloaded != nil
         if isReloaded { state.receiptCount = database.connection.receiptCount() }
         var mistypedCounts: [String: Int]?
-        if exchange(&state.tables.haveFiguresChanged, with: false) {
+        if state.tables.takeChangeOfFigures() {
             mistypedCounts = try database.connection.mistypedCounts()
             changes.undeclared = try database.connection.undeclaredCollections(besides: collections)
         }
