@@ -11,26 +11,31 @@ extension Node {
         do { try await store.resend(keys) } catch { await driver.skipNumber() }
     }
 
-    /// The same for the writes of one transaction that have changed nothing. After a failure these are all of them.
-    package func cover(_ writes: [RecordWrite], _ outcomes: [RecordOutcome]) async {
+    /// The same for the writes of one transaction that have changed nothing. After a failure these are all of them, and
+    /// after a repeat its receipt too.
+    func cover(_ outcomes: [RecordOutcome], of writes: [RecordWrite], key: IdempotencyKey?) async {
+        if let key, !outcomes.replays.isEmpty { return await cover(outcomes.replays.map(\.key) + [key.receipt]) }
         // A record that was found by its key may have another id than the write.
         if case .exists(let row)? = outcomes.last { return await cover(writes.map(\.key) + [row.key]) }
         guard outcomes.last?.isFailure != true else { return await cover(writes.map(\.key)) }
         await cover(outcomes.compactMap { if case .unchanged(let row) = $0 { row.key } else { nil } })
     }
 
-    /// The same for a request that an earlier execution has carried out.
-    package func cover(_ replays: [Replay], of key: IdempotencyKey) async {
-        await cover(replays.map(\.key) + [key.receipt])
-    }
-
     /// The outcomes of a request if this node has all of an earlier execution. It writes nothing, so it needs no room.
-    package func replay(of key: IdempotencyKey, for user: UserID? = nil) async throws(NodeError) -> [RecordOutcome] {
+    ///
+    /// - Parameter isWanted: gets the replays, or the rejection of the key, or no outcome. If it returns `false`, no row is
+    ///   sent again, and the result is `nil`.
+    package func replay(of key: IdempotencyKey, for user: UserID? = nil, if isWanted: ([RecordOutcome]) -> Bool)
+        async throws(NodeError) -> Unconfirmed<[RecordOutcome]>?
+    {
         let store: Store = try servingStore
         let result: Result<[RecordOutcome], StoreError> = await withUnsafeContinuation { task in
             store.submit([], mode: .dryRun, key: key, for: user) { task.resume(returning: $0) }
         }
-        return try result.mapError { NodeError($0) }.get()
+        let outcomes: [RecordOutcome] = try result.mapError { NodeError($0) }.get()
+        guard isWanted(outcomes) else { return nil }
+        await cover(outcomes, of: [], key: key)
+        return Unconfirmed(outcomes)
     }
 }
 
@@ -45,7 +50,7 @@ extension NodeError {
         .unavailable, "the first request with this key has succeeded, and only a part of it has reached this node")
 
     /// `nil` unless the key itself is the cause of a failure.
-    package init?(ofKeyIn outcomes: [RecordOutcome]) {
+    init?(ofKeyIn outcomes: [RecordOutcome]) {
         guard case .rejected(let rejection)? = outcomes.last else { return nil }
         switch rejection.cause {
         case .reusedKey: self = .reusedKey

@@ -70,12 +70,11 @@ final class Consistency: Sendable {
             let token: SyncToken =
                 if let text = tokenText(in: arguments) { try await node.awaited(text) } else { SyncToken() }
             var concerns: [WriteConcern] = arguments.concerns ?? []
-            let answer: Result<Response, any Error>
+            let answer: Unconfirmed<Response>
             // The writes and their records are freed before a separate wait.
             do {
-                let done: (response: Response, confirmation: Confirmation?)
                 if let request = KeyedRequest(arguments, of: operation) {
-                    done = try await keyedWrites.answer(request, arguments, concerns: &concerns) {
+                    answer = try await keyedWrites.answer(request, arguments, concerns: &concerns) {
                         try await throttled(plan, arguments)
                     } repeated: {
                         try repeated($0, arguments.caller)
@@ -83,15 +82,13 @@ final class Consistency: Sendable {
                 } else {
                     let work: Transaction = try await throttled(plan, arguments)
                     if concerns.isEmpty { concerns = work.concerns }
-                    let (outcomes, confirmation) = try await node.write(
-                        work.writes, work.mode, confirming: concerns, for: arguments.caller.user)
-                    if confirmation == nil { await node.cover(work.writes, outcomes) }
-                    done = (try work.answer(outcomes), confirmation)
+                    let written: Unconfirmed<[RecordOutcome]> = try await node.write(
+                        work.writes, work.mode, expecting: concerns, for: arguments.caller.user)
+                    answer = try written.map(work.answer)
                 }
-                if let confirmation = done.confirmation { return try confirmed(done.response, token, confirmation) }
-                answer = .success(done.response)
-            } catch { answer = .failure(error) }
-            return try await confirm(answer, token, concerns)
+            } catch { return try await confirm(.failure(error), token, concerns) }
+            let (response, confirmation) = try await node.confirm(consume answer, concerns)
+            return try confirmed(consume response, token, confirmation)
         }.takingLatest(on: parts.node)
     }
 

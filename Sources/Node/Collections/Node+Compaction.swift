@@ -60,7 +60,8 @@ extension Node {
     /// Compacts the record with this id. Returns whether there is one.
     package func compact(_ id: String, by rules: RecordRules, isDryRun: Bool) async throws(NodeError) -> Bool {
         guard !isDryRun else { return try await row(rules.key(id)) != nil }
-        return try await write(each: [RecordWrite(.compact, try rules.key(id))], by: rules).first?.isFailure == false
+        return try await writeLocally(each: [RecordWrite(.compact, try rules.key(id))], by: rules).first?.isFailure
+            == false
     }
 
     /// Compacts the crowded ones of some records after `last`. `next` is `nil` at the end.
@@ -69,7 +70,7 @@ extension Node {
     ) {
         let page: [Item] = try await records(of: rules.declaration.name, after: last, maxBytes: 4 << 20)
         let keys: [RowKey] = page.filter { $0.record?.entryCount ?? 0 >= Self.crowdedEntryCount }.map(\.key)
-        if !isDryRun { _ = try await write(each: keys.map { RecordWrite(.compact, $0) }, by: rules) }
+        if !isDryRun { _ = try await writeLocally(each: keys.map { RecordWrite(.compact, $0) }, by: rules) }
         return (keys.map(\.id), page.last?.key.id)
     }
 

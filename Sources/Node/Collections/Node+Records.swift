@@ -78,30 +78,40 @@ extension Node {
         try selection.completeCursor(from: await row(key)?.record)
     }
 
-    /// Carries out the writes in one transaction. Returns when they are on this node's disk.
-    package func write(_ writes: [RecordWrite], _ mode: RecordWrite.Mode) async throws(NodeError) -> [RecordOutcome] {
-        try await write(writes, mode, confirming: nil).outcomes
-    }
-
-    /// The same. If each write has changed its record, and these are small, this also waits for the replicas of the
-    /// concerns. The task suspends only once for both. Without a confirmation, call `cover` and `confirmWrites`.
+    /// Carries out the writes in one transaction. Returns when they are on this node's disk, and `confirm` gives out their
+    /// outcomes. Throws if the key was used for another request, or only a part of its first execution is here.
     ///
     /// - Parameters:
     ///   - key: for atomic writes that the client may repeat.
+    ///   - concerns: those that the caller expects to pass to `confirm`. They only save time: the task of a usual write then
+    ///     suspends once for both the disk and the replicas. `nil`: the caller will wait for nothing.
     ///   - user: one who has only a share of the writer's queue.
+    ///   - refusal: returns an error for outcomes that need no replicas. This call throws it, and sends no row again.
     package func write(
         _ writes: [RecordWrite], _ mode: RecordWrite.Mode, key: IdempotencyKey? = nil,
-        confirming concerns: [ACSReplication.WriteConcern]?, for user: UserID? = nil
+        expecting concerns: [ACSReplication.WriteConcern]?, for user: UserID? = nil,
+        refusal: ([RecordOutcome]) -> NodeError? = { _ in nil }
+    ) async throws(NodeError) -> Unconfirmed<[RecordOutcome]> {
+        let (outcomes, confirmation) = try await submit(writes, mode, key: key, concerns: concerns, for: user)
+        if let concerns, let confirmation { return Unconfirmed(outcomes, earlyWait: (concerns, confirmation)) }
+        if let error = NodeError(ofKeyIn: outcomes) ?? refusal(outcomes) { throw error }
+        await cover(outcomes, of: writes, key: key)
+        return Unconfirmed(outcomes)
+    }
+
+    /// Also waits for the concerns if each write has changed its record, and these are small.
+    private func submit(
+        _ writes: [RecordWrite], _ mode: RecordWrite.Mode, key: IdempotencyKey? = nil,
+        concerns: [ACSReplication.WriteConcern]? = nil, for user: UserID? = nil
     ) async throws(NodeError) -> (outcomes: [RecordOutcome], confirmation: Confirmation?) {
         guard !writes.isEmpty else { return ([], nil) }
         let store: Store = try servingStore
         let (result, confirmation): (Result<[RecordOutcome], StoreError>, Confirmation?) = await withUnsafeContinuation
         { task in
             store.submit(writes, mode: mode, key: key, for: user) { [self] result in
-                guard let concerns, mode != .dryRun, case .success(let outcomes) = result,
-                    outcomes.allSatisfy({ $0.isChange }),
-                    outcomes.reduce(0, { $0 + ($1.row?.bytes.count ?? 0) }) <= Self.maxWaitingBytes
-                else { return task.resume(returning: (result, nil)) }
+                guard let concerns, Self.mayWaitAtOnce(after: result, mode) else {
+                    return task.resume(returning: (result, nil))
+                }
                 confirmWrites(in: store, concerns) { task.resume(returning: (result, $0)) }
             }
         }
@@ -116,11 +126,25 @@ extension Node {
         return (outcomes, confirmation)
     }
 
+    /// Whether the commit has put all rows of the outcomes into the stream, and they may stay in memory during a wait.
+    private static func mayWaitAtOnce(after result: Result<[RecordOutcome], StoreError>, _ mode: RecordWrite.Mode)
+        -> Bool
+    {
+        guard mode != .dryRun, case .success(let outcomes) = result else { return false }
+        return outcomes.allSatisfy { $0.isChange }
+            && outcomes.reduce(0) { $0 + ($1.row?.bytes.count ?? 0) } <= maxWaitingBytes
+    }
+
     /// Carries out any number of writes to one collection, each by itself. Throws at the first that a record rejects.
-    package func write(each writes: [RecordWrite], by rules: RecordRules) async throws(NodeError) -> [RecordOutcome] {
+    ///
+    /// For bulk work such as an import, which promises only this node's disk. A write that changes nothing does not enter
+    /// the stream, so a later token or concern covers only the changes.
+    package func writeLocally(each writes: [RecordWrite], by rules: RecordRules) async throws(NodeError)
+        -> [RecordOutcome]
+    {
         var outcomes: [RecordOutcome] = []
         while outcomes.count < writes.count {
-            outcomes += try await write(Array(writes[outcomes.count...]), .separate)
+            outcomes += try await submit(Array(writes[outcomes.count...]), .separate).outcomes
             for case (let write, .rejected(let rejection)) in zip(writes, outcomes) {
                 let error: NodeError = rules.error(for: rejection)
                 throw NodeError(error.code, "the record \(write.key.id.debugDescription): \(error)")

@@ -49,6 +49,6 @@ extension Node {
         return outcome
     }
 
-    /// The writes of an import. Returns the number of those that have changed a todo.
-    package func write(_ writes: [TodoWrite]) async throws -> Int { try await writableStore.write(writes) }
+    /// The writes of an import, which promises only this node's disk. Returns the number of those that have changed a todo.
+    package func writeLocally(_ writes: [TodoWrite]) async throws -> Int { try await writableStore.write(writes) }
 }

@@ -76,7 +76,7 @@ extension Node {
         while !pages.isAtEnd {
             let found: [ConflictPages.Found] = try await pages.next(upTo: RecordRules.maximumBatchCount, from: self)
             let chosen: [ConflictPages.Found] = found.filter { field == nil || $0.column.name == field }
-            _ = try await write(each: chosen.map(\.conflict.dismissal), by: rules)
+            _ = try await writeLocally(each: chosen.map(\.conflict.dismissal), by: rules)
         }
     }
 }

@@ -75,7 +75,7 @@ extension Node {
             return rules.showsSame(then, present, in: columns) ? nil : (write, .updated)
         }
         if !isDryRun {
-            for case .refused in try await write(each: due.map(\.write), by: rules) { throw .undoOvertaken }
+            for case .refused in try await writeLocally(each: due.map(\.write), by: rules) { throw .undoOvertaken }
         }
         var undone = UndonePage(changes: due.map { ($0.write.key.id, $0.change) }, next: page.last?.key.id)
         if columns == nil, rules.declaration.timeToLive != nil {

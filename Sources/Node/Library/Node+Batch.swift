@@ -103,26 +103,11 @@ extension Node {
         let writes: [RecordWrite] = planned.map(\.write)
         let key: IdempotencyKey? =
             if let text { try CallDescription.key(text, for: planned.compactMap(\.call)) } else { nil }
-        let (outcomes, confirmation): ([RecordOutcome], Confirmation?) = try await write(
-            writes, orReplay: key, confirming: concerns.isEmpty ? nil : concerns)
-        if let error = NodeError(ofKeyIn: outcomes) { throw error }
-        // Only a final mismatch of versions may be the echo of an earlier write, whose replicas are then awaited.
-        if case .refused(let refusal)? = outcomes.last, let error = refusal.error as? NodeError,
-            isRetried || error.code != .versionMismatch
-        {
-            throw isBatch ? error.inBatch(at: outcomes.count - 1) : error
+        let written: Unconfirmed<[RecordOutcome]> = try await write(writes, orReplay: key, concerns) { outcomes in
+            let error: NodeError? = Self.refusal(in: outcomes, of: planned, isRetried: isRetried)
+            return isBatch ? error?.inBatch(at: outcomes.count - 1) : error
         }
-        if case .rejected(let rejection)? = outcomes.last {
-            let error: NodeError = planned[outcomes.count - 1].rules.error(for: rejection)
-            throw isBatch ? error.inBatch(at: outcomes.count - 1) : error
-        }
-        await cover(writes, outcomes)
-        if let key, !outcomes.replays.isEmpty { await cover(outcomes.replays, of: key) }
-        var end: Wait.End = confirmation?.end ?? Wait.End(.met)
-        if !concerns.isEmpty, confirmation == nil {
-            // The write is done also if the node stops meanwhile.
-            end = (try? await confirmWrites(concerns))?.end ?? Wait.End(.timedOut)
-        }
+        let (outcomes, end): ([RecordOutcome], Wait.End) = await confirmWithoutToken(written, concerns)
         for (index, outcome) in outcomes.enumerated() {
             let failure: NodeError? =
                 switch outcome {
@@ -141,14 +126,32 @@ extension Node {
         return outcomes
     }
 
+    /// The failure of a transaction if it needs no replicas. Only a final mismatch of versions may be the echo of an earlier
+    /// write, whose replicas are then awaited.
+    private static func refusal(in outcomes: [RecordOutcome], of planned: [WritePlan], isRetried: Bool) -> NodeError? {
+        if case .rejected(let rejection)? = outcomes.last {
+            return planned[outcomes.count - 1].rules.error(for: rejection)
+        }
+        guard case .refused(let refusal)? = outcomes.last, let error = refusal.error as? NodeError else { return nil }
+        let mayBeEcho: Bool = error.code == .versionMismatch && !isRetried
+        return mayBeEcho ? nil : error
+    }
+
     /// A full disk refuses no repeat.
     private func write(
-        _ writes: [RecordWrite], orReplay key: IdempotencyKey?, confirming concerns: [ACSReplication.WriteConcern]?
-    ) async throws(NodeError) -> ([RecordOutcome], Confirmation?) {
-        do { return try await write(writes, .atomic, key: key, confirming: concerns) } catch {
-            guard let key, case .diskFull? = error.storeError, let known = try? await replay(of: key), !known.isEmpty
-            else { throw error }
-            return (known, nil)
+        _ writes: [RecordWrite], orReplay key: IdempotencyKey?, _ concerns: [ACSReplication.WriteConcern],
+        refusal: ([RecordOutcome]) -> NodeError?
+    ) async throws(NodeError) -> Unconfirmed<[RecordOutcome]> {
+        do {
+            return try await write(
+                writes, .atomic, key: key, expecting: concerns.isEmpty ? nil : concerns, refusal: refusal)
+        } catch {
+            guard let key, case .diskFull? = error.storeError else { throw error }
+            guard let known = try? await replay(of: key, if: { !$0.isEmpty }) else { throw error }
+            return try known.map { (outcomes) throws(NodeError) in
+                if let error = NodeError(ofKeyIn: outcomes) { throw error }
+                return outcomes
+            }
         }
     }
 }

@@ -24,12 +24,9 @@ extension RecordCollection {
     func replay(of call: CallDescription, _ concern: Node.WriteConcern?) async throws(NodeError) -> [RecordOutcome]? {
         guard let idempotencyKey else { return nil }
         let key: IdempotencyKey = try CallDescription.key(idempotencyKey, for: [call])
-        let outcomes: [RecordOutcome] = try await node.replay(of: key)
-        guard !outcomes.replays.isEmpty else { return nil }
-        await node.cover(outcomes.replays, of: key)
-        if let end = try await node.confirmWrites(concerns(concern)).end, end.cause != .met {
-            throw .tooFewReplicas(end.replicaCount)
-        }
+        guard let known = try await node.replay(of: key, if: { !$0.replays.isEmpty }) else { return nil }
+        let (outcomes, confirmation): ([RecordOutcome], Confirmation) = try await node.confirm(known, concerns(concern))
+        if let end = confirmation.end, end.cause != .met { throw .tooFewReplicas(end.replicaCount) }
         return outcomes
     }
 }

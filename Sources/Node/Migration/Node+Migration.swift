@@ -60,7 +60,7 @@ extension Node {
                 write.resolver = migration
                 return write
             }
-            for (record, outcome) in zip(part, try await write(each: writes, by: rules)) {
+            for (record, outcome) in zip(part, try await writeLocally(each: writes, by: rules)) {
                 let isChanged: Bool = if case .updated = outcome { true } else { false }
                 count(record.steps, of: record.key, isChanged: isChanged)
             }

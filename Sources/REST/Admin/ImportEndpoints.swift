@@ -31,7 +31,7 @@ final class ImportEndpoints: Sendable {
             if arguments.body.boolean("dry_run") == true { return try await foresee(arguments.body.objects("todos")) }
             let todos: [TodoWrite] = arguments.body.objects("todos").map(Self.todo)
             let (counts, size) = try await write {
-                let created: Int = try await node.write(todos)
+                let created: Int = try await node.writeLocally(todos)
                 return ImportCounts(created: created, skipped: todos.count - created)
             }
             log.add(counts, to: "todos", by: arguments)
@@ -189,7 +189,7 @@ final class ImportEndpoints: Sendable {
 
     private func carryOut(_ writes: [RecordWrite], _ rules: RecordRules) async throws -> ImportCounts {
         var counts: ImportCounts = ImportCounts()
-        for (index, outcome) in try await node.write(each: writes, by: rules).enumerated() {
+        for (index, outcome) in try await node.writeLocally(each: writes, by: rules).enumerated() {
             switch outcome {
             case .exists(let holder) where writes[index].action == .sync: throw writes[index].takenKey(by: holder.key)
             case .created: counts.created += 1

@@ -166,22 +166,22 @@ struct HistoryEndpoints: Sendable {
     private func undo(
         _ resource: RecordResource, _ arguments: Arguments, _ request: KeyedRequest?, _ keyedWrites: KeyedWrites
     ) async throws -> Response {
-        guard let request else {
-            let work: Consistency.Transaction = try await planUndo(resource, arguments, isKeyed: false)
-            let outcomes: [RecordOutcome] = try await node.write(work.writes, .atomic)
-            await node.cover(work.writes, outcomes)
-            return try work.answer(outcomes)
-        }
         // `Consistency.around` waits for the real ones.
         var concerns: [WriteConcern] = []
-        return try await keyedWrites.answer(request, arguments, concerns: &concerns) {
-            try await planUndo(resource, arguments, isKeyed: true)
-        } repeated: { replays in
-            guard let replay = replays.first, let rights = resource.presentRights(of: arguments.caller, on: node) else {
-                throw Problem.noSuchCollection
+        let answer: Unconfirmed<Response>
+        if let request {
+            answer = try await keyedWrites.answer(request, arguments, concerns: &concerns) {
+                try await planUndo(resource, arguments, isKeyed: true)
+            } repeated: { replays in
+                guard let replay = replays.first, let rights = resource.presentRights(of: arguments.caller, on: node)
+                else { throw Problem.noSuchCollection }
+                return .json(.ok, resource.body(of: resource.answer(to: replay, rights)))
             }
-            return .json(.ok, resource.body(of: resource.answer(to: replay, rights)))
-        }.response
+        } else {
+            let work: Consistency.Transaction = try await planUndo(resource, arguments, isKeyed: false)
+            answer = try await node.write(work.writes, .atomic, expecting: []).map(work.answer)
+        }
+        return try await node.confirm(answer, []).value
     }
 
     private func planUndo(_ resource: RecordResource, _ arguments: Arguments, isKeyed: Bool) async throws

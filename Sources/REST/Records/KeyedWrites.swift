@@ -25,7 +25,7 @@ final class KeyedWrites: Sendable {
 
     init(_ node: Node) { self.node = node }
 
-    /// Carries out the request, or answers as its first execution did. Without a confirmation, call `confirmWrites`.
+    /// Carries out the request, or answers as its first execution did.
     ///
     /// - Parameters:
     ///   - concerns: those of the request. If it has none, they become those of its collections.
@@ -34,45 +34,50 @@ final class KeyedWrites: Sendable {
     func answer(
         _ request: KeyedRequest, _ arguments: Arguments, concerns: inout [WriteConcern],
         plan: () async throws -> Consistency.Transaction, repeated: ([Replay]) throws -> Response
-    ) async throws -> (response: Response, confirmation: Confirmation?) {
-        var outcomes: [RecordOutcome]
+    ) async throws -> Unconfirmed<Response> {
+        var written: Unconfirmed<[RecordOutcome]>
         do {
             let work: Consistency.Transaction = try await plan()
             if concerns.isEmpty { concerns = work.concerns }
-            let confirmation: Confirmation?
-            (outcomes, confirmation) = try await write(work, with: request.key, arguments, concerns)
-            if outcomes.replays.isEmpty {
-                if let error = NodeError(ofKeyIn: outcomes) { throw error }
-                if confirmation == nil { await node.cover(work.writes, outcomes) }
-                return (request.marking(try work.answer(outcomes), isReplay: false), confirmation)
-            }
+            written = try await write(work, with: request.key, arguments, concerns)
+            if !written.isReplay { return try written.map { request.marking(try work.answer($0), isReplay: false) } }
         } catch {
-            // A full disk, a limit or a new declaration may refuse what has succeeded before.
-            guard let problem = error as? Problem ?? Problem(failure: error), problem.status != .serviceUnavailable,
-                let known = try? await node.replay(of: request.key, for: arguments.caller.user), !known.replays.isEmpty
-            else { throw error }
-            if problem.status == .tooManyRequests, !admitsReplay(of: known, arguments) { throw error }
-            outcomes = known
+            guard let known = await replay(of: request.key, despite: error, arguments) else { throw error }
+            written = known
         }
-        let replays: [Replay] = outcomes.replays
-        if concerns.isEmpty {
-            let names: Set<String> = Set(replays.map(\.key.collection))
-            concerns = node.declarations.collections.filter { names.contains($0.name) }.compactMap(\.writeConcern)
+        return try written.map { outcomes in
+            let replays: [Replay] = outcomes.replays
+            if concerns.isEmpty {
+                let names: Set<String> = Set(replays.map(\.key.collection))
+                concerns = node.declarations.collections.filter { names.contains($0.name) }.compactMap(\.writeConcern)
+            }
+            return request.marking(try repeated(replays), isReplay: true)
         }
-        await node.cover(replays, of: request.key)
-        return (request.marking(try repeated(replays), isReplay: true), nil)
     }
 
     private func write(
         _ work: Consistency.Transaction, with key: IdempotencyKey, _ arguments: Arguments, _ concerns: [WriteConcern]
-    ) async throws -> (outcomes: [RecordOutcome], confirmation: Confirmation?) {
+    ) async throws -> Unconfirmed<[RecordOutcome]> {
         var unused: Int = try take(for: work, arguments)
         defer { try? take(-unused, arguments) }
-        let (outcomes, confirmation): ([RecordOutcome], Confirmation?) = try await node.write(
-            work.writes, work.mode, key: work.mode == .atomic ? key : nil, confirming: concerns,
+        let written: Unconfirmed<[RecordOutcome]> = try await node.write(
+            work.writes, work.mode, key: work.mode == .atomic ? key : nil, expecting: concerns,
             for: arguments.caller.user)
-        if work.mode == .atomic, outcomes.last?.isFailure == false, outcomes.replays.isEmpty { unused = 0 }
-        return (outcomes, confirmation)
+        if work.mode == .atomic, written.isFirstSuccess { unused = 0 }
+        return written
+    }
+
+    /// A full disk, a limit or a new declaration may refuse what has succeeded before. `nil`: the error stands.
+    private func replay(of key: IdempotencyKey, despite error: any Error, _ arguments: Arguments) async
+        -> Unconfirmed<[RecordOutcome]>?
+    {
+        guard let problem = error as? Problem ?? Problem(failure: error), problem.status != .serviceUnavailable else {
+            return nil
+        }
+        return try? await node.replay(of: key, for: arguments.caller.user) { known in
+            guard !known.replays.isEmpty else { return false }
+            return problem.status != .tooManyRequests || admitsReplay(of: known, arguments)
+        }
     }
 
     /// A replay sends its records to the peers again, so a user who is over a limit must not loop on one.
