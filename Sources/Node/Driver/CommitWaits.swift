@@ -31,6 +31,8 @@ final class CommitWaits: Sendable {
 
     /// Wakes the driver for a group that has come after the numbering of its rows.
     let lateGroups: BatchQueue<Void> = .init(maxCount: 1)
+    /// Whether this start has given a number to no message. See `NodeDriver.skipNumber`.
+    let hasSkippedNumber = AtomicFlag()
     private let state: LockedBox<State> = .init(State())
 
     /// Replies once so many rows have their numbers, and the wait for the concerns has ended.

@@ -8,6 +8,8 @@ struct WakeTimer: Sendable {
     private let clock: EngineClock
     private let rings: BatchQueue<Void>
     private let timer: SystemTimer
+    /// The end of the present wait, or of the next one.
+    private var deadline = EngineInstant.zero
 
     init(clock: EngineClock) throws(SystemThread.Refused) {
         let rings = BatchQueue<Void>(maxCount: 1)
@@ -16,14 +18,25 @@ struct WakeTimer: Sendable {
         timer = try SystemTimer { rings.append([()]) }
     }
 
-    /// Moves the end of the present wait.
-    func move(to deadline: EngineInstant) { timer.set(nanoseconds: (deadline - clock.now).wholeNanoseconds) }
+    /// Sets the end of the next wait.
+    mutating func arm(for deadline: EngineInstant) { self.deadline = deadline }
 
-    /// Returns at `deadline`, or when the task is cancelled. It may return earlier. It sets the timer on the caller's
+    /// Returns at the deadline, or when the task is cancelled. It may return earlier. It sets the timer on the caller's
     /// actor, so no `move` of that actor comes in between.
-    func wait(until deadline: EngineInstant) async {
+    func wait() async {
         guard deadline > clock.now else { return }
-        move(to: deadline)
+        setTimer()
         _ = await rings.next()
     }
+
+    /// Moves the end of the present wait. A later end counts only if `mayPostpone`: an early wake costs one idle tick, and
+    /// to set the timer costs a system call.
+    mutating func move(to next: EngineInstant, mayPostpone: Bool) {
+        let isPostponed: Bool = mayPostpone && next > deadline
+        guard next < deadline || isPostponed else { return }
+        deadline = next
+        setTimer()
+    }
+
+    private func setTimer() { timer.set(nanoseconds: (deadline - clock.now).wholeNanoseconds) }
 }
