@@ -308,6 +308,67 @@ def test_tills_that_resume_in_the_morning_harm_no_cart(shop: Shop, transport: st
         assert node.has_time() and not node.life("/api/carts/evening")
 
 
+def fill_a_cart(tills: list[Machine]) -> list[int]:
+    """The tills take turns at adding six items. Returns the number that each till then shows."""
+    for till in tills * 3:
+        till.ask("PATCH", "/api/orders/shared?create=true&ttl=30m&w=2", {"sold": {"$add": 1}})
+    return [till.ask("GET", "/api/orders/shared")["sold"] for till in tills]
+
+
+def have_one_time(slow: Machine, late: Machine) -> bool:
+    """Whether a note of the slow till is no older than one that the other has written before."""
+    first, second = (seconds(till.ask("POST", "/api/notes", {})["changed"]) for till in (late, slow))
+    return second >= first - 2
+
+
+@pytest.mark.parametrize("transport", cases(("udp",), ("zmq",)))
+def test_tills_in_1970_that_stopped_an_hour_apart_share_a_cart(shop: Shop, transport: str) -> None:
+    office, north, south = nodes = shop(3, transport, error=-NIGHT)
+    for node in nodes:
+        node.stop()
+    south.boot(HOUR - NIGHT)
+    south.stop()
+    for till in (south, north):
+        till.boot(EPOCH)
+    eventually("the tills have one time", lambda: have_one_time(north, south), pause=0.2)
+    assert fill_a_cart([north, south]) == [6, 6]
+
+    office.boot(0)
+    for node in nodes:
+        eventually("the cart has its ttl", lambda n=node: 28 * MINUTE < n.life("/api/orders/shared") < 31 * MINUTE)
+        assert node.ask("GET", "/api/orders/shared")["sold"] == 6
+    assert office.has_time(tolerance=0.1)
+
+
+@pytest.mark.extended
+def test_tills_that_resume_take_the_time_of_the_one_that_stopped_last(shop: Shop, transport: str) -> None:
+    north, south = tills = shop(2, transport)
+    north.stop()
+    first = time.time()
+    # A smaller lead may be the delay of a link.
+    time.sleep(13)
+    south.stop()
+    south.boot(0)
+    north.boot(first - time.time())
+    eventually("the tills have one time", lambda: have_one_time(north, south), pause=0.2)
+    assert fill_a_cart(tills) == [6, 6] and south.has_time(tolerance=0.1)
+    north.await_status("this machine's clock", "behind")
+
+
+@pytest.mark.parametrize("transport", cases(("udp",), ("zmq",)))
+def test_a_till_that_followed_a_slow_one_moves_its_cart_when_it_boots_right(shop: Shop, transport: str) -> None:
+    slow, till = nodes = shop(2, transport, error=-NIGHT)
+    for node in nodes:
+        node.stop()
+    slow.boot(-NIGHT)
+    till.boot(EPOCH)
+    eventually("the till follows", lambda: till.info()["clock"]["confirmed"])
+    till.ask("PUT", "/api/carts/morning", {})
+    till.stop()
+    till.boot(0)
+    eventually("the cart has its ttl", lambda: 28 * MINUTE < till.life("/api/carts/morning") < 31 * MINUTE)
+
+
 @pytest.mark.parametrize(("transport", "error"), cases(("zmq", -NIGHT), ("udp", EPOCH)), ids=["zmq-night", "udp-1970"])
 def test_one_slow_till_does_not_turn_the_office_back(shop: Shop, transport: str, error: float) -> None:
     office, till = nodes = shop(2, transport)

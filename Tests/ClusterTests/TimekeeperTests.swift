@@ -18,6 +18,8 @@ private final class Site {
         var delay: Int64 = 0
         var shifts: [ExpiryShift] = []
         var saveCount = 0
+        /// What its clock showed when it stopped.
+        var lastClock: Int64 = 0
     }
 
     let machines: [Machine]
@@ -49,6 +51,14 @@ private final class Site {
         for machine in indices.map({ machines[$0] }) {
             if case .save(let saved)? = machine.keeper?.save(at: now) { machine.saved = saved }
             machine.keeper = nil
+            machine.lastClock = trueTime + machine.offset
+        }
+    }
+
+    /// Starts machines without a battery.
+    func boot(_ indices: some Sequence<Int>, in1970: Set<Int> = [], late: Int64 = 0) {
+        for index in indices {
+            start([index], offset: (in1970.contains(index) ? 0 : machines[index].lastClock + late) - trueTime)
         }
     }
 
@@ -63,9 +73,9 @@ private final class Site {
         let machine = machines[index]
         var peers: [ReplicationPeer] = []
         for (place, other) in machines.enumerated() where place != index && !machine.isCutOff && !other.isCutOff {
-            guard let told = other.keeper?.claim(trueTime + other.offset, at: now) else { continue }
+            guard let told = other.keeper?.claims(trueTime + other.offset, at: now) else { continue }
             let (node, clock) = (NodeID(UInt64(place)), UInt64(clamping: trueTime + other.offset - other.delay))
-            machine.keeper?.note(clock, ClockClaim(told.head), of: node, at: now)
+            machine.keeper?.note(clock, told, of: node, at: now)
             peers.append(ReplicationPeer(nodeID: node, address: peerAddress))
         }
         let clock = trueTime + machine.offset
@@ -218,6 +228,128 @@ struct TimekeeperTests {
         #expect(site.areRight && site[0].shifts.map(\.milliseconds) == [day])
     }
 
+    @Test("a till that has followed a slow peer moves its expiries at the next start, and only once")
+    func followerAtStart() {
+        let site = Site.founded(2)
+        site.stop([1])
+        site.run(5 * minute)
+        site.stop([0])
+        site.run(day, step: hour)
+        site.boot(0..<2, in1970: [1])
+        site.run()
+        // A power cut saves nothing.
+        site[1].keeper = nil
+        site.start([1], offset: 0)
+        site.run()
+        #expect(site.error(1) == 0 && site[1].shifts.count == 2)
+        #expect(abs(site[1].shifts.map(\.milliseconds).reduce(0, +) - day - 5 * minute) <= 5_000)
+    }
+
+    @Test(
+        "tills that were switched off at different times take the latest, day after day, and then that of the office",
+        arguments: [[], [1], [2], [3], [1, 2], [1, 2, 3]] as [Set<Int>], [0, minute])
+    func latestBound(in1970: Set<Int>, late: Int64) {
+        let site = Site.founded(4)
+        for (nights, first) in zip(Int64(1)..., [[1, 2], [3], [1, 3], [2]]) {
+            site.stop(first)
+            site.run(hour, step: 10_000)
+            let shiftCount = site[first[0]].shifts.count
+            site.stop((1..<4).filter { !first.contains($0) })
+            site[0].isCutOff = true
+            site.run(14 * hour, step: hour)
+            site.boot(1..<4, in1970: in1970, late: late)
+            site.run()
+            let errors = (1..<4).map { site.error($0) ?? 0 }
+            #expect(Set(errors).count == 1 && (0...nights * late).contains(errors[0] + nights * 14 * hour), "\(errors)")
+            #expect(site[first[0]].shifts.count > shiftCount)
+        }
+        site[0].isCutOff = false
+        site.run()
+        #expect(site.areRight)
+    }
+
+    @Test(
+        "a till whose saved time is ahead leads no right clock that has just restarted",
+        arguments: [10 * minute, 2 * hour, 5 * day, 365 * day], [false, true])
+    func savedAhead(lead: Int64, isIn1970: Bool) {
+        let site = Site.founded(3)
+        site.stop(0..<3)
+        site.start([1, 2], offset: lead)
+        site.run()
+        site.stop([1, 2])
+        site.boot([1, 2], in1970: isIn1970 ? [1, 2] : [])
+        site.start([0])
+        site.run(minute)
+        #expect(site.error(0) == 0 && site.confirmedError(0) == 0 && site[0].shifts == [])
+    }
+
+    @Test(
+        "a till in 1970 takes the saved time of a stranger if that is plausible, and destroys nothing by it",
+        arguments: [hour, 5 * day, 365 * day])
+    func stranger(lead: Int64) {
+        let site = Site(2)
+        site[1].isCutOff = true
+        site.start([0])
+        site.start([1], offset: lead)
+        site.run()
+        site.stop(0..<2)
+        site[1].isCutOff = false
+        site.boot(0..<2, in1970: [0, 1])
+        site.run(minute)
+        #expect(site.error(0) == (lead < 10 * day ? lead : 0) && site.confirmedError(0) == 0)
+    }
+
+    @Test("a till in 1970 follows no clock that has leapt, and the one that has leapt learns how far the time has come")
+    func leapAmongTills() {
+        let site = Site.founded(2)
+        site.stop([0])
+        site.run(hour, step: minute)
+        site.stop([1])
+        site.start([0], offset: 365 * day)
+        site.boot([1], in1970: [1])
+        site.run(minute)
+        #expect(site.error(1) == 0 && site.confirmedError(0) == 0)
+    }
+
+    @Test("a till with a fast clock that has followed a restarted office moves nothing at its next start")
+    func fastFollower() {
+        let site = Site.founded(2)
+        site.stop([1])
+        site.start([1], offset: 5 * hour)
+        site.run()
+        for index in 0..<2 {
+            site.stop([index])
+            site.start([index])
+            site.run()
+        }
+        #expect(site[1].shifts == [])
+    }
+
+    @Test("a clock that is corrected while it runs follows no saved time")
+    func setClock() {
+        let site = Site(2)
+        site[1].isCutOff = true
+        site.start([0])
+        site.start([1], offset: 5 * day)
+        site.run()
+        site.stop(0..<2)
+        site[1].isCutOff = false
+        site.boot(0..<2, in1970: [1])
+        site.run()
+        site[0].offset = 3_000
+        site.run()
+        #expect(site.error(0) == 3_000)
+    }
+
+    @Test("nodes that share one time send no bound")
+    func silentBound() {
+        let site = Site.founded(2)
+        site.stop(0..<2)
+        site.start(0..<2)
+        site.run()
+        #expect(site.machines.allSatisfy { $0.keeper?.claims(site.trueTime, at: .zero).count == 1 })
+    }
+
     @Test("after a crash, the stamps show how far the time had come")
     func stamps() {
         let site = Site.founded(1)
@@ -324,9 +456,11 @@ struct TimekeeperTests {
     func extremes() {
         var keeper = Timekeeper(SavedTime(), stamps: HybridTime(rawValue: .max), clockMilliseconds: .min, at: .zero)
         let odd = ReplicationMessage.StreamHead(stream: StreamID(origin: NodeID(.max), start: .max), head: 0)
+        let bound = ReplicationMessage.StreamHead(
+            stream: StreamID(origin: NodeID(.max - 1 << 48), start: .max), head: 0)
         let peers = (0..<5_000).map { ReplicationPeer(nodeID: NodeID($0), address: peerAddress) }
         for (peer, clock) in zip(peers, sequence(first: UInt64.max) { $0 / 2 }) {
-            keeper.note(clock, ClockClaim(odd), of: peer.nodeID, at: .zero)
+            keeper.note(clock, [odd, bound], of: peer.nodeID, at: .zero)
         }
         for clock in [Int64.max, 0, .min] { _ = keeper.advance(clock, peers: peers, isAlone: false, at: .zero) }
         #expect(keeper.occupancy == Occupancy("clocks of others", PeerClocks.limit, limit: PeerClocks.limit))

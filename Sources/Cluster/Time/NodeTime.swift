@@ -27,12 +27,20 @@ struct NodeTime: Sendable {
     private(set) var agreed: Int64
     private(set) var probation: Int64 = 0
     private(set) var witnesses: Witnesses
+    /// The latest bound that the file and the peers know. It counts only while its timeline is that of `witnesses`.
+    private var savedBound: TimeBound?
+    /// Whether the node takes the later time of a peer that has resumed too. Only the simulator switches that off.
+    private let takesBounds: Bool
     /// The latest epoch that this process has confirmed.
     private var peakEpoch: Int64?
     private var judgedAt: EngineInstant
 
     /// `stamps`: the durable bound of the node's stamps, which is saved more often than the time.
-    init(_ saved: SavedTime, stamps: HybridTime, clockMilliseconds: Int64, at now: EngineInstant) {
+    init(_ saved: SavedTime, stamps: HybridTime, clockMilliseconds: Int64, takesBounds: Bool, at now: EngineInstant) {
+        self.takesBounds = takesBounds
+        if saved.reached > 0 {
+            savedBound = TimeBound(timeline: saved.timeline, epoch: saved.reached - now.wholeMilliseconds)
+        }
         let stamped: Int64 = stamps.milliseconds - HybridClock.reservationMilliseconds
         let isStampConfirmed: Bool = saved.isConfirmed && stamped - saved.confirmed <= Self.resumedMilliseconds
         let last: Int64 = max(saved.confirmed, isStampConfirmed ? stamped : 0, MachineClock.earliestMilliseconds)
@@ -58,13 +66,18 @@ struct NodeTime: Sendable {
 
     var usesClock: Bool { line.source == nil && abs(line.epoch - clock.epoch) <= Self.skew }
 
+    /// What the node can prove of the timeline on which it was before its start.
+    var bound: TimeBound? { savedBound?.timeline == witnesses.timeline ? savedBound : nil }
+
     /// `peers`: those that are heard now. `isAlone`: the node has no other replica.
     mutating func advance(_ clockMilliseconds: Int64, peers: [PeerClock], isAlone: Bool, at now: EngineInstant) {
         if clock.note(clockMilliseconds, at: now) {
             witnesses = .none
             line.source = nil
         }
-        if let witness = overrulingWitness(among: peers, at: now) {
+        let witness: PeerClock? = overrulingWitness(among: peers, at: now)
+        if witness == nil, takesBounds { takeBound(from: peers, at: now) }
+        if let witness {
             clock.noteWrong()
             follow(witness, at: now)
             witnesses = .timeline(witness.claim.timeline, agreed: line.epoch + now.wholeMilliseconds)
@@ -112,7 +125,7 @@ struct NodeTime: Sendable {
             return nil
         }
         return present.first { peer in
-            let drift: Int64 = witnesses.drift(of: peer, at: now)
+            let drift: Int64 = witnesses.drift(of: peer.epoch, at: now)
             return peer.isLater(than: clock.epoch + drift)
                 || (peer.epoch < clock.epoch - drift - Self.overruledLeadMilliseconds
                     && mayGoBack(to: peer, notBehind: witnesses.agreed, at: now))
@@ -153,8 +166,14 @@ struct NodeTime: Sendable {
         let own: Int64 = line.source == nil ? max(clock.epoch, confirmedEpoch) : line.epoch
         // A confirmed time that is not resumed needs no clock to go on. One peer that is ahead must not lead it.
         let isFirm: Bool = isConfirmed && !line.isResumed
+        // A clock that somebody has set is better than any saved time.
+        let wantsSavedTime: Bool = takesBounds && !isFirm && !(clock.hasStepped && clock.isPossible(at: now))
         func isCandidate(_ peer: PeerClock) -> Bool {
-            guard peer.claim.isConfirmed else { return false }
+            guard peer.claim.isConfirmed else {
+                // Such a peer goes on from its saved time, which had come. Any other unconfirmed time is a guess.
+                return wantsSavedTime && peer.claim.isResumed && peer.isLater(than: own)
+                    && isPlausible(peer.epoch, at: now)
+            }
             if peer.isLater(than: own) {
                 return !isFirm || peer.node == line.source || (peer.claim.isShared && !peer.claim.isResumed)
             }
@@ -165,8 +184,10 @@ struct NodeTime: Sendable {
         }
         func rank(_ peer: PeerClock) -> (Int, Int64) {
             let claim: ClockClaim = peer.claim
+            // Of resumed times that no trusted clock shows, the latest is the best.
             let merits: [Bool] = [
-                claim.isShared || isPlausible(peer.epoch, at: now), !claim.isResumed, claim.isShared, claim.isTrusted,
+                claim.isShared || isPlausible(peer.epoch, at: now), !claim.isResumed,
+                claim.isShared && (claim.isTrusted || !claim.isResumed), claim.isTrusted,
             ]
             return (merits.reduce(0) { $0 * 2 + ($1 ? 1 : 0) }, peer.epoch)
         }
@@ -200,6 +221,25 @@ struct NodeTime: Sendable {
         confirmedEpoch = isConfirmed ? line.epoch : min(confirmedEpoch, line.epoch)
     }
 
+    /// Goes forward to a time that the node's own timeline has reached while the node was off, whatever its clock shows.
+    ///
+    /// A resumed clock may as well be a right one after a quick restart. So no peer's time moves it, only a `TimeBound`.
+    /// Nodes on one timeline may differ by the delay of a link, and a smaller lead proves nothing.
+    private mutating func takeBound(from peers: [PeerClock], at now: EngineInstant) {
+        let timeline: Int64 = witnesses.timeline
+        let told: [Int64] = peers.compactMap { $0.bound?.timeline == timeline ? $0.bound?.epoch : nil }
+        guard timeline > 0, let epoch = told.max() else { return }
+        // Two nodes that tell each other must not add up their rounding.
+        if bound.map({ epoch - $0.epoch > Self.skew }) ?? true {
+            savedBound = TimeBound(timeline: timeline, epoch: epoch)
+        }
+        if epoch - line.epoch > PeerClock.delayMilliseconds + witnesses.drift(of: epoch, at: now) {
+            clock.noteWrong()
+            line = Timeline(epoch: epoch, isResumed: true, at: now)
+        }
+        confirmedEpoch = max(confirmedEpoch, min(epoch, line.epoch))
+    }
+
     /// Without other evidence the clock counts, but not behind the confirmed time.
     private mutating func guess(at now: EngineInstant) {
         if clock.epoch >= confirmedEpoch - Self.skew {
@@ -211,7 +251,7 @@ struct NodeTime: Sendable {
     }
 
     private mutating func follow(_ peer: PeerClock, at now: EngineInstant) {
-        let isCredible: Bool = peer.claim.isShared || isPlausible(peer.epoch, at: now)
+        let isCredible: Bool = peer.claim.isConfirmed && (peer.claim.isShared || isPlausible(peer.epoch, at: now))
         if !peer.agrees(with: line.epoch) { step(to: peer.epoch, at: now) }
         // Two nodes that follow each other must not add up their rounding.
         if peer.epoch - line.epoch > 100 { line.epoch = peer.epoch }

@@ -28,11 +28,17 @@ package struct Timekeeper: Sendable {
     private var saved: SavedTime
     /// A peer on this timeline has another time, so it is no witness for the next start.
     private var isDisputed: Bool = false
+    /// Whether heartbeats carry the node's `TimeBound`. Nodes that share one time have no use for it.
+    private var tellsBound: Bool = false
 
     /// `saved`, `stamps`: what the file has at the start; `stamps` is the durable bound of the node's stamps.
-    package init(_ saved: SavedTime, stamps: HybridTime, clockMilliseconds: Int64, at now: EngineInstant) {
+    /// `takesBounds` is `false` only where the simulator shows what goes wrong without it.
+    package init(
+        _ saved: SavedTime, stamps: HybridTime, clockMilliseconds: Int64, takesBounds: Bool = true,
+        at now: EngineInstant
+    ) {
         self.saved = saved
-        time = NodeTime(saved, stamps: stamps, clockMilliseconds: clockMilliseconds, at: now)
+        time = NodeTime(saved, stamps: stamps, clockMilliseconds: clockMilliseconds, takesBounds: takesBounds, at: now)
         expiries = SlowExpiries(saved, time, at: now)
         hold = currentHold(isAgreed: false)
     }
@@ -52,6 +58,7 @@ package struct Timekeeper: Sendable {
         if !peers.isEmpty {
             isDisputed = peers.contains { $0.claim.timeline == line.id && !$0.agrees(with: line.epoch) }
         }
+        tellsBound = peers.contains { !line.isShared || $0.isEarlier(than: line.epoch) }
 
         let shift: ExpiryShift? = expiries.advance(time, isSupported: isSupported, at: now)
         var effects: [Effect] = []
@@ -83,12 +90,16 @@ package struct Timekeeper: Sendable {
 
     // MARK: Peers
 
-    mutating func note(_ milliseconds: UInt64, _ claim: ClockClaim?, of node: NodeID, at now: EngineInstant) {
-        clocks.note(milliseconds, claim, of: node, at: now)
+    /// `heads`: those of a heartbeat, which begin with the sender's `claims`.
+    mutating func note(
+        _ milliseconds: UInt64, _ heads: [ReplicationMessage.StreamHead], of node: NodeID, at now: EngineInstant
+    ) {
+        let bound: TimeBound? = heads.dropFirst().first.flatMap { TimeBound($0, at: now) }
+        clocks.note(milliseconds, heads.first.flatMap(ClockClaim.init), bound, of: node, at: now)
     }
 
-    /// What this node's heartbeats say.
-    func claim(_ clockMilliseconds: Int64, at now: EngineInstant) -> ClockClaim {
+    /// What this node's heartbeats say: a `ClockClaim`, and perhaps a `TimeBound`.
+    func claims(_ clockMilliseconds: Int64, at now: EngineInstant) -> [ReplicationMessage.StreamHead] {
         var claim = ClockClaim()
         claim.offsetMilliseconds =
             hold.reading(clockMilliseconds, at: now).milliseconds - MachineClock.clamped(clockMilliseconds)
@@ -97,7 +108,8 @@ package struct Timekeeper: Sendable {
         claim.isShared = time.line.isShared
         claim.isResumed = time.line.isResumed
         claim.isTrusted = time.clock.isTrusted
-        return claim
+        guard tellsBound, let bound = time.bound else { return [claim.head] }
+        return [claim.head, bound.head(at: now)]
     }
 
     /// How far the machine's clock of a peer is ahead of this node's time; `nil`: no reading yet.
@@ -128,11 +140,14 @@ package struct Timekeeper: Sendable {
         let line: Timeline = time.line
         // A step that waits for its confirmation is forgotten: later writes would move with the earlier ones.
         let pending: Int64? = expiries.isShifting ? expiries.pendingEpoch.map { $0 + now.wholeMilliseconds } : nil
-        let isSlow: Bool = line.isResumed && time.clock.wasWrong && !time.clock.isTrusted && line.source == nil
+        // The next start would take the lead of a fast clock for the lag of the time.
+        let isFast: Bool = time.clock.epoch - line.epoch > WallReading.allowedSkewMilliseconds
+        let isSlow: Bool = line.isResumed && time.clock.wasWrong && !time.clock.isTrusted && !isFast
         var memory = SavedTime()
         memory.confirmed = time.confirmedEpoch + now.wholeMilliseconds
         memory.agreed = time.agreed
         memory.timeline = !line.isShared ? time.witnesses.timeline : isDisputed ? 0 : line.id
+        memory.reached = line.isShared ? memory.confirmed : time.bound.map { $0.epoch + now.wholeMilliseconds } ?? 0
         memory.probation = time.probation
         memory.slowSince = line.isResumed || pending != nil ? expiries.since : 0
         memory.slowUntil = pending ?? (isSlow ? line.epoch + now.wholeMilliseconds : 0)
@@ -146,7 +161,9 @@ package struct Timekeeper: Sendable {
             (time.timeline, time.slowSince > 0, time.slowUntil > 0, time.isConfirmed, time.wasClockWrong)
         }
         let passed: Int64 = memory.confirmed - saved.confirmed
-        return facts(memory) != facts(saved) || passed >= NodeTime.savingMilliseconds
-            || passed < -WallReading.allowedSkewMilliseconds
+        // After a shift, the next start must not move the expiries again.
+        let shifted: Int64 = memory.slowUntil > 0 ? abs(memory.slowUntil - saved.slowUntil - passed) : 0
+        return facts(memory) != facts(saved) || shifted > WallReading.allowedSkewMilliseconds
+            || passed >= NodeTime.savingMilliseconds || passed < -WallReading.allowedSkewMilliseconds
     }
 }

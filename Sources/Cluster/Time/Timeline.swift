@@ -52,9 +52,9 @@ enum Witnesses: Sendable {
         }
     }
 
-    /// How far a witness's clock may have drifted since it agreed with this node's.
-    func drift(of peer: PeerClock, at now: EngineInstant) -> Int64 {
+    /// How far a witness's clock may have drifted since it agreed with this node's, if its time has this epoch.
+    func drift(of epoch: Int64, at now: EngineInstant) -> Int64 {
         guard case .timeline(_, let agreed) = self else { return 0 }
-        return max(peer.epoch + now.wholeMilliseconds - agreed, 0) / PeerClock.driftDivisor
+        return max(epoch + now.wholeMilliseconds - agreed, 0) / PeerClock.driftDivisor
     }
 }

@@ -2,7 +2,7 @@ internal import Transport
 
 /// What a node's file remembers of its time. All times are milliseconds since 1970, and 0 stands for none.
 ///
-///     the six numbers as u64, flags u8
+///     six numbers as u64, flags u8, `reached` u64; release 0.7.0 neither writes nor reads the last
 package struct SavedTime: Hashable, Sendable {
     /// The last time that had certainly come.
     package var confirmed: Int64 = 0
@@ -10,6 +10,8 @@ package struct SavedTime: Hashable, Sendable {
     package var agreed: Int64 = 0
     /// The id of the node's timeline. A peer that is still on it knows how long this node was off.
     package var timeline: Int64 = 0
+    /// The time that this timeline has certainly reached. Only running adds to it, and no clock.
+    package var reached: Int64 = 0
     /// For how long the node has run on a time that waits for its confirmation.
     package var probation: Int64 = 0
     /// The expiries that the node has set from this time on may be too early.
@@ -29,7 +31,9 @@ package struct SavedTime: Hashable, Sendable {
         for number in [confirmed, agreed, timeline, probation, slowSince, slowUntil] {
             bytes.append(bigEndian: UInt64(clamping: number))
         }
-        return bytes + [UInt8(bits: isConfirmed, wasClockWrong)]
+        bytes.append(UInt8(bits: isConfirmed, wasClockWrong))
+        bytes.append(bigEndian: UInt64(clamping: reached))
+        return bytes
     }
 
     init(from reader: inout ByteReader) throws {
@@ -40,5 +44,6 @@ package struct SavedTime: Hashable, Sendable {
         (probation, slowSince, slowUntil) = (try number(), try number(), try number())
         let flags: UInt8 = try reader.integer()
         (isConfirmed, wasClockWrong) = (flags & 1 != 0, flags & 2 != 0)
+        if !reader.isAtEnd { reached = try number() }
     }
 }
