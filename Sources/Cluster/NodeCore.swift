@@ -516,7 +516,7 @@ package struct NodeCore: Sendable {
             case .heartbeat(var heartbeat, let version):
                 // The reading 0 stands for none.
                 heartbeat.wallMilliseconds = UInt64(max(MachineClock.clamped(moment.clockMilliseconds), 1))
-                heartbeat.others.insert(timekeeper.claim(moment.clockMilliseconds, at: moment.time).head, at: 0)
+                heartbeat.others = timekeeper.claims(moment.clockMilliseconds, at: moment.time) + heartbeat.others
                 let message = ReplicationMessage.encode(heartbeat, version: version)
                 var options = BroadcastOptions(replacing: "heartbeat", isRepeated: false)
                 if message.first == WireVersion.deltas {
@@ -525,8 +525,8 @@ package struct NodeCore: Sendable {
                 }
                 out.append(.broadcast(message, on: .replication, options))
             case .clockRead(let heartbeat):
-                let claim: ClockClaim? = heartbeat.others.first.flatMap(ClockClaim.init)
-                timekeeper.note(heartbeat.wallMilliseconds, claim, of: heartbeat.stream.origin, at: moment.time)
+                let (clock, node): (UInt64, NodeID) = (heartbeat.wallMilliseconds, heartbeat.stream.origin)
+                timekeeper.note(clock, heartbeat.others, of: node, at: moment.time)
                 judgeClock(moment, isNews: replication.peers.count <= ClusterSize.maxPromptPeers, &out)
             case .send(let message, let peer): out.append(.send(message, on: .replication, to: peer))
             case .push(let message, let peers): replicationExchanges.push(message, to: peers, &out)
