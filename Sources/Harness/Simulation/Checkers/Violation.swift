@@ -72,7 +72,7 @@ package struct Violation: Hashable, Sendable, CustomStringConvertible {
         case invariant
         /// A stamp or the number of a start is not later than an earlier one of the same node, or a stamp is not later
         /// than the one that it replaces. Or a stamp is far from the true time although its node hears enough right
-        /// clocks.
+        /// clocks. Or nodes in 1970 that reach only each other keep different times.
         case clock
         /// Two acknowledged writes to one register are far apart in time, and the earlier one has the later stamp.
         case disorder

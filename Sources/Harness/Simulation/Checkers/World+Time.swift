@@ -28,6 +28,26 @@ extension World {
         }
     }
 
+    /// A node in 1970 that reaches only others of its kind takes the latest of their times.
+    func checkOneTime(of node: SimulatedNode) {
+        guard !astray.isEmpty else { return }
+        let since: EngineInstant = ago(Self.hearing)
+        let known: [NodeID] = node.process?.core.replication.peers.map(\.nodeID) ?? []
+        let peers: [SimulatedNode] = nodes.filter { known.contains($0.nodeID) }
+        let areIn1970: Bool = (peers + [node]).allSatisfy { $0.clock.milliseconds(at: now) < Self.day }
+        let later: SimulatedNode? = peers.first { peer in
+            let lead: Int64 = reading(peer).milliseconds - reading(node).milliseconds
+            return lead > Self.longestError && lead < Self.day && isHeard(peer, by: node)
+        }
+        guard areIn1970, let later, node.hasBeenWell(since: since), !hasHadCopy(since: since) else {
+            return node.behindSince = nil
+        }
+        node.behindSince = node.behindSince ?? now
+        if node.behindSince ?? now <= ago(.seconds(4)) {
+            violate(.clock, "\(node.name) stays behind the time of \(later.name), though both are in 1970")
+        }
+    }
+
     /// Whether the node is new or has had the true time, and hears right clocks of which one has run all along.
     func canKnowTime(_ node: SimulatedNode) -> Bool {
         hearsMost(node) && (node.epoch == 0 || node.rightFile === node.replica)
@@ -72,7 +92,10 @@ extension World {
     }
 
     private func isRightAndHeard(_ other: SimulatedNode, by node: SimulatedNode) -> Bool {
-        guard !astray.contains(other.index) else { return false }
+        !astray.contains(other.index) && isHeard(other, by: node)
+    }
+
+    private func isHeard(_ other: SimulatedNode, by node: SimulatedNode) -> Bool {
         let since: EngineInstant = ago(Self.hearing)
         return other.index == node.index
             || (other.hasBeenWell(since: since) && network.hasConnected(node.index, other.index, since: since)

@@ -222,7 +222,7 @@ struct Chaos {
     }
 
     /// Time for the hand-over and the farewell, with some to spare.
-    private static let longestLeave: Duration = .seconds(4)
+    static let longestLeave: Duration = .seconds(4)
 
     // MARK: Clocks
 

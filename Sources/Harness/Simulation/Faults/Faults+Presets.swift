@@ -71,6 +71,7 @@ extension Faults {
     /// Clocks fail together, as those of machines without a battery do, under records that expire.
     private static let tills: Faults = Faults {
         $0.clockBoots = 3
+        $0.closingTimes = 0.3
         $0.sessions = 400
         $0.records = 0.3
         $0.sets = 0.5

@@ -67,6 +67,9 @@ package struct Faults: Hashable, Sendable {
     /// The machines whose clocks may be wrong lose power together. They boot in 1970, at their last shutdown, or one of them
     /// a year ahead. Each clock steps to the true time when its link returns.
     package var clockBoots = 0.0
+    /// Probability for each of the `clockBoots` that the machines are switched off in turn instead. Those whose clocks may be
+    /// wrong then boot first, and meet only each other.
+    package var closingTimes: Double = 0
     /// Probability for each clock that may be wrong that it is wrong for good, by up to a day.
     package var wrongClocks = 0.0
     /// Probability for each run that any clock may be wrong. Otherwise fewer than half may be.
@@ -203,7 +206,8 @@ package struct Faults: Hashable, Sendable {
         "power-losses": \.powerLosses, "join-storms": \.joinStorms, "leaves": \.leaves, "departures": \.departures,
         "pauses": \.pauses, "half-open-links": \.halfOpenLinks,
         "donor-deaths": \.donorDeaths, "clock-jumps": \.clockJumps, "clock-freezes": \.clockFreezes,
-        "clock-boots": \.clockBoots, "wrong-clocks": \.wrongClocks, "any-clock": \.anyClock,
+        "clock-boots": \.clockBoots, "closing-times": \.closingTimes,
+        "wrong-clocks": \.wrongClocks, "any-clock": \.anyClock,
         "bad-disks": \.badDisks, "bit-flips": \.bitFlips, "text-flips": \.textFlips, "slow-disks": \.slowDisks,
         "full-disks": \.fullDisks, "hanging-disks": \.hangingDisks, "outside-writes": \.outsideWrites,
         "copied-databases": \.copiedDatabases,
@@ -225,7 +229,8 @@ package struct Faults: Hashable, Sendable {
     package static let shares: Set<String> = [
         "loss", "duplication", "corruption", "tails", "donor-deaths", "early-splits", "host-names", "short-memory",
         "gone-seeds", "old-versions", "records", "small-pages", "load-crashes", "sets", "small-limits",
-        "wrong-clocks", "any-clock", "quick-collection", "short-retention", "late-changes", "kept-deletes",
+        "closing-times", "wrong-clocks", "any-clock", "quick-collection", "short-retention", "late-changes",
+        "kept-deletes",
     ]
 
     init(_ set: (inout Faults) -> Void) { set(&self) }

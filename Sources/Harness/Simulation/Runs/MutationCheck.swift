@@ -81,7 +81,9 @@ package struct MutationCheck: Sendable {
         // A session must begin on a slow time, and last until that time is corrected.
         Scene(
             .expiryShift, "tills", .udp, nodes: 2, seconds: 180, writes: 2,
-            rates: ["sessions": 1_200, "any-clock": 0, "quick-collection": 0, "leaves": 0, "crashes": 0]),
+            rates: [
+                "sessions": 1_200, "any-clock": 0, "quick-collection": 0, "leaves": 0, "crashes": 0, "closing-times": 0,
+            ]),
         // The last writes of a node that leaves must be lost on their way to both others.
         Scene(.handOver, "farewells", .udp, nodes: 3, seconds: 180, writes: 100, rates: ["bursts": 8]),
         Scene(.refutation, "pauses", .udp, seconds: 90),

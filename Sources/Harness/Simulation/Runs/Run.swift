@@ -83,7 +83,10 @@ package struct Run {
             world.run(until: min(end, world.now + .seconds(1)))
             world.checkBounds()
             world.checkStarts()
-            for node in world.present { world.checkTime(of: node) }
+            for node in world.present {
+                world.checkTime(of: node)
+                world.checkOneTime(of: node)
+            }
             world.checkVersions()
             world.checkViews()
         }

@@ -54,6 +54,8 @@ final class SimulatedNode {
     var clock = NodeClock()
     /// The database with which this machine has last had the true time beside right clocks.
     var rightFile: (any NodeDatabase)?
+    /// See `World.checkOneTime`.
+    var behindSince: EngineInstant?
     var disk = SimulatedDisk()
     var keys = SimulatedKeys()
     /// The result of its last hand-over.

@@ -135,7 +135,8 @@ extension World {
         if options.without.contains(.heads) { replication.maxHeads = 0 }
         let timekeeper = Timekeeper(
             options.without.contains(.clockHold) ? SavedTime() : node.replica.gc.state.time,
-            stamps: node.replica.stampBound, clockMilliseconds: node.clock.milliseconds(at: now), at: now)
+            stamps: node.replica.stampBound, clockMilliseconds: node.clock.milliseconds(at: now),
+            takesBounds: !options.without.contains(.latestBound), at: now)
         let core = NodeCore(
             local, start: start,
             membership: node.profile.map { MembershipConfiguration($0) } ?? membershipConfiguration,

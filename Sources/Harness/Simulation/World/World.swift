@@ -116,6 +116,8 @@ package final class World {
     var isMended = false
     /// Nodes whose wall clocks may be wrong: see `chooseAstray`.
     private(set) var astray: Set<Int> = []
+    /// Until then, tills that were switched off in turn are left to themselves. See `Faults.closingTimes`.
+    var closingEnd: EngineInstant = .zero
     /// Number of writes that clients have tried.
     var writeCount = 0
     /// Number of rotations of the key that operators have begun.
