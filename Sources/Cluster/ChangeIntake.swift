@@ -12,7 +12,7 @@ struct ChangeIntake: Sendable {
     /// A driver hands over the waiting messages within this time after a merge.
     private static let handingOver: Duration = .milliseconds(100)
 
-    private var merges: Set<ReplicationEngine.MergeToken> = []
+    private var merges: Set<MergeToken> = []
     private var isRebuilding: Bool = false
     /// When the first batch was taken behind which messages may still wait.
     private var waitingSince: EngineInstant?
@@ -56,7 +56,7 @@ struct ChangeIntake: Sendable {
 
     /// Notes that the store has finished this merge or given it up. Returns whether it was that of a batch.
     @discardableResult
-    mutating func noteMerged(_ token: ReplicationEngine.MergeToken, at now: EngineInstant) -> Bool {
+    mutating func noteMerged(_ token: MergeToken, at now: EngineInstant) -> Bool {
         defer { if !isMerging { mergedAt = now } }
         return merges.remove(token) != nil
     }

@@ -23,9 +23,9 @@ extension NodeCore {
         /// A client's request waits. Ends with the effect `.waitEnded`.
         case wait(Wait, id: UInt64)
         /// The store has merged the rows of `.merge`.
-        case merged(ReplicationEngine.MergeToken, MergeOutcome)
+        case merged(MergeToken, MergeOutcome)
         /// The store could not merge the rows of `.merge`.
-        case mergeFailed(ReplicationEngine.MergeToken)
+        case mergeFailed(MergeToken)
         /// The answer to `.rebuild`; empty if the store could not read.
         case rebuilt([EncodedRow?])
         /// The store has carried out the request of `.collect`; `nil`: it has failed.
@@ -91,7 +91,7 @@ extension NodeCore {
         /// Let the store move these expiries, and report `.expiriesShifted`. One such request is under way at a time.
         case shiftExpiries(ExpiryShift)
         /// Merge the rows, and report `.merged` or `.mergeFailed`.
-        case merge(ReplicationEngine.MergeToken, [EncodedRow])
+        case merge(MergeToken, [EncodedRow])
         /// Have the store rebuild these rows from their deltas, and report `.rebuilt`.
         case rebuild(Rebuilding)
         /// Let the store carry out the request, and report `.collected`.
@@ -116,7 +116,7 @@ extension NodeCore {
         /// Save these members for the next start. The core awaits no report.
         case saveMembers([KnownMember])
         /// Begin to serve clients. Comes once. `NodeCore.unavailability(at:)` tells when the service is suspended.
-        case openAPI
+        case beginServing
         case emit(NodeEvent)
     }
 }

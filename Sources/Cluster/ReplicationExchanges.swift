@@ -39,9 +39,7 @@ struct ReplicationExchanges: Sendable {
     /// The walks of peers that wait for this node's edits, oldest first.
     private var held: [(id: ExchangeID, open: ReconciliationMessage, since: EngineInstant)] = []
     /// Exchanges that wait for a merge.
-    private var merges: [ReplicationEngine.MergeToken: ExchangeID] = [:]
-    /// When each exchange began. The reading of a clock in it may have waited that long.
-    private var began: [ExchangeID: EngineInstant] = [:]
+    private var merges: [MergeToken: ExchangeID] = [:]
     private(set) var traffic = ExchangeTraffic()
 
     init(node: NodeID, _ configuration: ReplicationConfiguration) {
@@ -92,7 +90,6 @@ struct ReplicationExchanges: Sendable {
     mutating func accept(
         _ id: ExchangeID, from peer: PeerAddress, at now: EngineInstant, _ out: inout [NodeCore.Effect]
     ) {
-        if !talks.isFull { began[id] = now }
         out.append(talks.accept(id, from: peer, .serving, at: now))
     }
 
@@ -131,7 +128,7 @@ struct ReplicationExchanges: Sendable {
 
     /// Handles the end of a merge. Returns `false` if no exchange waited for it.
     mutating func merged(
-        _ token: ReplicationEngine.MergeToken, isDone: Bool, isSynced: Bool, at now: EngineInstant,
+        _ token: MergeToken, isDone: Bool, isSynced: Bool, at now: EngineInstant,
         _ out: inout [NodeCore.Effect]
     ) -> Bool {
         guard let id = merges.removeValue(forKey: token) else { return false }
@@ -164,7 +161,6 @@ struct ReplicationExchanges: Sendable {
         case (_, .dialling(let donor))?:
             var walking = Walking(
                 ReconciliationInitiator(node: node, plan: engine.plan(with: donor), limit: readLimit))
-            began[id] = moment.time
             let turn = walking.begin()
             return follow(turn, id, walking, with: donor.nodeID, .leading, &engine, moment, &out)
         case (let peer, .pushing)?: sendNextPush(id, to: peer, at: moment.time, &out)
@@ -185,7 +181,7 @@ struct ReplicationExchanges: Sendable {
             switch (role, message) {
             case (.leading, .accepted(let wallMilliseconds, let heads)):
                 engine.reconciliationAccepted(
-                    by: other, heads, wallMilliseconds: wallMilliseconds, summary: moment.summary, at: moment.time)
+                    by: other, heads, wallMilliseconds: wallMilliseconds, at: moment.time)
             case (.leading, .gc(let state)): engine.noteState(state, of: other)
             case (.leading, .rows): engine.reconciliationProgressed(with: other, at: moment.time)
             default: break
@@ -202,7 +198,7 @@ struct ReplicationExchanges: Sendable {
             case (.serving, .open(let open)):
                 if !open.cluster.isForeign(to: moment.cluster) { engine.noteOpened(open, at: moment.time) }
                 guard open.terms.asksForEdits else { return try serve(message, id, &engine, moment, &out) }
-                engine.edits.want(at: moment.time)
+                engine.wantEdits(at: moment.time)
                 talks.put(.serving, id)
                 held.append((id, message, moment.time))
                 return serveHeld(&engine, moment, &out)
@@ -254,14 +250,13 @@ struct ReplicationExchanges: Sendable {
         switch turn.next {
         case .receive: break
         case .ask(let question):
-            let admitted: StoreQuestion = engine.admitBulkLoad(question, of: other)
-            step.next = .ask(engine.vet(admitted, of: other, at: moment.time))
+            step.next = .ask(engine.vet(question, of: other, at: moment.time))
         case .finished(let outcome):
             servedReconciliations.remove(id)
             step.next = .close
             out.append(talks.follow(step, id, nil, at: moment.time))
             guard case .following(let since, _) = role else {
-                return engine.reconciliationFinished(with: other, outcome, summary: moment.summary, at: moment.time)
+                return engine.reconciliationFinished(with: other, outcome, at: moment.time)
             }
             if let refusal = outcome.refusal {
                 out.append(.emit(.serveFailed(peer, .refused(refusal))))
@@ -301,18 +296,13 @@ struct ReplicationExchanges: Sendable {
         _ moment: Moment, _ out: inout [NodeCore.Effect]
     ) throws(ReconciliationError) -> [ReplicationEngine.Effect] {
         let leader = if case .open(let open) = open { open.node } else { node }
-        let isStranger = if case .open(let open) = open { engine.isStranger(leader, of: open.cluster) } else { false }
-        // A leaving node serves no walk: the walk would not prove that a remaining node has the data.
-        guard servedReconciliations.count < maxServedReconciliations, !engine.isLeaving, !isStranger else {
+        guard servedReconciliations.count < maxServedReconciliations,
+            let donor = engine.donor(for: open, heldSince: heldSince, at: moment.time)
+        else {
             close(id, sending: [ReconciliationMessage.refusal(.busy).encoded()], at: moment.time, &out)
             return []
         }
-        var walking = Walking(
-            ReconciliationDonor(
-                node: node, isSynced: engine.isSynced,
-                wallMilliseconds: UInt64(clamping: engine.sweepableMilliseconds(at: moment.time)),
-                heads: engine.storedHeads(for: leader, at: moment.time), rosterNamesAll: engine.rosterNamesAll,
-                editLagMilliseconds: heldSince.map { engine.edits.lagMilliseconds(at: $0) } ?? 0, limit: readLimit))
+        var walking = Walking(donor)
         let turn = try walking.received(open)
         servedReconciliations.insert(id)
         // Within one machine, bytes travel faster than zlib compresses them.
@@ -327,7 +317,7 @@ struct ReplicationExchanges: Sendable {
     ) -> [ReplicationEngine.Effect] {
         let (effects, error) = engine.receive(push, at: moment.time)
         if let error { return effects + abandon(id, error, &engine, moment, &out) }
-        let token = effects.lazy.compactMap { effect -> ReplicationEngine.MergeToken? in
+        let token = effects.lazy.compactMap { effect -> MergeToken? in
             if case .merge(let token, _) = effect { token } else { nil }
         }.first
         if let token {
@@ -388,7 +378,6 @@ struct ReplicationExchanges: Sendable {
 
     private mutating func remove(_ id: ExchangeID) {
         servedReconciliations.remove(id)
-        began[id] = nil
         held.removeAll { $0.id == id }
         talks.remove(id)
     }

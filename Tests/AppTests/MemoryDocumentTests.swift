@@ -57,7 +57,7 @@ struct MemoryDocumentTests {
                 DeltaInbox.maxParkedBytes + Rebuilding.maxRowBytes + ReplacedRegisters.maxBytes),
             Bound("`PushQueues.maxBytes`", PushQueues.maxBytes),
             Bound(
-                "\(walks) × (2 × `WalkLimit.maxBytes` + `WalkLimit.sortedBytes`)",
+                "\(walks) × (2 × `ReadLimit.maxBytes` + `ReadLimit.sortedBytes`)",
                 walks * (2 * ReadLimit().maxBytes + ReadLimit().sortedBytes)),
             Bound("\(walks) × 8 MiB + 32 MiB", (walks * 8 + 32) << 20),
         ]

@@ -52,7 +52,7 @@ struct GuestTests {
     @Test("refusals beyond their limit take another walk")
     mutating func manyRefusals() throws {
         var hosting = DonorGC()
-        _ = try hosting.accepts(ReconciliationTerms(ReconciliationPlan(), digest: 0, isGuest: true), donor.topSums)
+        _ = try hosting.accepts(ReconciliationTerms(ReconciliationPlan(), digest: 0, isRejoining: true), donor.topSums)
         var merge = MergeOutcome(isNews: [])
         let key = ByteString(String(repeating: "k", count: Row.maxKeyBytes))
         let refused = Row.created(key: key, text: "", atMilliseconds: 0, stamp: .least)

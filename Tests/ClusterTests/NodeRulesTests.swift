@@ -125,7 +125,7 @@ struct NodeRulesTests {
     func freshness() {
         var intake = ChangeIntake()
         func at(_ milliseconds: Int) -> EngineInstant { .zero + .milliseconds(milliseconds) }
-        let token = ReplicationEngine.MergeToken(number: 1)
+        let token = MergeToken(number: 1)
         intake.noteInput(at: at(10))
         check(intake.isFresh(count: 3, at: at(10)))
         intake.note([.merge(token, [])], at: at(10))

@@ -210,7 +210,7 @@ struct ReplicationExchangeTests {
         node.feed(.accepted(id, from: peerAddress))
         let open = ReconciliationMessage.Open(
             highestVersion: version, node: sender, cluster: .tested, summary: .empty, topSums: [],
-            terms: ReconciliationTerms(ReconciliationPlan(seniority: .max), digest: 0, isGuest: false))
+            terms: ReconciliationTerms(ReconciliationPlan(seniority: .max), digest: 0, isRejoining: false))
         let refusal = version == 3 ? ReconciliationMessage.Refusal.otherVersion : .sameNode
         let effects = node.feed(.exchange(id, .received(ReconciliationMessage.open(open).encoded())))
         let step = effects.steps.first?.1

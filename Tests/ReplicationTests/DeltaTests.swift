@@ -17,8 +17,7 @@ struct DeltaTests {
         var relayed: [[UInt8]] = []
 
         var held: UInt64 {
-            engine.engine.held(
-                StreamID(origin: NodeID(2), start: 1), .init(unmerged: engine.engine.merges.firstUnmerged, now: .zero))
+            engine.engine.storedHeads(at: .zero).head(of: StreamID(origin: NodeID(2), start: 1), engine.waits.held)
         }
 
         mutating func store(_ row: EncodedRow) {
@@ -40,7 +39,7 @@ struct DeltaTests {
                 switch effect {
                 case .rebuild(let request):
                     let rows: [EncodedRow?] = request.rows(stored: { _ in stored }, replaced: { replaced[$0] })
-                    try carryOut(engine.engine.rebuilt(rows, summary: .empty, at: .zero))
+                    try carryOut(engine.engine.rebuilt(rows, at: .zero))
                 case .merge(let token, let rows):
                     merged += rows
                     for row in rows where row.key == Product.key { store(row) }
@@ -122,7 +121,7 @@ struct DeltaTests {
         try receiver.take([message.deltas])
         #expect(receiver.merged == [] && receiver.held == 0 && receiver.pulled == [1])
         try receiver.take([message.whole])
-        #expect(receiver.merged == written && receiver.held == 1 && receiver.engine.inbox.isEmpty)
+        #expect(receiver.merged == written && receiver.held == 1 && receiver.engine.streams.deltas.isEmpty)
     }
 
     @Test("a batch beyond the limit of one request arrives in order, and opens no gap")
@@ -137,7 +136,7 @@ struct DeltaTests {
     mutating func bound() throws {
         receiver.stored = nil
         try receiver.take(messages(Array(repeating: rows([.add(1)])[0], count: 520)).map(\.deltas))
-        #expect(receiver.engine.inbox.parkedBytes == DeltaInbox.maxParkedBytes && receiver.pulled == [1])
+        #expect(receiver.engine.streams.deltas.parkedBytes == DeltaInbox.maxParkedBytes && receiver.pulled == [1])
     }
 
     @Test("a delta is relayed as a delta only where its version is common", arguments: [false, true])
@@ -146,7 +145,8 @@ struct DeltaTests {
         let message: ChangesForms = messages(try rows([.add(1)]))[0]
         try receiver.take([message.deltas], .broadcast(reachedEveryone: false))
         let expected: [[UInt8]]? =
-            isCommon ? message.deltas.map { [$0] } : receiver.engine.engine.pieces(of: message.whole)
+            isCommon
+            ? message.deltas.map { [$0] } : Fragment.split(message.whole, maxBytes: 1_200)?.map { $0.encoded() }
         #expect(receiver.relayed == expected)
     }
 

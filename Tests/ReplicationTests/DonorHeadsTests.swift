@@ -78,7 +78,7 @@ struct DonorHeadsTests {
         _ = engine.open(isSynced: true, at: .zero)
         _ = engine.setPeers([peer(2), peer(3)], at: .zero)
         _ = engine.committed([row("own")], at: .zero)
-        var tokens: [ReplicationEngine.MergeToken] = []
+        var tokens: [MergeToken] = []
         for sequence in 1...3 as ClosedRange<UInt64> {
             let arrival = Arrival(
                 message: changes(from: 2, sequence: sequence, rows: [row("k")]), sender: address(2), delivery: .unicast)

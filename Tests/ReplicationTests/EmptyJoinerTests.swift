@@ -12,7 +12,7 @@ struct EmptyJoinerTests {
     /// Node 1, which has asked node 2 for a walk. Node 3 writes.
     private func joiner() -> TestedEngine {
         var engine = TestedEngine(nodeID: NodeID(1))
-        engine.engine.begin(.empty, at: .zero)
+        engine.engine.begin(at: .zero)
         _ = engine.setPeers([peer(2), peer(3)], at: .zero)
         _ = engine.receive([heartbeat(from: 2, head: 0, root: 9)], at: .zero)
         _ = engine.receive([heartbeat(from: 3, head: 0, root: 0, isReady: false)], at: .zero)

@@ -46,8 +46,12 @@ struct FirstSyncTests {
 
     @Test("a node that its start limit has opened still gives way to the deletes of its only peer")
     func cutShort() {
-        var engine = joinedEngine(peers: [2])
-        engine.engine.readiness.limit = .seconds(3)
+        var configuration = ReplicationConfiguration()
+        configuration.startLimit = .seconds(3)
+        var engine = TestedEngine(configuration: configuration, nodeID: NodeID(1))
+        engine.beginAsMember()
+        _ = engine.setPeers([peer(2)], at: .zero)
+        _ = engine.beginFirstSync(at: .zero)
         #expect(engine.receive([heartbeat(from: 2)], at: milliseconds(10)).contains(where: isWalk))
         _ = run(&engine, to: milliseconds(3_000))
         let question = engine.engine.vet(.collect(.forget([])), of: NodeID(2), at: milliseconds(3_000))
@@ -149,14 +153,14 @@ struct FirstSyncTests {
         _ = engine.setPeers([peer(2), peer(3)], at: .zero)
         _ = engine.open(isSynced: true, at: .zero)
         _ = run(&engine, to: milliseconds(100))
-        for offset: UInt64 in 0..<10 { #expect(engine.peerConnected(at: milliseconds(300 + offset)) == []) }
+        for offset: UInt64 in 0..<10 { engine.peerConnected(at: milliseconds(300 + offset)) }
         #expect(engine.nextDeadline == milliseconds(310))
         #expect(run(&engine, to: milliseconds(309)) == [])
         #expect(run(&engine, to: milliseconds(400)).count(where: isHeartbeat) == 1)
         // A connection never delays a heartbeat.
         let regular = engine.nextDeadline
         #expect(regular == milliseconds(1_310))
-        _ = engine.peerConnected(at: milliseconds(1_305))
+        engine.peerConnected(at: milliseconds(1_305))
         #expect(engine.nextDeadline == regular)
     }
 

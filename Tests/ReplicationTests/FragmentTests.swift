@@ -32,7 +32,7 @@ struct FragmentTests {
         #expect(messages.count > 1 && messages.allSatisfy { $0.count <= 1_200 })
         var receiver = readyEngine(node: 2, peers: [1])
         let rows = merged((messages + messages).shuffled(using: &generator), by: &receiver)
-        #expect(rows == [row("k", text: text)].encoded && receiver.reassembly.count == 0)
+        #expect(rows == [row("k", text: text)].encoded && receiver.level("incomplete messages") == 0)
     }
 
     @Test("fragments of two changes with one number do not mix, and a changed one spoils its message")
@@ -71,6 +71,6 @@ struct FragmentTests {
         for _ in 0..<200 {
             _ = merged([broadcasts(of: String(repeating: "x", count: 2_000), by: &origin)[0]], by: &receiver)
         }
-        #expect(receiver.reassembly.count == Reassembly.limit)
+        #expect(receiver.level("incomplete messages") == Reassembly.limit)
     }
 }

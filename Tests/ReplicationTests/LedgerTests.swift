@@ -5,7 +5,7 @@ import Transport
 
 @Suite("The ledger")
 struct LedgerTests {
-    private var ledger = Ledger()
+    private var ledger = Ledger(id: NodeID(9), .init())
     private var unproved: [UInt64] { lacking(.wholeRoster(mayBeSaved: false)) }
     private var settled: Int64 { ledger.least(\.settledMilliseconds) { _ in true } }
 
@@ -32,7 +32,7 @@ struct LedgerTests {
         var (state, read) = (GCState(), GCState())
         state.comparisons = ledger.saved(under: Roster())
         try read.decode(.absences, from: state.stored(.absences))
-        ledger = Ledger()
+        ledger = Ledger(id: NodeID(9), .init())
         list(nodes, at: 0)
         ledger.restore(read.comparisons, under: roster, upTo: latest)
     }
@@ -74,7 +74,7 @@ struct LedgerTests {
     mutating func damage() {
         list([1, 2], at: 0)
         compare(1, at: 1)
-        ledger.voidProof(at: second(3))
+        ledger.voidEvidence(at: second(3))
         compare(2, at: 2)
         #expect(unproved == [1, 2])
     }
@@ -108,5 +108,26 @@ struct LedgerTests {
         compare(1, at: 7)
         try restart([1])
         #expect(settled == 3)
+    }
+
+    @Test("each kind of missing node has its own cause, and only the proof rules out unknown replicas")
+    mutating func missing() {
+        func kinds() -> Missing {
+            Missing((0..<8).map { Missing(rawValue: 1 << $0) }.filter(ledger.misses))
+        }
+        #expect(kinds() == [])
+        list([1, 2], peers: [1], at: 0)
+        #expect(kinds() == [.absentReplica, .anyReplica, .uncoveredPeer])
+        list([1, 2], peers: [1], replaced: 2, at: 1)
+        ledger.note(.coverage(until: second(1)), from: NodeID(1))
+        ledger.note(.missesNodes(true), from: NodeID(1))
+        #expect(kinds() == [.anyReplica, .nodeOfPeer])
+        list([], at: 2)
+        var surroundings = Surroundings()
+        (surroundings.seeds, surroundings.mayLackReplicas, surroundings.isAsking) = (.refusing, true, true)
+        ledger.setSurroundings(surroundings)
+        #expect(kinds() == [.unknownReplica, .unmetSeed, .expectedPeer])
+        ledger.noteProof()
+        #expect(kinds() == [.unmetSeed, .expectedPeer])
     }
 }

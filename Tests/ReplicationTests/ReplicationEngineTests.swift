@@ -365,11 +365,11 @@ struct ReplicationEngineTests {
             let token = mergeToken(engine.receive(arrivals, at: .zero))
             _ = engine.merged(token, MergeOutcome(isNews: [false]), at: .zero)
         }
-        #expect(engine.streams.count <= 64)
-        #expect(engine.table.stateCount == 0)
-        #expect(engine.merges.isEmpty)
+        #expect(engine.streams.followed.count <= 64)
+        #expect(engine.level("states of peers") == 0)
+        #expect(engine.streams.merges.isEmpty)
         _ = engine.advance(to: milliseconds(60_000))
-        #expect(engine.table.timerCount == 0)
+        #expect(engine.level("peers with something due") == 0)
         #expect(engine.stats.malformedMessages > 1_000)
     }
 
@@ -391,9 +391,9 @@ struct ReplicationEngineTests {
         return effects
     }
 
-    private func mergeToken(_ effects: [Effect]) -> ReplicationEngine.MergeToken {
+    private func mergeToken(_ effects: [Effect]) -> MergeToken {
         for case .merge(let token, _) in effects { return token }
         Issue.record("no merge in \(effects)")
-        return ReplicationEngine.MergeToken(number: 0)
+        return MergeToken(number: 0)
     }
 }

@@ -80,7 +80,7 @@ struct SkippedRowTests {
         node.knows([2])
         _ = node.setPeers([ReplicationPeer(nodeID: NodeID(2), address: address(1))], at: .zero)
         node.engine.streams.reopen(stream, head: 0)
-        node.engine.streams.update(NodeID(2)) { $0.noteEnd(5) }
+        node.engine.streams.noteEnd(5, of: NodeID(2))
         _ = node.engine.begin(.caughtUp, id: 1, at: .zero)
         _ = node.engine.advanceWaits(at: .zero)
         node.reconciliationAccepted(by: NodeID(2), [.init(stream: stream, head: 5)], at: .zero)
@@ -88,7 +88,7 @@ struct SkippedRowTests {
         _ = node.engine.advanceWaits(at: .zero)
         #expect(node.engine.openGapCount == (donorSkips ? 1 : 0))
         #expect(node.engine.isSynced == !donorSkips)
-        #expect(node.engine.heldHeads.holdsStarts(before: stream) == !donorSkips)
+        #expect(node.engine.waits.held.holdsStarts(before: stream) == !donorSkips)
         #expect(node.engine.hasWaits == donorSkips)
     }
 }

@@ -101,7 +101,7 @@ struct VersionTests {
                 .emit(.unknownVersion(6, from: address(2))), .emit(.unknownVersion(0, from: address(2))),
             ])
         #expect(engine.stats.unknownVersions == 10 && engine.stats.malformedMessages == 10)
-        #expect(engine.stats.receivedMessages == 0 && engine.streams.count == 0)
+        #expect(engine.stats.receivedMessages == 0 && engine.streams.followed.count == 0)
     }
 
     @Test("changes with a row of an unknown kind are refused as a whole, counted, and leave a hole")

@@ -12,9 +12,7 @@ struct WalkSchedulerTests {
     private func request(_ reason: ReconciliationReason, _ nodes: [UInt64], until deadline: Int? = nil)
         -> ReconciliationRequest
     {
-        ReconciliationRequest(
-            reason: reason, candidates: nodes.map { peer($0) }, deadline: deadline.map(at),
-            rule: reason.rule(ReplicationConfiguration()))
+        ReconciliationRequest(reason, with: nodes.map { peer($0) }, until: deadline.map(at), .init())
     }
 
     private mutating func begin(
@@ -23,22 +21,23 @@ struct WalkSchedulerTests {
         -> [UInt64]
     {
         scheduler.awake()
-        return scheduler.begin(request(reason, nodes, until: deadline), Streams(limit: 1), at: at(time))
-            .map(\.nodeID.rawValue)
+        return scheduler.begin(request(reason, nodes, until: deadline), at: at(time)) { _, _ in
+            .init(edits: EditBarrier(isNeeded: false))
+        }.map(\.nodeID.rawValue)
     }
 
     private mutating func fail(_ node: UInt64, at time: Int) {
-        _ = scheduler.end(with: NodeID(node), nil, at: at(time))
+        _ = scheduler.end(with: NodeID(node), .failure(.store), isPeer: true, at: at(time))
     }
 
     @Test("The best free candidates get walks, up to the limit of the reason")
     mutating func limits() {
         #expect(begin(.firstSync, [3, 2], at: 0) == [3])
         #expect(begin(.round, [2, 3, 4, 5, 6, 7], at: 0) == [2, 4, 5, 6])
-        #expect(begin(.hole, [7], at: 0) == [])
+        #expect(begin(.gap, [7], at: 0) == [])
         for node: UInt64 in [2, 3, 4, 5] { fail(node, at: 10) }
         #expect(scheduler.wakeTime == at(10))
-        #expect(begin(.hole, [7, 8], at: 10) == [7])
+        #expect(begin(.gap, [7, 8], at: 10) == [7])
     }
 
     @Test("A miss wakes the engine at once if another candidate has had to wait, and otherwise after the backoff")
@@ -65,13 +64,13 @@ struct WalkSchedulerTests {
     mutating func backoff() {
         var now = 0
         for wait in [1_000, 2_000, 4_000, 5_000, 5_000] {
-            #expect(begin(.hole, [2], at: now) == [2])
+            #expect(begin(.gap, [2], at: now) == [2])
             fail(2, at: now)
-            #expect(begin(.hole, [2], at: now + wait - 1) == [])
+            #expect(begin(.gap, [2], at: now + wait - 1) == [])
             #expect(scheduler.wakeTime == at(now + wait))
             now += wait
         }
-        #expect(begin(.hole, [2, 3], at: now - 1) == [3])
+        #expect(begin(.gap, [2, 3], at: now - 1) == [3])
         #expect(begin(.witness, [2], at: now - 1) == [2])
     }
 
@@ -85,11 +84,12 @@ struct WalkSchedulerTests {
 
     @Test("A walk for any reason, or the loss of the peer, ends the requests that wait for it")
     mutating func queue() {
-        for waiting in [request(.hole, [2]), request(.comparison, [2]), request(.hole, [3]), request(.hole, [4])] {
-            scheduler.enqueue(waiting)
+        var generator = SeededGenerator(seed: 1)
+        for (reason, node) in [(.gap, 2), (.comparison, 2), (.gap, 3), (.gap, 4)] as [(ReconciliationReason, UInt64)] {
+            scheduler.enqueue(reason, with: peer(node), .init(), using: &generator, at: .zero)
         }
         #expect(begin(.mark, [2], at: 0) == [2])
-        scheduler.forget(NodeID(3))
+        scheduler.handle(PeerTable.Change(gone: [NodeID(3)]))
         #expect(scheduler.queue.map(\.candidates) == [[peer(4)]])
     }
 }

@@ -62,7 +62,7 @@ enum WalkMessageSamples {
                 .init(
                     node: NodeID(7), cluster: .tested,
                     summary: TreeSummary(root: 99, count: 3), topSums: sums,
-                    terms: ReconciliationTerms(ReconciliationPlan(), digest: 5, isGuest: false),
+                    terms: ReconciliationTerms(ReconciliationPlan(), digest: 5, isRejoining: false),
                     resumeKey: RowKey(.record, "notes/é"))),
             .foreignOpen(6...9),
             .sums([.init(top: 3, sums: sums), .init(top: 255, sums: sums)]), .sums([]),

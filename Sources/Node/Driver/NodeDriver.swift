@@ -17,7 +17,7 @@ internal import Transport
 /// parameter, so it runs on this actor and reaches the core without a hop.
 package actor NodeDriver {
     private enum Merge {
-        case rows(ReplicationEngine.MergeToken, [EncodedRow])
+        case rows(MergeToken, [EncodedRow])
         case deltas(Rebuilding)
     }
 
@@ -271,7 +271,7 @@ package actor NodeDriver {
             case .eviction(let answer): callers.noteEviction(answer)
             case .farewellSaid: handOver.noteFarewell()
             case .holdClock(let hold): clock.set(hold)
-            case .openAPI: gateKeeper.setGate(by: &core, at: moment)
+            case .beginServing: gateKeeper.setGate(by: &core, at: moment)
             case .emit(let event): report(event)
             }
         }

@@ -1,4 +1,5 @@
-/// How large a record may become. A limit refuses a new write, and never undoes an accepted one. See DESIGN.md, "Full records".
+/// How large a record may become. A limit refuses a new write, and never undoes an accepted one. See DESIGN.md, "Full
+/// records".
 package struct RecordLimits: Hashable, Sendable {
     /// Those of a node. Simulations and tests choose smaller ones.
     package static let standard = RecordLimits()

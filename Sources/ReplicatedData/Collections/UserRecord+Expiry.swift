@@ -13,7 +13,7 @@ package enum TimeToLive: Hashable, Sendable {
     }
 }
 
-/// The time of expiry is a field, and merges like any other. See DESIGN.md, "Expiry".
+/// The time of expiry is a field, and merges like any other. See the design of replication, "Expiry".
 extension UserRecord {
     /// No declaration can have this name.
     package static let expiryName: ArraySlice<UInt8> = ArraySlice("_expires".utf8)

@@ -12,12 +12,12 @@ package protocol FencedRows {
     mutating func remove(_ key: RowKey, where condition: (EncodedRow) -> Bool) throws(Failure) -> RowHeader?
 }
 
-/// Keeps deleted todos out of a replica after their tombstones are gone. The writer of a store owns the fence, tells it
-/// of each write, and rolls it back with a failed transaction. See DESIGN.md, "Garbage collection".
+/// Keeps deleted rows out of a replica after their tombstones are gone. The writer of a store owns the fence, tells it
+/// of each write, and rolls it back with a failed transaction. See DESIGN.md, "The watermark".
 package struct Fence: Sendable {
     /// Counts the changes that spoil a proof. A proof holds only if its count is the same as at its beginning.
     package struct Ticket: Hashable, Sendable {
-        /// Todos came that an awaited watermark may have ended.
+        /// Rows came that an awaited watermark may have ended.
         fileprivate var arrivals = 0
         /// Rows were removed, or the watermark rose.
         fileprivate var removals = 0
@@ -59,7 +59,7 @@ package struct Fence: Sendable {
 
     /// The part of `state.buried` that this process has seen end, without stamps that were ahead.
     private var timelyBuried = VersionVector()
-    /// Refused tombstones. They keep their todos out until the watermark is here.
+    /// Refused tombstones. They keep their rows out until the watermark is here.
     private var refused: [RowKey: EncodedRow] = [:]
     /// The last wall time at which this process knew no other replica, as after `restore`.
     private var aloneUntilMilliseconds: Int64 = .min
@@ -83,8 +83,8 @@ package struct Fence: Sendable {
     /// No collected tombstone of this record is later. A create ends the lives up to then, since old copies may still come.
     package func collectedUpTo(_ key: RowKey) -> HybridTime { collected[key] }
 
-    /// Whether this replica has yet to adopt a watermark whose tombstones it never had. A member that has only restarted within a
-    /// round has had them.
+    /// Whether this replica has yet to adopt a watermark whose tombstones it never had. A member that has only
+    /// restarted within a round has had them.
     package var hasMissedDeletes: Bool { awaited.time > max(state.watermark.time, state.proposed) }
 
     /// `watermark`: the sender's watermark before it read the rows. A broadcast may be of any age, and counts as without one.
@@ -116,8 +116,8 @@ package struct Fence: Sendable {
         return isDoubtful ? .postpone : .merge
     }
 
-    /// Whether a row of a reconciliation, which `judge` admits, has a life that may be deleted. Only `stored` ends that life then, so
-    /// the sender must not take the watermark before it has that version.
+    /// Whether a row of a reconciliation, which `judge` admits, has a life that may be deleted. Only `stored` ends that
+    /// life then, so the sender must not take the watermark before it has that version.
     package func isOutlived(_ row: EncodedRow, by stored: EncodedRow?, _ trust: Trust) -> Bool {
         guard !trust.hasWatermark, trust.lacked?.isUnknown != true, let stored, !row.header.isDeleted else {
             return false

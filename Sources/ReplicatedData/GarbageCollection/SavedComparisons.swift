@@ -32,7 +32,8 @@ package struct SavedComparisons: Hashable, Sendable {
         (walls, informed) = (try VersionVector(from: &reader), try VersionVector(from: &reader))
     }
 
-    /// Notes a comparison: this file has the replica's writes up to `wall`, and the replica those of all others up to `informed`.
+    /// Notes a comparison: this file has the replica's writes up to `wall`, and the replica those of all others up to
+    /// `informed`.
     package mutating func add(wall: Int64, informed: Int64, of node: NodeID) {
         walls.raise(to: Stamp(time: HybridTime(milliseconds: max(0, wall)), origin: node))
         self.informed.raise(to: Stamp(time: HybridTime(milliseconds: max(0, informed)), origin: node))

@@ -3,8 +3,8 @@ package import Transport
 /// What a replica keeps in place of the tombstones that it has collected.
 ///
 /// A replica with a watermark has every covered row that is still alive. So a covered row that it lacks was deleted, or has
-/// never reached the cluster. Watermarks form a lattice. Parts of a cluster that collect apart get watermarks of which neither
-/// includes the other.
+/// never reached the cluster. Watermarks form a lattice. Parts of a cluster that collect apart get watermarks of which
+/// neither includes the other.
 ///
 ///     time u64, rounds, stamps (two `VersionVector`s)
 package struct Watermark: Hashable, Sendable {

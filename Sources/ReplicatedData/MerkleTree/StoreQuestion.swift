@@ -1,5 +1,5 @@
-/// What replication asks of the rows of one node. A reconciliation is without I/O, so its driver puts the question to the store.
-/// `Store` answers with SQLite, the simulator's model from memory. Both pass the same tests.
+/// What replication asks of the rows of one node. A reconciliation is without I/O, so its driver puts the question to
+/// the store. `Store` answers with SQLite, the simulator's model from memory. Both pass the same tests.
 ///
 /// The first four change the store, and are durable before the answer.
 package enum StoreQuestion: Hashable, Sendable {

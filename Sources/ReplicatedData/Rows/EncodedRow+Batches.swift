@@ -1,4 +1,4 @@
-/// The rows of one request stay together on their way. See DESIGN.md, "How changes travel".
+/// The rows of one request stay together on their way. See the design of replication, "How changes travel".
 extension [EncodedRow] {
     /// Makes one batch of the rows from this index on.
     package mutating func joinRows(from start: Int) {

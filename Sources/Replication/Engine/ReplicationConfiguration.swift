@@ -29,14 +29,14 @@ package struct ReplicationConfiguration: Hashable, Sendable {
     /// How long a stream counts as moved, so that heartbeats tell its head. Two heartbeats, so that
     /// each node tells it at least once.
     package var headsInterval: Duration = .seconds(2)
-    /// How long a hole in a stream may be mere reordering. After that it counts as a loss.
+    /// How long a gap in a stream may be mere reordering. After that it counts as a loss.
     package var gapGrace: Duration = .milliseconds(150)
     /// Range of the random delay before a pull. A message that is only late is then not asked for, and many nodes that
     /// see one loss do not ask its origin at the same time.
     package var pullDelay: ClosedRange<Duration> = .milliseconds(20)...(.milliseconds(80))
     /// How long a pull waits for its answer before the next pull or a reconciliation.
     package var pullTimeout: Duration = .milliseconds(200)
-    /// Pulls for one hole before a reconciliation has to repair it; 0: reconciliations repair all holes.
+    /// Pulls for one gap before a reconciliation has to repair it; 0: reconciliations repair all gaps.
     package var maxPulls = 2
     /// Own changes kept for pulls, in bytes.
     package var maxRecentBytes = 2 * 1024 * 1024
@@ -45,10 +45,10 @@ package struct ReplicationConfiguration: Hashable, Sendable {
     /// Range of the random delay before a reconciliation, so that many nodes that see one loss do not
     /// ask one peer at the same time.
     package var reconciliationJitter: ClosedRange<Duration> = .milliseconds(50)...(.milliseconds(200))
-    /// Least time between two reconciliations with one peer that repair holes, after a reconciliation that found a difference.
+    /// Least time between two reconciliations with one peer that repair gaps, after a reconciliation that found a difference.
     package var reconciliationInterval: Duration = .seconds(1)
-    /// The same time after reconciliations that found nothing: it doubles with each, up to this. It is also the least time before
-    /// a reconciliation for a differing root alone, since roots differ without any loss while nodes write.
+    /// The same time after reconciliations that found nothing: it doubles with each, up to this. It is also the least
+    /// time before a reconciliation for a differing root alone, since roots differ without any loss while nodes write.
     package var maxReconciliationInterval: Duration = .seconds(5)
     /// Time between the catch-ups that steady reads of the latest cause. Each costs a reconciliation with every peer.
     package var latestInterval: Duration = .milliseconds(250)
@@ -104,6 +104,12 @@ package struct ReplicationConfiguration: Hashable, Sendable {
         case tokenWait, tokenWalks, catchUp, confirmations, sweep, sweepProof, clockHold, comparedUntil
         case knownCluster, wholeLoad, earlierStarts, commonVersion, fragments, confirmingWalks, relayedConfirmations
     }
+
+    func uses(_ rule: Switch) -> Bool { !disabled.contains(rule) }
+
+    /// Roots differ for moments whenever a node writes, and heartbeats get lost. Only after this time do they show that
+    /// something is missing. With the profile `wan`, membership fails a crashed peer before that.
+    var usualDifference: Duration { .seconds(10 * silenceFactor) }
 
     /// The defaults.
     package init() {}

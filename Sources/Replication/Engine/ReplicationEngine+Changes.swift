@@ -3,134 +3,217 @@ package import Transport
 
 /// Changes: those of this node go out, those of other nodes are merged and relayed.
 extension ReplicationEngine {
+    /// A heartbeat that has waited for longer behind a delta no longer shows its sender's clock.
+    private static let maxFreshWait: Duration = .milliseconds(100)
+
+    // MARK: Own commits
+
     /// Clients have committed these rows here: sends them to all peers.
     package mutating func committed(_ rows: [EncodedRow], at now: EngineInstant) -> [Effect] {
         guard !rows.isEmpty else { return [] }
-        let effects = own.number(rows, maxBatchBytes: maxBatchBytes).flatMap { send($0, skipping: []) }
+        let messages: [ChangesForms] = own.number(rows, maxBatchBytes: own.sender.maxBatchBytes(table))
+        let effects: [Effect] = messages.flatMap { broadcast($0, skipping: []) }
         stats.sentRows += rows.count
         // A receipt belongs to the write beside it.
-        unshared.noteCommit(rowCount: max(1, rows.count { !Receipt.isKey($0.key) }), head: own.head, at: now)
+        ledger.unshared.noteCommit(rowCount: max(1, rows.count { !Receipt.isKey($0.key) }), head: own.head, at: now)
         // A heartbeat tells the head soon, in case the last message of a burst is lost.
-        own.hastenHeartbeat(to: now + configuration.tailHeartbeatDelay)
+        own.heartbeats.hasten(to: now + configuration.tailHeartbeatDelay)
         return effects
     }
 
-    /// Commits were dropped before `committed` got them. They take a number that no pull brings, so peers reconciliation.
+    /// Commits were dropped before `committed` got them. They take a number that no pull brings, so peers reconcile.
     package mutating func commitsDropped(at now: EngineInstant) {
         own.skipNumber()
-        unshared.noteUncounted(at: now)
-        own.hastenHeartbeat(to: now + configuration.tailHeartbeatDelay)
+        ledger.unshared.noteUncounted(at: now)
+        own.heartbeats.hasten(to: now + configuration.tailHeartbeatDelay)
     }
+
+    private mutating func broadcast(_ forms: ChangesForms, skipping: [PeerAddress]) -> [Effect] {
+        let mayShorten: Bool = forms.deltas != nil && sendsDeltas
+        return own.sender.broadcast(
+            forms, skipping: skipping, mayShorten: mayShorten, table, &stats, using: &generator)
+    }
+
+    private var sendsDeltas: Bool { isCommon(WireVersion.deltas) && configuration.uses(.deltas) }
+
+    // MARK: Arrivals
 
     /// Messages have come from the transport. All their rows go into one merge. `areFresh`: the messages have not
     /// waited in this process, so the clock readings in them are current.
-    package mutating func receive(
-        _ arrivals: [Arrival], areFresh: Bool = true, summary: TreeSummary, at now: EngineInstant
-    ) -> [Effect] {
+    package mutating func receive(_ arrivals: [Arrival], areFresh: Bool = true, at now: EngineInstant) -> [Effect] {
         var effects: [Effect] = []
-        for arrival in arrivals where !isDuplicate(arrival.message) {
+        for var arrival in arrivals where !isDuplicate(arrival.message) {
             do throws(ReplicationMessage.Failure) {
-                effects += try receive(arrival, isFresh: areFresh, summary, at: now)
+                let message: ReplicationMessage? = try streams.decode(
+                    &arrival, isFresh: areFresh, isDiscarding: awaitsDonor, speaking: table.versions.own, at: now)
+                if let message { effects += receive(message, in: arrival, isFresh: areFresh, at: now) }
             } catch { effects += note(error, from: arrival.sender) }
         }
         return effects.isEmpty ? continueArrivals(at: now) : effects + continueArrivals(at: now)
     }
 
-    private mutating func receive(
-        _ arrival: Arrival, isFresh: Bool, _ summary: TreeSummary, at now: EngineInstant
-    ) throws(ReplicationMessage.Failure) -> [Effect] {
-        var arrival: Arrival = arrival
-        var message: ReplicationMessage = try .decode(arrival.message[...], speaking: versions)
-        if case .fragment(let fragment) = message {
-            guard let whole = reassembly.add(fragment) else { return [] }
-            arrival.message = whole
-            message = try .decode(whole[...], speaking: versions)
-            switch message {
-            case .changes, .deltas: break
-            case .heartbeat, .pull, .question, .answer, .fragment: throw .malformed
-            }
-        }
-        let mustWait: Bool =
-            switch message {
-            case .deltas(let deltas): !awaitsDonor(summary) && !inbox.has(deltas.changes)
-            case .changes, .heartbeat: inbox.isWaiting
-            case .pull, .question, .answer, .fragment: false
-            }
-        guard mustWait else { return receive(message, in: arrival, isFresh: isFresh, summary, at: now) }
-        inbox.append(DeltaInbox.Item(message: message, arrival: arrival, isFresh: isFresh, time: now))
-        return []
+    /// The next step for the last batch of arrivals. Call this when a merge of such a batch has ended.
+    package mutating func continueArrivals(at now: EngineInstant) -> [Effect] { streams.nextStep(at: now) }
+
+    /// Changes have come by exchange, since they are too large for a broadcast. `error`: they cannot be decoded, and
+    /// the sender must not be told that they are stored.
+    package mutating func receive(_ push: ReconciliationMessage.Push, at now: EngineInstant)
+        -> (effects: [Effect], error: ReconciliationError?)
+    {
+        let sender: PeerAddress? = table[push.sender]?.address
+        do throws(ReplicationMessage.Failure) {
+            guard case .changes(let changes) = try ReplicationMessage.decode(push.changes[...], speaking: versions)
+            else { throw .malformed }
+            let relayed: ChangesForms? = push.reachedEveryone ? nil : ChangesForms(changes, whole: push.changes)
+            take(changes, relayed: relayed, from: sender, at: now)
+        } catch { return (note(error, from: sender), ReconciliationError(error)) }
+        return (streams.beginMerge(), nil)
     }
 
-    mutating func receive(
-        _ message: ReplicationMessage, in arrival: Arrival, isFresh: Bool, _ summary: TreeSummary, at now: EngineInstant
+    /// Whether this node must stay empty, since no donor has answered it yet. A single stored row would make the first
+    /// sync compare buckets, which delivers rows in random order and takes many times as long.
+    @inline(__always)  // A call would copy the whole engine.
+    var awaitsDonor: Bool {
+        guard lifecycle.isBlank, store.summary.count == 0 else { return false }
+        return !streams.followed.isAnswered && configuration.uses(.emptyStart)
+    }
+
+    private mutating func receive(
+        _ message: ReplicationMessage, in arrival: Arrival, isFresh: Bool, at now: EngineInstant
     ) -> [Effect] {
         switch message {
-        case .heartbeat(let heartbeat): return receive(heartbeat, isFresh: isFresh, summary, at: now)
-        case .pull(let pull): return receive(pull, from: arrival.sender, at: now)
-        case .question(let heads): return receive(question: heads, at: now)
-        case .answer(let heads):
-            receive(answer: heads, at: now)
-            return relay(heads, from: arrival.sender)
-        case .changes(let changes) where awaitsDonor(summary): discard(changes, at: now)
+        case .heartbeat(let heartbeat): return receive(heartbeat, isFresh: isFresh, at: now)
+        case .pull(let pull): return own.answer(pull, from: arrival.sender, table, &stats, at: now)
+        case .question(let question): return waits.answer(question, storedHeads(at: now), table)
+        case .answer(let answer): return receive(answer, from: arrival.sender, at: now)
+        case .changes(let changes) where awaitsDonor: discard(changes, at: now)
         case .changes(let changes):
             let relayed: ChangesForms? = arrival.needsRelay ? ChangesForms(changes, whole: arrival.message) : nil
-            collect(changes, relayed: relayed, from: arrival.sender, at: now)
-        case .deltas(let deltas) where awaitsDonor(summary): discard(deltas.changes, at: now)
+            take(changes, relayed: relayed, from: arrival.sender, at: now)
+        case .deltas(let deltas) where awaitsDonor: discard(deltas.changes, at: now)
         case .deltas(let deltas): if admit(deltas.changes) { stats.duplicateMessages += 1 }
         case .fragment: break
         }
         return []
     }
 
-    /// Changes have come by exchange, since they are too large for a broadcast. `error`: they cannot be decoded, and
-    /// the sender must not be told that they are stored.
-    package mutating func receive(
-        _ push: ReconciliationMessage.Push, at now: EngineInstant
-    ) -> (effects: [Effect], error: ReconciliationError?) {
-        let sender = table[push.sender]?.address
-        do throws(ReplicationMessage.Failure) {
-            guard case .changes(let changes) = try ReplicationMessage.decode(push.changes[...], speaking: versions)
-            else {
-                throw .malformed
-            }
-            collect(
-                changes, relayed: push.reachedEveryone ? nil : ChangesForms(changes, whole: push.changes), from: sender,
-                at: now)
-        } catch { return (note(error, from: sender), ReconciliationError(error)) }
-        return (mergeBatch(), nil)
-    }
-
     /// Counts a message that cannot be decoded, and reports the first one of each unknown version.
     private mutating func note(_ failure: ReplicationMessage.Failure, from sender: PeerAddress?) -> [Effect] {
-        stats.malformedMessages += 1
-        switch failure {
-        case .malformed, .unknownKind: break
-        case .unknownRecord: stats.unknownRecords += 1
-        case .unknownVersion(let version):
-            stats.unknownVersions += 1
-            if table.versions.noteUnknown(version) { return [.emit(.unknownVersion(version, from: sender))] }
+        stats.count(failure)
+        guard case .unknownVersion(let version) = failure, table.versions.noteUnknown(version) else { return [] }
+        return [.emit(.unknownVersion(version, from: sender))]
+    }
+
+    /// Whether a message is a change that is here already; its header tells. In a large cluster most are. Counts it.
+    private mutating func isDuplicate(_ message: [UInt8]) -> Bool {
+        guard let (id, sequence) = ReplicationMessage.number(of: message[...]) else { return false }
+        let hasArrived: Bool = table.has(id.origin) && streams.followed.has(sequence, of: id)
+        guard hasArrived || id.origin == table.id else { return false }
+        stats.receivedMessages += 1
+        stats.duplicateMessages += 1
+        return true
+    }
+
+    /// Counts a message; `false`: it is of another cluster.
+    private mutating func admit(_ changes: ReplicationMessage.Changes) -> Bool {
+        let isAdmitted: Bool = own.cluster.admits(changes.cluster, isMember: table.has(changes.stream.origin))
+        stats.receivedMessages += 1
+        if !isAdmitted { stats.foreignMessages += 1 }
+        return isAdmitted
+    }
+
+    /// Adds the rows of a message to the next merge. `relayed`: the message as it came, if its sender did not reach everyone.
+    private mutating func take(
+        _ changes: ReplicationMessage.Changes, relayed: ChangesForms?, from sender: PeerAddress?, at now: EngineInstant
+    ) {
+        let origin: NodeID = changes.stream.origin
+        guard admit(changes) else { return }
+        var isNew: Bool = origin != table.id
+        // Streams of strangers would push those of members out, and a message of an earlier start is rare and late. Both
+        // are merged whether they are duplicates or not, which does no harm.
+        if table.has(origin), !streams.followed.isOfEarlierStart(changes.stream) {
+            follow(changes.stream, from: changes.sequence - 1)
+            isNew = streams.noteArrival(of: changes, isEpidemic: relayed != nil, at: now)
+            reviewGap(of: origin, at: now)
         }
-        return []
+        guard isNew else { return stats.duplicateMessages += 1 }
+        stats.receivedRows += changes.rows.count
+        streams.enqueue(changes, relay: relayed.map { ($0, [sender, table[origin]?.address].compactMap(\.self)) })
+    }
+
+    /// Treats a change like one that was lost on the way, and that a heartbeat has told of. `false`: its stream is not
+    /// followed.
+    @discardableResult
+    private mutating func discard(_ changes: ReplicationMessage.Changes, at now: EngineInstant) -> Bool {
+        guard admit(changes), table.has(changes.stream.origin) else { return false }
+        follow(changes.stream, from: changes.sequence - 1)
+        guard !streams.followed.isOfEarlierStart(changes.stream) else { return false }
+        streams.noteEnd(changes.sequence, of: changes.stream.origin)
+        reviewGap(of: changes.stream.origin, at: now)
+        return true
+    }
+
+    mutating func follow(_ id: StreamID, from head: UInt64) {
+        guard let replaced = streams.follow(id, from: head, isOpen: lifecycle.isOpen) else { return }
+        if !ledger.mayLackRows(of: id.origin) { waits.hold(replaced) }
+    }
+
+    // MARK: Answers of the store
+
+    /// The store has answered `.rebuild`, with no rows if it could not read. A message with deltas becomes the whole message
+    /// before any other part sees it. If that fails, it is a lost one.
+    package mutating func rebuilt(_ rows: [EncodedRow?], at now: EngineInstant) -> [Effect] {
+        var effects: [Effect] = []
+        var rest: ArraySlice<EncodedRow?> = rows[...]
+        for item in streams.endRebuilding() {
+            guard let message = item.deltas else {
+                let isFresh: Bool = item.isFresh && now - item.time < Self.maxFreshWait
+                effects += receive(item.message, in: item.arrival, isFresh: isFresh, at: now)
+                continue
+            }
+            let rows: ArraySlice<EncodedRow?> = rest.prefix(message.deltas.count)
+            rest = rest.dropFirst(rows.count)
+            guard let changes = message.completed(with: rows) else {
+                effects += park(item, message.changes, failedKeys: message.failedKeys(in: rows), at: now)
+                continue
+            }
+            let relayed: ChangesForms? =
+                item.arrival.needsRelay
+                ? ChangesForms(changes, whole: changes.encoded(), deltas: item.arrival.message) : nil
+            take(changes, relayed: relayed, from: item.arrival.sender, at: now)
+        }
+        return effects + (streams.merges.nextRows.isEmpty ? streams.nextStep(at: now) : streams.beginMerge())
+    }
+
+    private mutating func park(
+        _ item: DeltaInbox.Item, _ changes: ReplicationMessage.Changes, failedKeys: Set<RowKey>, at now: EngineInstant
+    ) -> [Effect] {
+        if item.isFirstAttempt, !discard(changes, at: now) { return [] }
+        guard let writer = table[changes.stream.origin],
+            streams.park(item, changes, failedKeys: failedKeys, mayPull: lifecycle.isOpen, at: now)
+        else { return [] }
+        stats.sentPulls += 1
+        return [.pull([changes.sequence...changes.sequence], of: changes.stream, from: writer)]
     }
 
     /// The store has finished the merge that `.merge` asked for.
     package mutating func merged(_ token: MergeToken, _ outcome: MergeOutcome, at now: EngineInstant) -> [Effect] {
-        var effects: [Effect] = []
-        let messages = merges.end(token)
+        let messages: [PendingMerges.Message] = streams.endMerge(token)
         guard !messages.isEmpty else { return [] }
-        if outcome.passedOverCount > 0 { waits.passedOverAt = now }
+        if outcome.passedOverCount > 0 { ledger.notePassedOver(at: now) }
         stats.fencedRows += outcome.refused.count
-        // The fence also refuses todos that nobody has deleted, if their writer was evicted. A reconciliation tells which they are.
+        // The resurrection filter also refuses rows that nobody has deleted, if their writer was evicted. Such a row counts
+        // as missing, so that nobody confirms it. A reconciliation tells which they are.
         let hasRefused: Bool = outcome.postponedCount > 0 || outcome.refused.contains { !$0.isDeleted }
+        var effects: [Effect] = []
         for message in messages where message.rows.upperBound <= outcome.isNews.count {
-            let newsCount = outcome.isNews[message.rows].count { $0 }
+            let newsCount: Int = outcome.isNews[message.rows].count { $0 }
             if hasRefused, newsCount < message.rows.count { noteLost(message, at: now) }
             stats.mergedRows += newsCount
-            if message.isAwaited { inbox.isRetryDue = true }
-            if newsCount > 0, let relay = message.relay {
-                stats.relayedMessages += 1
-                effects += send(relay.message, skipping: relay.skipping)
-            }
+            streams.noteMerged(message)
+            guard newsCount > 0, let relay = message.relay else { continue }
+            stats.relayedMessages += 1
+            effects += broadcast(relay.message, skipping: relay.skipping)
         }
         if outcome.aheadCount > 0, let furthest = outcome.furthestAhead {
             stats.aheadRows += outcome.aheadCount
@@ -140,155 +223,56 @@ extension ReplicationEngine {
     }
 
     /// The store could not merge and has changed nothing. A reconciliation has to bring the rows again.
-    package mutating func mergeFailed(_ token: MergeToken, at now: EngineInstant) -> [Effect] {
+    package mutating func mergeFailed(_ token: MergeToken, at now: EngineInstant) {
         stats.failedMerges += 1
-        for message in merges.end(token) { noteLost(message, at: now) }
-        return []
+        for message in streams.endMerge(token) { noteLost(message, at: now) }
     }
 
-    private mutating func noteLost(_ message: MergeLedger.Message, at now: EngineInstant) {
-        streams.update(message.stream.origin) { $0.noteLost() }
-        noteGap(message.stream.origin, at: now)
+    private mutating func noteLost(_ message: PendingMerges.Message, at now: EngineInstant) {
+        streams.noteLost(message)
+        reviewGap(of: message.stream.origin, at: now)
     }
 
-    /// Whether a message is a change that is here already; its header tells. In a large cluster most are. Counts it.
-    private mutating func isDuplicate(_ message: [UInt8]) -> Bool {
-        guard let (id, sequence) = ReplicationMessage.number(of: message[...]) else { return false }
-        guard id.origin == own.id.origin || (table.has(id.origin) && streams.has(sequence, of: id)) else {
-            return false
-        }
-        stats.receivedMessages += 1
-        stats.duplicateMessages += 1
-        return true
+    // MARK: Gaps
+
+    /// Call this whenever the gap in this origin's stream may have opened or closed, or may need its timer again.
+    mutating func reviewGap(of origin: NodeID, at now: EngineInstant) {
+        let mayRepair: Bool = table.has(origin) && !reconciliations.isActive(with: origin)
+        streams.reviewGap(of: origin, mayRepair: mayRepair, &stats, using: &generator, at: now)
     }
 
-    mutating func mergeBatch() -> [Effect] {
-        merges.begin().map { [.merge($0.token, $0.rows)] } ?? []
-    }
-
-    /// Counts a message; `false`: it is of another cluster.
-    private mutating func admit(_ changes: ReplicationMessage.Changes) -> Bool {
-        stats.receivedMessages += 1
-        // An address may now belong to another cluster, without the sender knowing it yet.
-        let isForeign =
-            changes.cluster.isForeign(to: own.cluster)
-            || own.isStrange(changes.cluster, isMember: table.has(changes.stream.origin))
-        if isForeign { stats.foreignMessages += 1 }
-        return !isForeign
-    }
-
-    /// Treats a change like one that was lost on the way, and that a heartbeat has told of. `false`: its stream is not
-    /// followed.
-    @discardableResult
-    mutating func discard(_ changes: ReplicationMessage.Changes, at now: EngineInstant) -> Bool {
-        let origin = changes.stream.origin
-        guard admit(changes), table.has(origin) else { return false }
-        openStream(changes.stream, head: changes.sequence - 1)
-        guard !streams.isOfEarlierStart(changes.stream) else { return false }
-        streams.update(origin) { $0.noteEnd(changes.sequence) }
-        noteGap(origin, at: now)
-        return true
-    }
-
-    /// Adds the rows of a message to the next merge. `relayed`: the message as it came, if its sender did not reach everyone.
-    mutating func collect(
-        _ changes: ReplicationMessage.Changes, relayed: ChangesForms?, from sender: PeerAddress?, at now: EngineInstant
-    ) {
-        guard admit(changes) else { return }
-        guard changes.stream.origin != own.id.origin,
-            follow(changes.stream, sequence: changes.sequence, isEpidemic: relayed != nil, at: now)
-        else { return stats.duplicateMessages += 1 }
-        stats.receivedRows += changes.rows.count
-        // The relay leaves out the sender and the origin.
-        merges.batch.append(
-            changes,
-            relay: relayed.map { ($0, [sender, table[changes.stream.origin]?.address].compactMap { $0 }) },
-            isAwaited: inbox.awaits(changes.rows))
-    }
-
-    /// Notes an arrival in its stream; `false`: a duplicate. `isEpidemic`: the sender did not reach everyone.
-    private mutating func follow(_ id: StreamID, sequence: UInt64, isEpidemic: Bool, at now: EngineInstant) -> Bool {
-        // Only streams of members are followed: streams of strangers would push them out. Merging twice does no harm.
-        guard table.has(id.origin) else { return true }
-        // A message of an earlier start of the origin is rare and late, and is merged whether it is a duplicate or not.
-        if streams.isOfEarlierStart(id) { return true }
-        openStream(id, head: sequence - 1)
-        let arrival = streams.update(id.origin) { $0.insert(sequence) }
-        if arrival?.hasMoved == true { streams.noteMoved(id.origin, isEpidemic: isEpidemic, at: now) }
-        noteGap(id.origin, at: now)
-        return arrival?.isNew ?? true
-    }
-
-    /// Follows the stream if it is not followed yet. Before the first sync has begun, it is followed from `head` on,
-    /// until the donor tells how far its answer goes. On a node that opened without a donor it
-    /// is followed from its beginning.
-    mutating func openStream(_ id: StreamID, head: UInt64) {
-        keepHead(before: id)
-        streams.open(id, head: head, isSyncing: !isReady)
-    }
-
-    private mutating func send(_ forms: ChangesForms, skipping: [PeerAddress]) -> [Effect] {
-        // There is no receiver. A node that joins later begins with a reconciliation.
-        guard !table.isEmpty else { return [] }
-        let message: [UInt8] = forms.whole
-        var short: [[UInt8]]?
-        if let deltas = forms.deltas, sendsDeltas { short = pieces(of: deltas) }
-        if let pieces = short ?? pieces(of: message) {
-            stats.sentMessages += 1
-            // Repetitions would multiply the bytes of large changes. A pull brings what is lost.
-            var options = BroadcastOptions(skipping: skipping, isRepeated: pieces.count == 1)
-            if pieces.count == 1 {
-                options.forListeners = forms.forListeners(
-                    besideDeltas: short != nil, maxBytes: own.maxMessageBytes)
+    mutating func advanceGaps(at now: EngineInstant) -> [Effect] {
+        let due: [NodeID] = streams.takeDueGaps(at: now)
+        // A node that awaits its donor would discard the answer to a pull.
+        guard !awaitsDonor else { return [] }
+        var effects: [Effect] = []
+        for peer in due.compactMap({ table[$0] }) {
+            switch streams.advanceGap(of: peer, isReconciling: reconciliations.isActive(with: peer.nodeID), at: now) {
+            case .wait: break
+            case .pull(let effect):
+                stats.sentPulls += 1
+                effects.append(effect)
+            case .review: reviewGap(of: peer.nodeID, at: now)
+            case .reconcile: enqueue(.gap, with: peer.nodeID, at: now)
             }
-            return pieces.map { .broadcast($0, options) }
         }
-        var targets = peers.map(\.address).filter { !skipping.contains($0) }
-        // In a large cluster a push goes to some peers, and they relay it.
-        let reachesEveryone = targets.count <= ClusterSize.maxDirectPeers
-        if !reachesEveryone {
-            targets.shuffle(using: &generator)
-            targets = Array(targets.prefix(Self.fanOut(targets.count)))
+        return effects
+    }
+
+    /// Reconciles with the peers that have changes whose writers this node does not reach.
+    mutating func askTellers(at now: EngineInstant) -> [Effect] {
+        guard streams.tellers.count > 0, !lifecycle.isLeaving else { return [] }
+        var effects: [Effect] = []
+        for teller in streams.tellersToAsk(waits.held, store, ledger, table, at: now) {
+            guard let request = streams.tellers.request(for: teller, table) else { continue }
+            guard let peer = grant(request, at: now).first else { continue }
+            streams.noteAsked(teller, table)
+            effects.append(.reconcile(peer))
         }
-        guard !targets.isEmpty else { return [] }
-        stats.pushedMessages += 1
-        return [push(message, reachesEveryone: reachesEveryone, to: targets)]
-    }
-
-    /// In a large cluster each fragment would go to other peers, and few would get all.
-    private var sendsFragments: Bool { peers.count <= ClusterSize.maxDirectPeers && uses(.fragments) }
-
-    /// The largest broadcast. An exchange could carry more, but later broadcasts would overtake it, and listeners miss it.
-    private var maxBatchBytes: Int {
-        guard uses(.wholeBatches) else { return 0 }
-        return max(own.maxMessageBytes, sendsFragments ? Fragment.capacity(maxBytes: own.maxMessageBytes) : 0)
-    }
-
-    /// A changes message as messages of the transport; `nil`: it needs an exchange.
-    func pieces(of message: [UInt8]) -> [[UInt8]]? {
-        if message.count <= own.maxMessageBytes { return [message] }
-        guard sendsFragments else { return nil }
-        return Fragment.split(message, maxBytes: own.maxMessageBytes)?.map { $0.encoded() }
-    }
-
-    func push(_ message: [UInt8], reachesEveryone: Bool, to targets: [PeerAddress]) -> Effect {
-        let push = ReconciliationMessage.Push(reachedEveryone: reachesEveryone, sender: own.id.origin, changes: message)
-        return .push(ReconciliationMessage.push(push).encoded(), to: targets)
-    }
-
-    /// max(4, ceil(ln n) + 2). That many random targets reach nearly all of n peers if each
-    /// one relays what is news to it.
-    private static func fanOut(_ count: Int) -> Int {
-        var logarithm = 0
-        var power = 1.0
-        while power < Double(count) {
-            power *= 2.718281828
-            logarithm += 1
-        }
-        return max(4, logarithm + 2)
+        return effects
     }
 }
 
 extension Arrival {
-    var needsRelay: Bool { delivery == .broadcast(reachedEveryone: false) }
+    fileprivate var needsRelay: Bool { delivery == .broadcast(reachedEveryone: false) }
 }

@@ -1,161 +1,115 @@
 package import ACSReplicatedData
 package import Transport
 
-/// The collection of tombstones, and the roster that it waits for. See DESIGN.md, "Garbage collection".
+/// The roster, the rounds that collect tombstones, and the sweep of expired records.
 extension ReplicationEngine {
-    /// The engine's values for garbage collection.
-    struct GarbageCollection: Sendable {
-        /// The store's state, its numbers of tombstones and of rescued todos, and the node's time, as of the present input.
-        var state = GCState()
-        var tombstoneCount = 0
-        var rescuedCount = 0
-        var wallMilliseconds: Int64 = 0
-        /// See `WallReading.confirmedMilliseconds`.
-        var confirmedMilliseconds: Int64 = 0
-        var keeper: RosterKeeper
-        var collector: GarbageCollector
-        var admission = Admission()
-        var retirement: Retirement?
-        var reportedHoldups: Set<NodeID> = []
-    }
-
-    /// Call this before each input. The confirmed time defaults to the node's time.
-    package mutating func noteStore(
-        _ state: GCState, tombstoneCount: Int, rescuedCount: Int = 0, wallMilliseconds: Int64,
-        confirmedMilliseconds: Int64? = nil, at now: EngineInstant
-    ) -> [Effect] {
-        let before: Int64 = exchange(&gc.confirmedMilliseconds, with: confirmedMilliseconds ?? wallMilliseconds)
-        // The comparisons have the times of clocks that were ahead.
-        if gc.confirmedMilliseconds < before - WallReading.allowedSkewMilliseconds {
-            ledger.capComparisons(at: nil, since: now)
-        }
-        (gc.tombstoneCount, gc.wallMilliseconds) = (tombstoneCount, wallMilliseconds)
-        gc.rescuedCount = rescuedCount
-        defer {
-            let old: Roster = exchange(&gc.state, with: state).roster
-            if state.roster != old { noteRoster(after: old, at: now) }
-        }
-        let effects: [Effect] = state.isFull && !gc.state.isFull ? [.emit(.rosterFull)] : []
-        guard state.digest != gc.state.digest else { return effects }
-        if state.mark != gc.state.mark { own.hastenHeartbeat(to: now + configuration.connectHeartbeatDelay) }
-        if state.watermark != gc.state.watermark {
-            gc.collector.watermarkRose(at: now)
-            own.forget(under: state.watermark)
-        }
-        gc.admission.noteRoster(state.roster, own: own.id.origin, at: now)
-        let gone: [Roster.Replica] = gc.state.roster.replicas.filter {
-            gc.keeper.isPlaceholder($0) ? state.roster.isEvicted($0.nodeID) : state.roster.isOut($0.nodeID)
-        }
-        return effects + gone.map { .emit(.leftRoster($0)) }
-    }
-
-    /// Sets this node, and the members that may hold data: living ones, failed ones, and those of earlier runs.
-    package mutating func setMembers(_ members: [Roster.Replica], local: Roster.Replica, at now: EngineInstant) {
-        gc.keeper.setMembers(members, local: local)
-        listReplicas(at: now)
-    }
-
-    /// Whether the store has this node, all members and their versions, so that a restart knows them.
-    package var isRosterStored: Bool {
-        let roster: Roster = gc.state.roster
-        return roster.knows(own.id.origin) && gc.keeper.complete(roster) == roster
-            && gc.state.versions == seenVersions
-    }
+    // MARK: The roster
 
     /// The node has taken over a founded identity, and may pass it on before its first sync ends. So the roster gets the
     /// members at once: whoever takes the identity from this node then waits for them too.
     package func joined() -> [Effect] {
-        let roster = gc.keeper.complete(gc.state.roster)
-        return roster != gc.state.roster ? [.collect(.amend(roster))] : []
+        let roster: Roster = ledger.members.complete(store.gc.roster)
+        return roster != store.gc.roster ? [.collect(.amend(roster))] : []
     }
 
-    /// The replicas that a garbage collection would have to wait for now, sorted by id.
-    package func holdups(at now: EngineInstant) -> [Holdup] {
-        let wall = gc.wallMilliseconds
-        return ledger.replicas.compactMap { replica in
-            guard table.has(replica.nodeID) else { return gc.state.holdup(by: replica, missedSince: wall) }
-            return gc.collector.failing[replica.nodeID].map {
-                Holdup(
-                    replica: replica, cause: .behind, sinceMilliseconds: wall - (now - $0).wholeNanoseconds / 1_000_000)
-            }
-        }
+    /// The roster after the order to evict the member `name`. The store has to note it.
+    package func roster(evicting name: String, isForced: Bool) -> Result<Roster, EvictionRefusal> {
+        ledger.members.evicting(name, isForced: isForced, from: store.gc.roster, table, isProved: lifecycle.isProved)
     }
+
+    /// The store has another roster or watermark than in `old`.
+    mutating func noteRosterAndWatermark(after old: GCState, at now: EngineInstant) -> [Effect] {
+        let new: GCState = store.gc
+        if new.mark != old.mark { hastenHeartbeat(at: now) }
+        if new.watermark != old.watermark {
+            gc.watermarkRose(at: now)
+            own.forget(under: new.watermark)
+        }
+        lifecycle.noteRoster(new.roster, id: table.id, at: now)
+        if new.roster != old.roster { ledger.noteRoster(after: old.roster, store, table, at: now) }
+        return ledger.members.departed(from: old.roster, in: new.roster).map { .emit(.leftRoster($0)) }
+    }
+
+    /// Reconciles if a heartbeat shows another watermark or roster, or if this node has to get back into the roster.
+    mutating func reconcileRoster(
+        with peer: ReplicationPeer, _ heartbeat: ReplicationMessage.Heartbeat, at now: EngineInstant
+    ) -> [Effect] {
+        let areBothOpen: Bool = lifecycle.isActive && heartbeat.isReady
+        guard areBothOpen, !reconciliations.isActive(with: peer.nodeID) else { return [] }
+        let differs: Bool = heartbeat.mark != store.gc.mark || ledger.mustTellRoster(after: heartbeat, table, at: now)
+        guard differs || lifecycle.seeksReadmission(ledger) else {
+            reconciliations.resetBackoff(of: .mark, with: peer.nodeID)
+            return []
+        }
+        // The peer's next heartbeat asks again.
+        var request = ReconciliationRequest(.mark, with: [peer], until: now, configuration)
+        // A node that is out serves no clients, so it does not wait for long.
+        if lifecycle.admission.isShutOut || !differs {
+            request.rule.backoff = request.rule.backoff.clamped(to: .zero...configuration.heartbeatInterval / 2)
+        }
+        return grant(request, at: now).map(Effect.reconcile)
+    }
+
+    /// Adds this node to the roster again, if it was out and has caught up.
+    func readmit(after outcome: ReconciliationOutcome, at now: EngineInstant) -> [Effect] {
+        guard lifecycle.mayReturn(after: outcome, store, ledger, table, at: now), let local = ledger.members.local
+        else { return [] }
+        var roster: Roster = store.gc.roster
+        roster.admit(local)
+        return [.collect(.amend(roster))]
+    }
+
+    // MARK: Rounds
 
     /// The store has carried out the request of `.collect`; `nil`: it has failed.
-    package mutating func collected(
-        _ request: GCRequest, _ answer: GCAnswer?, at now: EngineInstant
-    ) -> [Effect] {
+    package mutating func collected(_ request: GCRequest, _ answer: GCAnswer?, at now: EngineInstant) -> [Effect] {
         switch request {
         case .amend, .survey, .keep: []
-        default: gc.collector.answered(answer, age: dueAge, at: now).map { [.collect($0)] } ?? advanceRound(at: now)
+        default: gc.answered(answer, store, at: now).map { [.collect($0)] } ?? advanceRound(at: now)
         }
     }
 
     /// Runs with each regular heartbeat.
     mutating func advanceGC(at now: EngineInstant) -> [Effect] {
-        guard !isLeaving else { return [] }
-        if gc.admission.past != .member, isSynced, peersAgree(at: now), !missesNodes {
-            gc.admission.noteAgreement()
-        }
-        let amendment = gc.keeper.amendment(
-            of: gc.state, table, isSynced: mayLead, hasCompared: lacksOnlyAbsent, versions: seenVersions,
-            comparisons: ledger.saved(under: gc.state.roster), time: (gc.wallMilliseconds, gc.confirmedMilliseconds),
-            at: now)
-        return (amendment.map { [.collect($0)] } ?? []) + reportHoldups(at: now) + advanceRound(at: now)
+        guard !lifecycle.isLeaving else { return [] }
+        lifecycle.reviewAdmission(store, ledger, table, at: now)
+        var effects: [Effect] = gc.amendment(store, lifecycle, ledger, table, at: now).map { [.collect($0)] } ?? []
+        effects += gc.reportHoldups(store, ledger, table, isOpen: lifecycle.isOpen, at: now).map(Effect.emit)
+        return effects + advanceRound(at: now)
     }
 
     mutating func advanceRound(at now: EngineInstant) -> [Effect] {
-        guard gc.tombstoneCount > 0, mayLead, !gc.state.isFull, ledger.replicaIDs.allSatisfy(table.has)
-        else {
-            gc.collector.rest(at: now)
-            guard gc.tombstoneCount > 0, !isLeaving else { return [] }
-            return gc.collector.survey(age: dueAge, at: now).map { [.collect($0)] } ?? []
-        }
-        switch gc.collector.advance(
-            ledger, gc.state, age: dueAge, isWalking: reconciliations.count(of: .round) > 0, at: now)
-        {
+        let isReconciling: Bool = reconciliations.count(of: .round) > 0
+        switch gc.advanceRound(store, lifecycle, ledger, table, isReconciling: isReconciling, at: now) {
         case .wait: return []
         case .ask(let request): return [.collect(request)]
-        case .reconciliation(let nodes, let purpose, let step):
+        case .reconcile(let nodes, let purpose, let step):
             // The next heartbeat, or the end of a reconciliation, asks again.
-            var request = request(.round, with: nodes.compactMap { table[$0] }, until: now)
-            (request.purpose, request.step) = (purpose, step)
-            return begin(request, at: now).map(Effect.reconcile)
+            var request = ReconciliationRequest(.round, with: nodes.compactMap { table[$0] }, until: now, configuration)
+            request.purpose = purpose
+            request.step = step
+            return grant(request, at: now).map(Effect.reconcile)
         }
     }
 
-    /// The age from which a tombstone is collected. A retention of one interval or less waits for no late delete.
-    private var dueAge: Duration {
-        let retention: Duration = configuration.tombstoneRetention ?? configuration.gcInterval
-        guard retention > configuration.gcInterval else { return retention }
-        return gc.state.dueAge(retention: retention, at: gc.confirmedMilliseconds)
-    }
+    // MARK: The sweep
 
-    /// A node that may lack rows of a replica must not raise the watermark over them.
-    private var mayLead: Bool {
-        gc.admission.outSince == nil && (isSynced || (lacksOnlyAbsent && ledger.absent.isEmpty))
-    }
-
-    /// Whether the proof waits only for absent replicas, of this node or of its peers.
-    private var lacksOnlyAbsent: Bool {
-        !ledger.isProved && knowsCluster && isReady && suspension == nil && !isLeaving && !surroundings.isAsking
-            && hasComparedWithPeers
-    }
-
-    /// Reports a replica once, when overdue tombstones wait for it and it has missed three rounds.
-    private mutating func reportHoldups(at now: EngineInstant) -> [Effect] {
-        guard gc.tombstoneCount > 0, gc.state.hasOverdueTombstones, isReady else {
-            gc.reportedHoldups = []
-            return []
+    /// Sweeps, or begins the comparisons that the sweep and the proof lack. Runs with each regular heartbeat, after each
+    /// reconciliation, and when a peer has opened.
+    mutating func advanceComparisons(at now: EngineInstant) -> [Effect] {
+        var effects: [Effect] = []
+        var unswept: [ReplicationPeer] = []
+        switch gc.sweeper.advance(store, lifecycle, ledger, table, at: now) {
+        case .sweep(let time): effects = [.sweep(upTo: time)]
+        case .compare(let peers): unswept = peers
         }
-        let lasting = holdups(at: now).filter {
-            .milliseconds(gc.wallMilliseconds - $0.sinceMilliseconds) >= configuration.gcInterval * 3
-        }
-        defer { gc.reportedHoldups = Set(lasting.map(\.replica.nodeID)) }
-        return lasting.filter { !gc.reportedHoldups.contains($0.replica.nodeID) }.map { holdup in
-            var holdup: Holdup = holdup
-            holdup.mayBeGone = table.has(holdup.replica.nodeID) || absence(of: holdup.replica.name) == .down
-            return .emit(.heldUp(holdup))
-        }
+        let visitors: [ReplicationPeer] =
+            lifecycle.isServing
+            ? ledger.visitorsToCompare(
+                hasExpiries: store.nextExpiry != nil, isSweepDue: gc.sweeper.isDue, table, at: now)
+            : []
+        reconciliations.wantComparisons(with: visitors + unswept)
+        effects += reconcile(.visit, with: visitors, until: now, at: now)
+        return effects + reconcile(.sweep, with: unswept, until: now, at: now)
     }
 }

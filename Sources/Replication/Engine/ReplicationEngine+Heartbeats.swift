@@ -3,166 +3,186 @@ internal import Transport
 
 /// Heartbeats: each one tells the head of its sender's stream, the root of its tree, and its state.
 extension ReplicationEngine {
-    mutating func heartbeat(_ summary: TreeSummary, at now: EngineInstant) -> Effect {
+    // MARK: Sending
+
+    /// Peers need to hear of a change soon. Changes within a moment share one heartbeat.
+    mutating func hastenHeartbeat(at now: EngineInstant) {
+        own.heartbeats.hasten(to: now + configuration.connectHeartbeatDelay)
+    }
+
+    /// A heartbeat for all peers.
+    mutating func heartbeat(at now: EngineInstant) -> Effect {
         compareWithSilent(at: now)
-        own.heartbeatSent(next: now + configuration.heartbeatInterval)
-        let heartbeat: ReplicationMessage.Heartbeat = ownHeartbeat(summary, at: now)
-        own.told = (heartbeat, now)
-        return .heartbeat(heartbeat, version: table.versions.spoken)
+        return broadcast(describeSelf(at: now), at: now)
     }
 
-    /// The heartbeat that is due. See DESIGN.md, "Idle heartbeats", for when it is left out.
-    mutating func regularHeartbeat(_ summary: TreeSummary, at now: EngineInstant) -> [Effect] {
-        let last: (heartbeat: ReplicationMessage.Heartbeat, at: EngineInstant)? = own.told
-        let effect: Effect = heartbeat(summary, at: now)
-        guard let idleInterval, var last, now - last.at < idleInterval, isReady, let new = own.told?.heartbeat
-        else { return [effect] }
-        let reports: [PeerReport] = peers.map { table.state($0.nodeID).report }
-        // Where all hear all, the changes that this node has merely received are no news to the others.
-        let isMesh: Bool =
-            new.witness != nil && reports.allSatisfy { $0.witness == new.witness } && uses(.quietReceivers)
-        if isMesh, !new.others.isEmpty { last.heartbeat.summary = new.summary }
-        if isMesh { last.heartbeat.others = new.others }
-        guard last.heartbeat == new, reports.allSatisfy({ $0.agrees(with: new) && (isMesh || $0.summary == summary) }),
-            !(isMesh && unshared.isStuck(at: now))
-        else { return [effect] }
-        own.told = last
-        let interval: Duration = configuration.heartbeatInterval
-        return zip(peers, reports).filter { isMesh && $1.unequalSince != nil && $1.silence(at: now) <= interval }
-            .map { heartbeat(for: $0.0, summary, at: now) }
-    }
-
-    /// The longest time between heartbeats that all nodes allow; `nil`: one of them needs every heartbeat. So does a large
-    /// cluster, where each heartbeat reaches only a few peers.
-    package var idleInterval: Duration? {
-        guard var shortest = configuration.idleHeartbeatInterval, !isLarge else { return nil }
-        for peer in peers { shortest = min(shortest, peer.idleHeartbeatInterval ?? .zero) }
-        return shortest > configuration.heartbeatInterval ? shortest : nil
+    /// The heartbeat that is due, unless `HeartbeatTimer` leaves it out.
+    mutating func regularHeartbeat(at now: EngineInstant) -> [Effect] {
+        compareWithSilent(at: now)
+        let new: ReplicationMessage.Heartbeat = describeSelf(at: now)
+        guard lifecycle.isOpen, let unequal = own.heartbeats.leaveOut(new, ledger, table, at: now) else {
+            return [broadcast(new, at: now)]
+        }
+        return unequal.map { heartbeat(for: $0, at: now) }
     }
 
     /// Where no node is synced, one must hear from all others. In a large cluster that would take many rounds of random
-    /// heartbeats. So each open node that is not synced also sends its heartbeat to the node with the lowest id.
-    mutating func tellFirstPeer(_ summary: TreeSummary, at now: EngineInstant) -> [Effect] {
-        guard isLarge, isReady, !ledger.isProved, let first = peers.first, first.nodeID < own.id.origin,
-            uses(.firstPeer)
-        else { return [] }
-        return [heartbeat(for: first, summary, at: now)]
+    /// heartbeats. So each open node without a proof also sends its heartbeat to the node with the lowest id.
+    mutating func tellFirstPeer(at now: EngineInstant) -> [Effect] {
+        let seeksProof: Bool = lifecycle.isOpen && !lifecycle.isProved
+        guard seeksProof, table.isLarge else { return [] }
+        let first: ReplicationPeer = table.peers[0]
+        return first.nodeID < table.id && configuration.uses(.firstPeer) ? [heartbeat(for: first, at: now)] : []
+    }
+
+    private mutating func broadcast(_ heartbeat: ReplicationMessage.Heartbeat, at now: EngineInstant) -> Effect {
+        own.heartbeats.noteBroadcast(heartbeat, configuration, at: now)
+        return .heartbeat(heartbeat, version: table.versions.spoken)
     }
 
     /// A heartbeat for one peer. It carries no clock reading.
-    private mutating func heartbeat(for peer: ReplicationPeer, _ summary: TreeSummary, at now: EngineInstant) -> Effect
-    {
-        .send(
-            ReplicationMessage.encode(ownHeartbeat(summary, at: now), version: table.versions.spoken), to: peer.address)
+    private mutating func heartbeat(for peer: ReplicationPeer, at now: EngineInstant) -> Effect {
+        .send(ReplicationMessage.encode(describeSelf(at: now), version: table.versions.spoken), to: peer.address)
     }
 
-    private mutating func ownHeartbeat(
-        _ summary: TreeSummary, at now: EngineInstant
-    ) -> ReplicationMessage.Heartbeat {
-        let others = streams.movedHeads(
-            configuration, firstUnmerged: merges.firstUnmerged, using: &generator, at: now)
-        return .init(
-            stream: own.id, head: own.head, summary: summary, isReady: isReady && !isLeaving,
-            isSynced: isSynced, isBlank: readiness.isBlank,
-            missesNodes: !ledger.isProved && missesNodes,
-            versionClaim: versionClaim,
-            witness: hearsAll(at: now) ? membersSum : nil, cluster: own.unfounded,
-            others: others.filter { !mayLackRows(of: $0.stream.origin) },
-            mark: gc.state.mark)
+    private mutating func describeSelf(at now: EngineInstant) -> ReplicationMessage.Heartbeat {
+        let others: [ReplicationMessage.StreamHead] = streams.headsToTell(of: nil, ledger, using: &generator, at: now)
+        return ReplicationMessage.Heartbeat(
+            stream: own.id, head: own.head, summary: store.summary, isReady: lifecycle.isActive, isSynced: isSynced,
+            isBlank: lifecycle.isBlank, missesNodes: !lifecycle.isProved && ledger.misses(.unreached),
+            versionClaim: table.versionClaim(store, ledger), witness: isWitness(at: now) ? table.membersSum : nil,
+            cluster: own.cluster.unfounded, others: others, mark: store.gc.mark)
     }
 
-    /// Asks for a reconciliation with each live member whose heartbeats do not arrive. Messages may be lost on a way that
-    /// exchanges do not take.
+    func isWitness(at now: EngineInstant) -> Bool { isSynced && table.hearsAll(ledger, streams.followed, at: now) }
+
+    /// Asks for a reconciliation with each peer whose heartbeats do not arrive, and with a witness. Messages may be lost on
+    /// a way that exchanges do not take.
     private mutating func compareWithSilent(at now: EngineInstant) {
-        for peer in peers where isQuiet(peer.nodeID, at: now) {
-            wantWalk(.comparison, with: peer.nodeID, at: now)
+        for peer in peers where table.isQuiet(peer.nodeID, at: now) { enqueue(.comparison, with: peer.nodeID, at: now) }
+        if let witness = table.witnessToAsk(ledger, using: &generator, at: now) {
+            enqueue(.witness, with: witness, at: now)
         }
-        askWitness(at: now)
     }
 
-    mutating func receive(
-        _ heartbeat: ReplicationMessage.Heartbeat, isFresh: Bool, _ summary: TreeSummary, at now: EngineInstant
-    ) -> [Effect] {
-        let node = heartbeat.stream.origin
+    // MARK: Receiving
+
+    /// `isFresh`: the heartbeat has not waited behind a merge, or through a pause. Otherwise it says nothing about the
+    /// peer's present data or clock.
+    mutating func receive(_ heartbeat: ReplicationMessage.Heartbeat, isFresh: Bool, at now: EngineInstant) -> [Effect] {
+        let node: NodeID = heartbeat.stream.origin
         // Only heartbeats of members count. Those of other nodes would fill the memory.
-        guard node != own.id.origin, table.has(node) else { return [] }
-        heardAt = now
-        if heartbeat.summary == summary { unshared.noteCompared(asOf: now, at: now) }
-        for told in heartbeat.others where told.stream == own.id { unshared.noteStored(upTo: told.head, at: now) }
-        var effects: [Effect] = []
-        if let cluster = heartbeat.cluster {
-            if own.givesWay(to: cluster) {
-                effects.append(.adopt(cluster))
-            } else if let unfounded = own.unfounded, cluster.givesWay(to: unfounded), let peer = table[node] {
-                // In a large cluster, this node's next heartbeat may go to other peers.
-                effects.append(self.heartbeat(for: peer, summary, at: now))
-            }
-        }
-        noteStart(of: heartbeat, isEqual: heartbeat.summary == summary, at: now)
-        guard follow(heartbeat, summary, at: now) else { return effects }
+        guard let peer = table[node] else { return [] }
+        let isEqual: Bool = heartbeat.summary == store.summary
+        table.noteSign(at: now)
+        ledger.unshared.note(heartbeat, isEqual: isEqual, own: own.id, at: now)
+        var effects: [Effect] = agreeOnCluster(with: peer, heartbeat, at: now)
+        let hasUncomparedStarts: Bool = waits.noteStart(heartbeat.stream, isEqual: isEqual)
+        let mayCompare: Bool = heartbeat.isReady && !table.isLarge
+        if hasUncomparedStarts, mayCompare { enqueue(.comparison, with: node, at: now) }
+        guard followStream(of: heartbeat, isEqual: isEqual, at: now) else { return effects }
         if isFresh, heartbeat.wallMilliseconds > 0 { effects.append(.clockRead(heartbeat)) }
-        note(heartbeat.others, at: now)
-        // With equal roots, all data of the peer is here, even if changes were lost on the way.
-        if heartbeat.summary != summary, uses(.toldHeads) { noteTold(heartbeat.others, from: node, at: now) }
-        // The peer may not have known this node when the last heartbeat went out, and waits for one.
-        if !table.state(node).report.isHeard, greetsPeers {
-            own.hastenHeartbeat(to: now + configuration.connectHeartbeatDelay)
+        noteToldHeads(of: heartbeat, isEqual: isEqual, at: now)
+
+        let before: PeerReport = table[report: node]
+        greet(after: before, heartbeat, at: now)
+        let isUpToDate: Bool = streams[node]?.window.head == heartbeat.head && streams.merges.isEmpty
+        table.note(heartbeat, own: store.summary, isUpToDate: isUpToDate, at: now)
+        ledger.note(.missesNodes(heartbeat.missesNodes), from: node)
+        let covers: Bool = isFresh && isEqual
+        if covers { effects += noteCoverage(by: heartbeat, at: now) }
+        if let until = table.vouchedUntil(by: node, ledger) {
+            for other in peers where other.nodeID != node { ledger.note(.witness(until: until), from: other.nodeID) }
         }
-        // A peer that stops looks for one that has its root.
-        if idleInterval != nil, table.state(node).report.isReady, !heartbeat.isReady { own.hastenHeartbeat(to: now) }
-        let hasOpened: Bool = heartbeat.isReady && !table.state(node).report.isReady
-        let isUpToDate = streams[node]?.window.head == heartbeat.head && merges.isEmpty
-        // A heartbeat that has waited behind a merge, or through a pause, says nothing about the peer's present data.
-        let isEqualNow = isFresh && heartbeat.summary == summary
-        let isInStep: Bool =
-            table.state(node).report.differsSince != nil && uses(.recentRoots)
-            && roots.areInStep(from: table.state(node).report.summary, to: heartbeat.summary)
-        table.update(node) {
-            if isInStep { $0.report.noteInStep() }
-            $0.report.note(heartbeat, own: summary, isUpToDate: isUpToDate, at: now)
-        }
-        if isEqualNow {
-            noteCovered(node, until: now)
-            effects += confirm(heartbeat.others, through: node, at: now)
-        }
-        if let witness = heartbeat.witness, witness == membersSum { hear(witness: node) }
-        let state = table.state(node)
-        // When two nodes differ, the one with the lower id reconciliations first. The other one
-        // reconciliations only if that does not help.
-        let patience = configuration.heartbeatInterval * (own.id.origin < node ? 0.9 : 2.9)
-        if let since = state.report.differsSince, now - since >= patience {
-            wantWalk(.comparison, with: node, at: now)
-        }
-        // No node becomes synced before it has compared with a half-loaded one, so that must not wait for a synced donor.
-        if heartbeat.isSynced || (readiness.isHalfLoaded && endsLoad(node, isSynced: false)) {
-            readiness.sync?.donorRecovered(node)
-        }
+        if table.hasDifferedForLong(node, at: now) { enqueue(.comparison, with: node, at: now) }
+        lifecycle.noteHeartbeat(of: node, ledger, table)
+
         effects += lookAgain(at: node, at: now)
-        if isReady, heartbeat.isSynced, isEqualNow { effects += takeWord(since: now, summary) }
+        let coversSyncedPeer: Bool = covers && heartbeat.isSynced
+        if coversSyncedPeer, lifecycle.isOpen { effects += proveBySyncedPeer(since: now) }
         effects += judgeProof()
-        if hasOpened, !isLarge { effects += advanceComparisons(at: now) }
+        let hasOpened: Bool = heartbeat.isReady && !before.isReady
+        if hasOpened, !table.isLarge { effects += advanceComparisons(at: now) }
         // The first sync may have waited for this heartbeat.
-        effects += advanceSync(summary, at: now) + reconcile(with: heartbeat, at: now)
-        return effects + advanceHandOver(summary, at: now)
+        effects += advanceFirstSync(at: now) + reconcileRoster(with: peer, heartbeat, at: now)
+        return effects + advanceHandOver(at: now)
+    }
+
+    /// Nodes that begin together take over one identity by their heartbeats alone.
+    private mutating func agreeOnCluster(
+        with peer: ReplicationPeer, _ heartbeat: ReplicationMessage.Heartbeat, at now: EngineInstant
+    ) -> [Effect] {
+        guard let theirs = heartbeat.cluster else { return [] }
+        if own.cluster.givesWay(to: theirs) { return [.adopt(theirs)] }
+        // In a large cluster, this node's next heartbeat may go to other peers.
+        return own.cluster.unfounded.map(theirs.givesWay) == true ? [self.heartbeat(for: peer, at: now)] : []
     }
 
     /// Notes how far the sender's stream has come; `false`: another start of it is followed.
-    private mutating func follow(
-        _ heartbeat: ReplicationMessage.Heartbeat, _ summary: TreeSummary, at now: EngineInstant
-    ) -> Bool {
-        let node = heartbeat.stream.origin
-        openStream(heartbeat.stream, head: heartbeat.head)
+    private mutating func followStream(of heartbeat: ReplicationMessage.Heartbeat, isEqual: Bool, at now: EngineInstant)
+        -> Bool
+    {
+        let node: NodeID = heartbeat.stream.origin
+        follow(heartbeat.stream, from: heartbeat.head)
         guard let followed = streams[node] else { return false }
-        if table.update(node, { $0.report.contradicts(heartbeat, followed) }) == true {
-            streams.reopen(heartbeat.stream, head: heartbeat.head)
-        }
+        if table.contradicts(heartbeat, followed) { streams.reopen(heartbeat.stream, head: heartbeat.head) }
         guard streams[node]?.start == heartbeat.stream.start else { return false }
-        streams.update(node) {
-            $0.noteEnd(heartbeat.head)
-            // Equal roots prove that nothing is missing, even if changes were lost on the way.
-            if heartbeat.summary == summary { $0.noteEqual(upTo: heartbeat.head) }
-        }
-        noteGap(node, at: now)
+        streams.noteEnd(heartbeat.head, of: node, isEqual: isEqual)
+        reviewGap(of: node, at: now)
         return true
+    }
+
+    private mutating func noteToldHeads(
+        of heartbeat: ReplicationMessage.Heartbeat, isEqual: Bool, at now: EngineInstant
+    ) {
+        for told in heartbeat.others.prefix(configuration.maxHeads) where table.has(told.stream.origin) {
+            if streams.noteTold(told) { reviewGap(of: told.stream.origin, at: now) }
+        }
+        // With equal roots, all data of the peer is here, even if changes were lost on the way.
+        guard !isEqual, lifecycle.isActive else { return }
+        if let due = streams.noteTeller(heartbeat, waits.held, ledger, table, at: now) { reconciliations.wake(at: due) }
+    }
+
+    /// Sends the next heartbeat early if this peer waits for one.
+    private mutating func greet(
+        after before: PeerReport, _ heartbeat: ReplicationMessage.Heartbeat, at now: EngineInstant
+    ) {
+        // The peer may not have known this node when the last heartbeat went out.
+        if !before.isHeard, table.greetsPeers { hastenHeartbeat(at: now) }
+        // A peer that stops looks for one that has its root.
+        let isStopping: Bool = before.isReady && !heartbeat.isReady
+        if isStopping, table.idleInterval != nil { own.heartbeats.hasten(to: now) }
+    }
+
+    /// An equal root hash has shown that all data of the sender is here.
+    private mutating func noteCoverage(by heartbeat: ReplicationMessage.Heartbeat, at now: EngineInstant) -> [Effect] {
+        let node: NodeID = heartbeat.stream.origin
+        ledger.note(.coverage(until: now), from: node)
+        table.noteCovered(node)
+        guard lifecycle.isOpen else { return [] }
+        return ConfirmationRelay.confirm(heartbeat.others, through: node, own: own.id, table, at: now)
+    }
+
+    // MARK: Obstacles
+
+    /// Reports the obstacles that have begun or ended, and asks for the reconciliations that can end one or give the proof.
+    mutating func lookForObstacles(at now: EngineInstant) -> [Effect] {
+        let mergeDelay: Duration = streams.mergeDelay(at: now)
+        let events: [ReplicationEvent] = table.lookForObstacles(
+            ledger, streams.followed, mergeDelay: mergeDelay, at: now)
+        for peer in peers where table[watch: peer.nodeID].needsProof {
+            enqueue(.comparison, with: peer.nodeID, at: now)
+        }
+        // Roots are seldom equal under steady writes. A large cluster that starts as a whole gets by with heartbeats.
+        let seeksProof: Bool = table.isLarge ? lifecycle.hasLostProof : !lifecycle.isProved
+        if seeksProof, let next = reconciliations.byLastEnd(ledger.peersForProof(table)).first {
+            enqueue(.comparison, with: next, at: now)
+        }
+        return events.map(Effect.emit)
+    }
+
+    /// Something has come from this peer. If it has ended an obstacle, that shows at once.
+    mutating func lookAgain(at node: NodeID, at now: EngineInstant) -> [Effect] {
+        table[watch: node].obstacle == nil ? [] : lookForObstacles(at: now)
     }
 }

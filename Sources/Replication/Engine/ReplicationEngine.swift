@@ -2,150 +2,65 @@ package import ACSReplicatedData
 package import Transport
 
 /// Brings every write to every replica: broadcasts local commits at once, merges changes that arrive, and repairs
-/// losses by reconciliations of the hash tree.
+/// losses by reconciliations of the Merkle tree.
 ///
-/// A plain value without I/O. Feed it inputs and the time, carry out the effects it returns, and call `advance(to:)` no
-/// later than `nextDeadline`. Parameters named `summary` take the present root and row count of the store. The same
-/// seed and inputs give the same effects.
+/// A plain value without I/O. Tell it the state of the store, feed it inputs and the time, carry out the effects that it
+/// returns, and call `advance(to:)` no later than `nextDeadline`. The same seed and inputs give the same effects.
+///
+/// The rules stand in the parts below. Each part changes only its own state, and reads the others as parameters. The engine
+/// and its extensions connect them: they hand each input to the parts that it concerns, and begin the reconciliations that
+/// the parts ask for.
 package struct ReplicationEngine: Sendable {
     /// What the driver has to do.
-    package enum Effect: Hashable, Sendable {
-        case broadcast([UInt8], BroadcastOptions)
-        /// Broadcast this heartbeat in this version, with the reading of the wall clock added.
-        case heartbeat(ReplicationMessage.Heartbeat, version: UInt8)
-        /// A peer's heartbeat has just shown the reading of its clock.
-        case clockRead(ReplicationMessage.Heartbeat)
-        /// Send to one peer, best effort.
-        case send([UInt8], to: PeerAddress)
-        /// Too large for a broadcast: send it to each of these peers, as the only message of an exchange.
-        case push([UInt8], to: [PeerAddress])
-        /// Merge the rows, then call `merged` or `mergeFailed` with the token.
-        case merge(MergeToken, [EncodedRow])
-        /// Have the store rebuild these rows, then call `rebuilt`. Hand over no arrivals meanwhile.
-        case rebuild(Rebuilding)
-        /// Lead a reconciliation with this peer, then call `reconciliationFinished` or `reconciliationFailed`.
-        case reconcile(ReplicationPeer)
-        /// Have the store take over this identity, then call `enter`.
-        case adopt(ClusterIdentity)
-        /// Have the store carry out this request, then call `collected`.
-        case collect(GCRequest)
-        /// The wait with this id is over.
-        case waitEnded(UInt64, Wait.End)
-        /// Have the store replace the records that expired up to this wall time by tombstones.
-        case sweep(upTo: Int64)
-        /// Have the store build the indexes that a bulk load has left out, then call `bulkLoadEnded`.
-        case endBulkLoad
-        case emit(ReplicationEvent)
-    }
-
-    /// Names one merge, from `.merge` to its answer.
-    package struct MergeToken: Hashable, Sendable { let number: UInt64 }
+    package typealias Effect = ReplicationEffect
 
     /// Counts since the start.
     package internal(set) var stats = ReplicationStats()
-    /// When the last heartbeat of a peer came; zero before the first.
-    package internal(set) var heardAt = EngineInstant.zero
-    /// Why the node serves no clients although it may be ready; `nil`: there is no such reason.
-    package internal(set) var suspension: Unavailability?
-
-    /// The writes that only this node may have.
-    package internal(set) var unshared: UnsharedWrites = UnsharedWrites()
-    /// See `MembershipEngine.dialOutOnly`. It changes only the advice for the operator.
-    package var dialOutOnly: [String] = []
-    /// What the link states tell of absent replicas, by name. It too changes only the advice.
-    package var knownAbsences: [String: Absence] = [:]
-    /// How far the rows have the writes of other programs.
-    package var edits: EditBarrier
-
     let configuration: ReplicationConfiguration
     var generator: SeededGenerator
+    /// What the driver has told of the store.
+    var store: StoreState
+    /// Whether the node serves, and whether it is synced.
+    var lifecycle: Lifecycle
+    /// The peers, and what their heartbeats say.
+    var table: PeerTable
+    /// Who has whose data.
+    var ledger: Ledger
+    /// This node's changes and heartbeats.
     var own: OwnStream
-    var table = PeerTable()
+    /// The changes of other nodes.
     var streams: Streams
-    var merges = MergeLedger()
-    var reassembly = Reassembly()
-    var inbox = DeltaInbox()
-    var roots = RecentRoots()
-    var readiness = Readiness()
-    var ledger = Ledger()
-    var surroundings = Surroundings()
-    var handOver: HandOver?
+    /// The reconciliations that this node leads.
     var reconciliations = ReconciliationScheduler()
-    var toldHeads: [NodeID: ToldHeads] = [:]
+    /// The roster, tombstones and expired records.
     var gc: GarbageCollection
-    var copies: CopyWatch
-    var waits = Waits()
-    var heldHeads = HeldHeads()
-    var sweep = Sweep()
-    var stalled: [Stall.Work: (since: EngineInstant, isReported: Bool)] = [:]
+    /// The clients' requests that wait for other nodes.
+    var waits: Waits
 
     /// `start` must be greater at each start of this node; the store gives it. `seed`: for all random choices.
     package init(configuration: ReplicationConfiguration, nodeID: NodeID, start: UInt64, seed: UInt64) {
         self.configuration = configuration
         generator = SeededGenerator(seed: seed)
-        edits = EditBarrier(isNeeded: configuration.awaitsEdits)
+        store = StoreState(edits: EditBarrier(isNeeded: configuration.awaitsEdits))
+        lifecycle = Lifecycle(configuration, copies: CopyWatch(start: start, seed: seed))
+        table = PeerTable(id: nodeID, configuration)
+        ledger = Ledger(id: nodeID, configuration)
         own = OwnStream(StreamID(origin: nodeID, start: start), configuration)
-        streams = Streams(limit: configuration.maxStreams)
-        gc = GarbageCollection(
-            keeper: RosterKeeper(retention: configuration.memberRetention),
-            collector: GarbageCollector(node: nodeID, interval: configuration.gcInterval))
-        copies = CopyWatch(start: start, seed: seed)
-        table.versions = PeerVersions(own: configuration.versions)
+        streams = Streams(configuration)
+        gc = GarbageCollection(id: nodeID, configuration)
+        waits = Waits(configuration)
     }
 
-    /// Sorted by node id.
-    package var peers: [ReplicationPeer] { table.peers }
-
-    /// Whether clients may be answered.
-    package var isReady: Bool { readiness.phase == .ready }
-
-    /// Number of peers whose streams have a hole now. The hole of a node that has left stays open, and counts again
-    /// when the node is back.
-    package var openGapCount: Int { peers.count { streams[$0.nodeID]?.gapSince != nil } }
-
-    /// Fill levels of everything that other nodes can fill.
-    package var occupancy: [Occupancy] {
-        [
-            Occupancy("streams", streams.count, limit: configuration.maxStreams),
-            Occupancy("numbers beyond holes", streams.maxPendingCount, limit: StreamWindow.maxPending),
-            Occupancy("states of peers", table.stateCount, limit: table.count),
-            Occupancy("peers with something due", table.timerCount, limit: table.count),
-            Occupancy("streams that moved", streams.movedCount, limit: configuration.maxStreams),
-            Occupancy("tellers of hearsay", toldHeads.count, limit: ToldHeads.maxTellers),
-            Occupancy("waiting requests", waits.entries.count, limit: Wait.maxCount),
-            Occupancy("requests for the latest", waits.latest.count, limit: Wait.maxLatestCount),
-            Occupancy("held heads", heldHeads.count, limit: HeldHeads.limit),
-            Occupancy("incomplete messages", reassembly.count, limit: Reassembly.limit),
-            Occupancy("bytes of parked deltas", inbox.parkedBytes, limit: DeltaInbox.maxParkedBytes),
-            Occupancy("walks led", reconciliations.count, limit: configuration.maxLedReconciliations),
-            Occupancy("walks in the queue", reconciliations.queue.count, limit: table.count * 3),
-            Occupancy("histories of walks", reconciliations.historyCount, limit: table.count + 1),
-            Occupancy("bytes of recent changes", own.recentBytes, limit: configuration.maxRecentBytes),
-        ]
-    }
-
-    /// The invariants of the parts that do not hold. The simulator expects none between two inputs.
-    package var brokenInvariants: [String] {
-        let nodes: [NodeID] = peers.map(\.nodeID)
-        let parts: [KeyValuePairs<String, Bool>] = [
-            ledger.invariants(peers: nodes), readiness.invariants, reconciliations.invariants(peers: nodes),
-            waits.invariants(peers: nodes, ownHead: own.head),
-        ]
-        return parts.joined().filter { !$0.value }.map(\.key)
-    }
+    // MARK: Time
 
     /// The earliest instant at which `advance(to:)` has work.
     @inline(__always)  // A call would copy the whole engine.
     package var nextDeadline: EngineInstant {
-        var earliest = own.nextHeartbeat
-        if let sync = readiness.sync, !isLeaving {
-            earliest = min(earliest, sync.deadline(table, configuration), readiness.opensBy ?? earliest)
-        }
-        if let timer = table.earliestTimer { earliest = min(earliest, timer) }
-        if let handOver, handOver.end == nil { earliest = min(earliest, handOver.deadline) }
-        if let ask = waits.nextAsk { earliest = min(earliest, ask) }
-        if let look = waits.latest.nextLook { earliest = min(earliest, look) }
-        if let wake = reconciliations.wakeTime { earliest = min(earliest, wake) }
+        var earliest: EngineInstant = own.heartbeats.due
+        if let deadline = lifecycle.deadline(table) { earliest = min(earliest, deadline) }
+        if let deadline = streams.nextDeadline { earliest = min(earliest, deadline) }
+        if let deadline = waits.nextDeadline { earliest = min(earliest, deadline) }
+        if let deadline = reconciliations.wakeTime { earliest = min(earliest, deadline) }
         return earliest
     }
 
@@ -154,157 +69,130 @@ package struct ReplicationEngine: Sendable {
     package static func nextDeadline(of engine: inout Self) -> EngineInstant { engine.nextDeadline }
 
     /// Does what is due. `now` never decreases between calls.
-    package mutating func advance(to now: EngineInstant, summary: TreeSummary) -> [Effect] {
+    package mutating func advance(to now: EngineInstant) -> [Effect] {
         var effects: [Effect] = []
         reconciliations.awake()
-        if now >= own.nextHeartbeat {
+        if now >= own.heartbeats.due {
             effects += lookForObstacles(at: now)
-            effects += regularHeartbeat(summary, at: now)
-            effects += tellFirstPeer(summary, at: now) + advanceGC(at: now) + askCopy(at: now)
-            effects += advanceComparisons(at: now) + reportStalls(at: now)
-            if let progress = syncProgress(summary) { effects.append(.emit(.syncProgressed(progress))) }
+            effects += regularHeartbeat(at: now) + tellFirstPeer(at: now)
+            effects += advanceGC(at: now) + askCopy(at: now) + advanceComparisons(at: now)
+            effects += reportProgress(at: now)
         }
-        effects += advanceSync(summary, at: now) + judgeProof()
-        effects += advanceGaps(summary, at: now) + advanceQueue(summary, at: now)
-        effects += advanceToldHeads(summary, at: now)
-        effects += advanceHandOver(summary, at: now)
-        return effects
+        effects += advanceFirstSync(at: now) + judgeProof()
+        effects += advanceGaps(at: now) + advanceQueue(at: now) + askTellers(at: now)
+        return effects + advanceHandOver(at: now)
     }
 
-    /// Sets the replicating members that membership knows now, without this node. `isInRush`: many more peers are
-    /// about to come.
-    package mutating func setPeers(
-        _ newPeers: [ReplicationPeer], isInRush: Bool = false, summary: TreeSummary,
-        at now: EngineInstant
+    private mutating func reportProgress(at now: EngineInstant) -> [Effect] {
+        let stalls: [Stall] = stalls(wallMilliseconds: store.confirmedMilliseconds)
+        var events: [ReplicationEvent] = waits.stalls.report(stalls, isLeaving: lifecycle.isLeaving, at: now)
+        if let progress = syncProgress(store.summary) { events.append(.syncProgressed(progress)) }
+        return events.map(Effect.emit)
+    }
+
+    // MARK: The store
+
+    /// Call this first before each input. `nextExpiry`: the earliest of a record, in milliseconds since 1970.
+    package mutating func noteRows(_ summary: TreeSummary, nextExpiry: Int64?) {
+        store.summary = summary
+        store.nextExpiry = nextExpiry
+        table.noteOwnRoot(summary)
+    }
+
+    /// Call this before each input too. The confirmed time defaults to the node's time.
+    package mutating func noteStore(
+        _ state: GCState, tombstoneCount: Int, rescuedCount: Int = 0, wallMilliseconds: Int64,
+        confirmedMilliseconds: Int64? = nil, at now: EngineInstant
     ) -> [Effect] {
-        if heardAt == .zero, !newPeers.isEmpty { heardAt = now }
-        let confirming: [ReplicationPeer] = peers.filter {
-            waits.confirmed[$0.nodeID] != nil || reconciliations.isWalking($0.nodeID)
-        }
-        let change = table.replace(with: newPeers, own: own.id.origin, at: now)
-        listReplicas(at: now)
-        // Another disk may have that id at the new address, if a database was copied.
-        for peer in confirming where table[peer.nodeID]?.address != peer.address {
-            waits.confirmed[peer.nodeID] = nil
-            reconciliations.update(peer.nodeID) { $0.ownHead = nil }
-        }
-        table.isInRush = isInRush
-        var effects: [Effect] = change.copies.map { .emit(.sameNode($0)) }
-        for copy in change.copies where copy.nodeID == own.id.origin { copies.suspect(copy.address) }
-        effects += change.leftOut.map { .emit(.versionLeftOut($0)) }
-        for node in change.gone {
-            reconciliations.forget(node)
-            waits.forget(node)
-            heldHeads.forget(node)
-        }
-        for node in change.newcomers {
-            table.update(node) { $0.report.began(at: now) }
-            waits.askedHead = 0
-        }
-        if !change.gone.isEmpty { effects += lookForObstacles(at: now) }
-        for node in change.newcomers { noteGap(node, at: now) }
-        // A new peer learns this node's head and root at once, not with the next regular heartbeat.
-        if !change.newcomers.isEmpty, greetsPeers { effects.append(heartbeat(summary, at: now)) }
-        return effects + advanceSync(summary, at: now)
+        let before: Int64 = exchange(&store.confirmedMilliseconds, with: confirmedMilliseconds ?? wallMilliseconds)
+        let hasGoneBack: Bool = store.confirmedMilliseconds < before - WallReading.allowedSkewMilliseconds
+        if hasGoneBack { ledger.voidComparisons(at: now) }
+        store.wallMilliseconds = wallMilliseconds
+        store.tombstoneCount = tombstoneCount
+        store.rescuedCount = rescuedCount
+        let old: GCState = exchange(&store.gc, with: state)
+        let effects: [Effect] = state.isFull && !old.isFull ? [.emit(.rosterFull)] : []
+        return state.digest == old.digest ? effects : effects + noteRosterAndWatermark(after: old, at: now)
     }
 
-    /// The store has answered the request of `edits`. `isDone`: the rows have all edits from before that request.
-    package mutating func editsTaken(isDone: Bool, summary: TreeSummary, at now: EngineInstant) -> [Effect] {
-        edits.noteAnswer(isDone: isDone, at: now)
-        return advanceHandOver(summary, at: now)
-    }
+    /// The store has held a record of this `wireVersion`. Returns whether `versions` has changed; tell the members, and
+    /// set the peers anew then.
+    package mutating func noteRecords(of version: UInt8) -> Bool { table.versions.noteRecords(of: version) }
 
-    /// Replaces `ReplicationConfiguration.maxMessageBytes`, since a transport may come after the start.
-    package mutating func limitMessages(toBytes count: Int) { own.maxMessageBytes = count }
+    /// How far the rows have the writes of other programs.
+    package var edits: EditBarrier { store.edits }
+
+    /// An answer depends on the edits up to now.
+    package mutating func wantEdits(at now: EngineInstant) { store.edits.want(at: now) }
+
+    /// Whether the store has to take over edits now, and call `editsTaken`. Call this after each input.
+    package mutating func takeEditRequest(at now: EngineInstant) -> Bool { store.edits.takeRequest(at: now) }
+
+    /// `isDone`: the rows have all edits from before the request.
+    package mutating func editsTaken(isDone: Bool, at now: EngineInstant) -> [Effect] {
+        store.edits.noteAnswer(isDone: isDone, at: now)
+        return advanceHandOver(at: now)
+    }
 
     /// Sets the cluster that the store belongs to. Changes of other clusters are not merged.
     package mutating func enter(_ cluster: ClusterIdentity, at now: EngineInstant) {
-        own.enter(cluster)
-        gc.keeper.cluster = cluster
+        own.cluster.enter(cluster)
+        ledger.enter(cluster)
         // Nodes that began together with this one take the identity over at once.
-        if !cluster.isFounded { own.hastenHeartbeat(to: now + configuration.connectHeartbeatDelay) }
+        if !cluster.isFounded { hastenHeartbeat(at: now) }
     }
 
-    /// Whether `node` may belong to another cluster. That is so while this node has peers but no founded cluster,
-    /// `node` is not one of them, and `cluster` is founded and another one.
-    package func isStranger(_ node: NodeID, of cluster: ClusterIdentity) -> Bool {
-        !table.isEmpty && own.isStrange(cluster.mark, isMember: table.has(node))
+    // MARK: Membership and the transport
+
+    /// Sets this node, and the members that may hold data: living ones, failed ones, and those of earlier runs.
+    package mutating func setMembers(_ members: [Roster.Replica], local: Roster.Replica, at now: EngineInstant) {
+        ledger.setMembers(members, local: local)
+        ledger.relist(under: store.gc.roster, table, at: now)
     }
 
-    /// The transport has connected a peer, which gets broadcasts from now on. It missed the earlier heartbeats, so the
-    /// next one comes soon.
-    package mutating func peerConnected(at now: EngineInstant) -> [Effect] {
-        own.hastenHeartbeat(to: now + configuration.connectHeartbeatDelay)
-        return []
+    /// Sets the members whose tags are known, also those that have failed or left.
+    package mutating func setVersions(of members: [ReplicationPeer]) { table.versions.noteTags(of: members) }
+
+    /// Sets the replicating members that membership knows now, without this node. `isInRush`: many more peers are
+    /// about to come.
+    package mutating func setPeers(_ newPeers: [ReplicationPeer], isInRush: Bool = false, at now: EngineInstant)
+        -> [Effect]
+    {
+        let change: PeerTable.Change = table.replace(with: newPeers, isInRush: isInRush, at: now)
+        ledger.relist(under: store.gc.roster, table, at: now)
+        streams.handle(change)
+        reconciliations.handle(change)
+        waits.handle(change)
+        for copy in change.copies where copy.nodeID == table.id { lifecycle.suspectCopy(at: copy.address) }
+        var effects: [Effect] = change.copies.map { .emit(.sameNode($0)) }
+        effects += change.leftOut.map { .emit(.versionLeftOut($0)) }
+        if !change.gone.isEmpty { effects += lookForObstacles(at: now) }
+        for node in change.newcomers { reviewGap(of: node, at: now) }
+        // A new peer learns this node's head and root at once, not with the next regular heartbeat.
+        if !change.newcomers.isEmpty, table.greetsPeers { effects.append(heartbeat(at: now)) }
+        return effects + advanceFirstSync(at: now)
     }
 
-    /// The state of each peer, for `/health/info`; sorted by node id.
-    package func peerStatus(at now: EngineInstant) -> [PeerReplicationStatus] {
-        peers.map { peer in
-            PeerReplicationStatus(
-                nodeID: peer.nodeID, lag: lag(of: peer.nodeID, at: now),
-                summary: table.state(peer.nodeID).report.summary, obstacle: table.state(peer.nodeID).standing.obstacle,
-                keepsTodos: table.state(peer.nodeID).standing.keepsTodos)
-        }
+    /// Call this whenever the surroundings may have changed, and after the peers are set.
+    package mutating func setSurroundings(_ new: Surroundings, at now: EngineInstant) -> [Effect] {
+        guard new != ledger.surroundings else { return [] }
+        // Peers may wait for this node to meet its seeds.
+        let hasMetSeeds: Bool = new.seeds == .met && ledger.misses(.unmetSeed)
+        let canTell: Bool = !table.isEmpty && table.greetsPeers
+        if hasMetSeeds, canTell { hastenHeartbeat(at: now) }
+        ledger.setSurroundings(new)
+        return advanceFirstSync(at: now) + judgeProof()
     }
 
-    /// For how long a peer has shown another root than `own`; `nil`: it shows the same one, or its next heartbeat will tell.
-    package func difference(of node: NodeID, from own: TreeSummary, at now: EngineInstant) -> Duration? {
-        table.state(node).report.difference(
-            from: own, isOverdue: isQuiet(node, at: now), areRare: idleInterval != nil, at: now)
-    }
+    /// See `MembershipEngine.dialOutOnly`. It changes only the advice for the operator.
+    package mutating func setDialOutOnly(_ names: [String]) { ledger.links.dialOutOnly = names }
 
-    /// Whether a heartbeat of this node has come.
-    package func isHeard(_ node: NodeID) -> Bool { table.state(node).report.isHeard }
+    /// What the link states tell of absent replicas, by name. It too changes only the advice.
+    package mutating func setKnownAbsences(_ absences: [String: Absence]) { ledger.links.known = absences }
 
-    /// Roots differ for moments whenever a node writes, and heartbeats get lost. Only after this time do they show that
-    /// something is missing.
-    var usualDifference: Duration { .seconds(10 * configuration.silenceFactor) }
+    /// Replaces `ReplicationConfiguration.maxMessageBytes`, since a transport may come after the start.
+    package mutating func limitMessages(toBytes count: Int) { own.sender.maxMessageBytes = count }
 
-    /// Whether a heartbeat goes to only some of the peers. Silence of one peer then says nothing.
-    var isLarge: Bool { table.count > ClusterSize.maxDirectPeers }
-
-    func uses(_ rule: ReplicationConfiguration.Switch) -> Bool { !configuration.disabled.contains(rule) }
-
-    /// Whether each new peer causes an extra heartbeat. That heartbeat goes to all peers, so a node on its way into a large
-    /// cluster would send hundreds.
-    var greetsPeers: Bool { !isLarge && !table.isInRush }
-
-    /// Whether this peer has been silent for so long that its data may differ without notice.
-    func isSilent(_ node: NodeID, at now: EngineInstant) -> Bool {
-        isSilent(node, for: usualDifference, at: now)
-    }
-
-    /// Whether this peer has been silent for half that time. A reconciliation that begins now ends before the silence counts.
-    func isQuiet(_ node: NodeID, at now: EngineInstant) -> Bool {
-        isSilent(node, for: usualDifference / 2, at: now)
-    }
-
-    /// Whether two heartbeats of this peer are missing. In a large cluster that is usual.
-    func isOverdue(_ node: NodeID, at now: EngineInstant) -> Bool {
-        table.state(node).report.silence(at: now) > configuration.heartbeatInterval * (2 * configuration.silenceFactor)
-    }
-
-    private func isSilent(_ node: NodeID, for time: Duration, at now: EngineInstant) -> Bool {
-        !isLarge && table.state(node).report.silence(at: now) > time
-    }
-
-    private func lag(of node: NodeID, at now: EngineInstant) -> Duration? {
-        let report = table.state(node).report
-        let stay: Account.Stay? = ledger[node]?.stay
-        // A witness has shown that nothing older than this is missing.
-        let witnessed = stay?.witnessedUntil
-        func missing(since instant: EngineInstant) -> Duration { now - max(instant, witnessed ?? instant) }
-        let silence = report.silence(at: now)
-        // A reconciliation with a silent peer shows the same.
-        let proved: EngineInstant? = [witnessed, stay?.coveredUntil].compactMap { $0 }.max()
-        var lag = isSilent(node, at: now) ? min(silence, proved.map { now - $0 } ?? silence) : .zero
-        if lag <= usualDifference { lag = .zero }
-        if let since = streams[node]?.gapSince { lag = max(lag, missing(since: since)) }
-        if let since = report.differsSince, missing(since: since) > usualDifference {
-            lag = max(lag, missing(since: since))
-        }
-        if let stay, table.state(node).standing.obstacle != nil { lag = max(lag, now - stay.knownUntil) }
-        return report.isHeard || lag > .zero ? lag : nil
-    }
+    /// The transport has connected a peer, which gets broadcasts from now on. It has missed the earlier heartbeats.
+    package mutating func peerConnected(at now: EngineInstant) { hastenHeartbeat(at: now) }
 }

@@ -4,12 +4,13 @@ internal import Transport
 /// Decides when this node leads a round of garbage collection.
 ///
 /// Every replica may lead. Each waits by its rank among the ids, and starts its wait anew when it takes part in the round
-/// of another. So the replica with the least id leads as long as it can. Two rounds at once are safe, and cost more reconciliations.
+/// of another. So the replica with the least id leads as long as it can. Two rounds at once are safe, and cost more
+/// reconciliations.
 struct GarbageCollector: Sendable {
     private enum Phase: Sendable {
         case waiting(since: EngineInstant)
         case selecting
-        case walking(Round)
+        case reconciling(Round)
         /// `hasMore`: the next round follows at once.
         case collecting(hasMore: Bool)
     }
@@ -17,7 +18,7 @@ struct GarbageCollector: Sendable {
     enum Step {
         case wait
         case ask(GCRequest)
-        case reconciliation(with: [NodeID], ReconciliationPurpose, step: Int)
+        case reconcile(with: [NodeID], ReconciliationPurpose, step: Int)
     }
 
     private let node: NodeID
@@ -35,8 +36,17 @@ struct GarbageCollector: Sendable {
         self.interval = interval
     }
 
-    /// All replicas must be peers. `age`: that of a tombstone which is due. `isWalking`: a round's reconciliation is under way.
-    mutating func advance(_ ledger: Ledger, _ state: GCState, age: Duration, isWalking: Bool, at now: EngineInstant)
+    var invariants: KeyValuePairs<String, Bool> {
+        guard case .reconciling(let round) = phase else { return [:] }
+        return [
+            "a round has tombstones": !round.selection.tombstones.isEmpty,
+            "each round has two steps of its own": round.step / 2 == roundCount,
+        ]
+    }
+
+    /// All replicas must be peers. `age`: that of a tombstone which is due. `isReconciling`: a round's reconciliation
+    /// is under way.
+    mutating func advance(_ ledger: Ledger, _ state: GCState, age: Duration, isReconciling: Bool, at now: EngineInstant)
         -> Step
     {
         switch phase {
@@ -48,11 +58,11 @@ struct GarbageCollector: Sendable {
             guard now - since >= interval * (isUrgent ? 0.5 : 1 + 1.7 * Double(rank)) else { return .wait }
             phase = .selecting
             return .ask(.select(age: age))
-        case .walking(var round):
-            switch round.advance(ledger, state, leader: node, isWalking: isWalking, at: now) {
-            case .reconciliation(let nodes, let purpose):
-                phase = .walking(round)
-                return .reconciliation(with: nodes, purpose, step: round.step)
+        case .reconciling(var round):
+            switch round.advance(ledger, state, leader: node, isReconciling: isReconciling, at: now) {
+            case .reconcile(let nodes, let purpose):
+                phase = .reconciling(round)
+                return .reconcile(with: nodes, purpose, step: round.step)
             case .collect(let proposal, let ticket):
                 phase = .collecting(hasMore: round.selection.isFull)
                 return .ask(.collect(proposal, ticket))
@@ -71,7 +81,7 @@ struct GarbageCollector: Sendable {
         switch (phase, answer) {
         case (.selecting, .selected(let selection)) where !selection.tombstones.isEmpty:
             roundCount += 1
-            phase = .walking(Round(selection, step: 2 * roundCount, at: now))
+            phase = .reconciling(Round(selection, step: 2 * roundCount, at: now))
         case (.collecting(hasMore: true), .done):
             phase = .selecting
             return .select(age: age)
@@ -90,14 +100,14 @@ struct GarbageCollector: Sendable {
     /// Gives up the round, and begins the wait anew. A request to the store keeps its place.
     mutating func rest(at now: EngineInstant) {
         switch phase {
-        case .waiting, .walking: phase = .waiting(since: now)
+        case .waiting, .reconciling: phase = .waiting(since: now)
         case .selecting, .collecting: break
         }
     }
 
     /// Another node reconciles with this one for a round. Of two rounds, the one with the lesser leader goes on.
     mutating func follow(_ leader: NodeID, at now: EngineInstant) {
-        if case .walking = phase, node < leader { return }
+        if case .reconciling = phase, node < leader { return }
         rest(at: now)
     }
 
@@ -108,10 +118,10 @@ struct GarbageCollector: Sendable {
     }
 
     /// `step`: that of a round's reconciliation. `isProof`: both sides have all that the other one had.
-    mutating func walkEnded(with peer: NodeID, step: Int?, isProof: Bool, at now: EngineInstant) {
+    mutating func reconciliationEnded(with peer: NodeID, step: Int?, isProof: Bool, at now: EngineInstant) {
         if isProof { failing[peer] = nil }
-        guard case .walking(var round) = phase, round.step == step else { return }
+        guard case .reconciling(var round) = phase, round.step == step else { return }
         if isProof { round.lastProgress = now } else { failing[peer] = failing[peer] ?? now }
-        phase = .walking(round)
+        phase = .reconciling(round)
     }
 }

@@ -3,14 +3,15 @@ internal import Transport
 
 /// One round of GC, as its leader sees it. The leader reconciles twice with every replica, and then collects.
 ///
-/// After the first reconciliations every replica has the chosen tombstones, and the leader has all rows and all buried creates. After
-/// the second reconciliations every replica has these rows and the proposal.
+/// After the first reconciliations every replica has the chosen tombstones, and the leader has all rows and all buried
+/// creates. After the second reconciliations every replica has these rows and the proposal.
 struct Round: Sendable {
-    /// A round is given up if no reconciliation runs and none has ended well for this long. Another leader may reach all replicas.
+    /// A round is given up if no reconciliation runs and none has ended well for this long. Another leader may reach
+    /// all replicas.
     private static let patience: Duration = .seconds(30)
 
     enum Step {
-        case reconciliation(with: [NodeID], ReconciliationPurpose)
+        case reconcile(with: [NodeID], ReconciliationPurpose)
         case collect(Proposal, Fence.Ticket)
         case giveUp
         /// Some replica has not been reached for `patience`.
@@ -29,7 +30,9 @@ struct Round: Sendable {
         lastProgress = now
     }
 
-    mutating func advance(_ ledger: Ledger, _ state: GCState, leader: NodeID, isWalking: Bool, at now: EngineInstant)
+    mutating func advance(
+        _ ledger: Ledger, _ state: GCState, leader: NodeID, isReconciling: Bool, at now: EngineInstant
+    )
         -> Step
     {
         let open: [NodeID] = ledger.lacking(.step(step))
@@ -39,8 +42,8 @@ struct Round: Sendable {
         } else if open.isEmpty {
             guard let proposal = selection.proposal(after: state, by: leader) else { return .giveUp }
             (purpose, step) = (.propose(proposal), step + 1)
-            return advance(ledger, state, leader: leader, isWalking: false, at: now)
+            return advance(ledger, state, leader: leader, isReconciling: false, at: now)
         }
-        return isWalking || now - lastProgress < Self.patience ? .reconciliation(with: open, purpose) : .stuck
+        return isReconciling || now - lastProgress < Self.patience ? .reconcile(with: open, purpose) : .stuck
     }
 }

@@ -19,10 +19,12 @@ struct Account: Sendable {
         let since: EngineInstant
         /// The replica seems to take turns with others, so it may soon be gone.
         let isVisit: Bool
-        /// The peer knows the replicas that this node had stored by then. A first reconciliation tells it those from before its stay.
+        /// The peer knows the replicas that this node had stored by then. A first reconciliation tells it those from
+        /// before its stay.
         var toldAt: EngineInstant
         var coveredUntil: EngineInstant?
         var witnessedUntil: EngineInstant?
+        var missesNodes: Bool = false
 
         /// No data from before this time is missing, as far as this node can know.
         var knownUntil: EngineInstant { max(since, coveredUntil ?? since, witnessedUntil ?? since) }
@@ -55,6 +57,7 @@ struct Account: Sendable {
         switch evidence {
         case .witness(let until): stay?.witnessedUntil = max(old?.witnessedUntil ?? until, until)
         case .coverage(let until): stay?.coveredUntil = max(old?.coveredUntil ?? until, until)
+        case .missesNodes(let misses): stay?.missesNodes = misses
         case .roster(let since): stay?.toldAt = max(old?.toldAt ?? since, since)
         case .comparison(let new):
             guard standing.delivers, new.until >= comparison?.until ?? .zero else { return }

@@ -7,6 +7,8 @@ enum Evidence: Sendable {
     /// An equal root or a complete reconciliation has shown that all which the peer had at this time is here.
     case coverage(until: EngineInstant)
     case comparison(PeerComparison)
+    /// Whether the peer is not synced, and knows of a node that it does not reach.
+    case missesNodes(Bool)
     /// The peer knows all replicas that this node had stored at this time.
     case roster(since: EngineInstant)
     /// The replica has all that this node had at `since`, and the edits that `edits` covers. `mayInherit`: it is also

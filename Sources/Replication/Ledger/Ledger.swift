@@ -5,43 +5,89 @@ internal import Transport
 ///
 ///     ledger.note(.coverage(until: now), from: peer)    // The roots are equal.
 ///     ledger.lacking(.coverage)                         // Whom "synced" waits for.
+///     ledger.misses(.absentReplica)                     // Whether a replica is away.
 struct Ledger: Sendable {
-    /// Whether this node has proved that it has the cluster's data. `ReplicationEngine+Synced` has the rule.
-    enum Proof: Sendable { case pending, held, lost }
+    /// The stored roster and the members that it lacks so far, without this node. Write concern counts this list too.
+    private struct List: Sendable {
+        var replicas: [Roster.Replica] = []
+        var ids: [NodeID] = []
+        var absent: [Roster.Replica] = []
+        var sum: UInt64 = 0
+    }
+
+    /// For each kind of evidence, the instant before which it proves nothing.
+    private struct Cutoffs: Sendable {
+        var coverage: EngineInstant = .zero
+        var comparison: EngineInstant = .zero
+        /// The stored roster has got a further replica.
+        var roster: EngineInstant = .zero
+        /// The store has passed a row over, which the streams have counted as arrived.
+        var streams: EngineInstant?
+    }
+
+    /// Peers get this long to meet a new replica themselves.
+    private static let rosterPatience: Duration = .seconds(3)
+
+    let configuration: ReplicationConfiguration
+    private(set) var members: Members
+    /// The writes that only this node may have.
+    var unshared = UnsharedWrites()
+    /// What the link states tell of absent replicas. It changes only the advice for the operator.
+    var links = Absence.Links()
+    private var list = List()
+    private var accounts: [NodeID: Account] = [:]
+    private var cutoffs = Cutoffs()
+    /// The evidence has been enough for the proof: see `Lifecycle.prove`. The list then has all replicas.
+    private(set) var isProved: Bool = false
+
+    init(id: NodeID, _ configuration: ReplicationConfiguration) {
+        self.configuration = configuration
+        members = Members(id: id)
+    }
+
+    // MARK: Who is there?
 
     /// The other replicas, present or not, sorted by id.
-    private(set) var replicas: [Roster.Replica] = []
-    /// Their ids. Waits read them after each input.
-    private(set) var replicaIDs: [NodeID] = []
+    var replicas: [Roster.Replica] { list.replicas }
+    var replicaIDs: [NodeID] { list.ids }
     /// Those that are no peers, and may come back with data.
-    private(set) var absent: [Roster.Replica] = []
-    private(set) var proof: Proof = .pending
-    /// Coverage from before this instant proves nothing.
-    private(set) var provedSince: EngineInstant = .zero
-    private var accounts: [NodeID: Account] = [:]
-    /// When the stored roster last got a further replica.
-    var admittedAt: EngineInstant = .zero
-    /// A comparison from before this instant proves nothing.
-    private var comparedSince: EngineInstant = .zero
-
-    var isProved: Bool { proof == .held }
-    /// Whether no other node's data is expected.
-    var isEmpty: Bool { !accounts.values.contains(where: \.standing.delivers) }
+    var absent: [Roster.Replica] { list.absent }
+    /// The exclusive or of the ids of all replicas, this node included.
+    var replicaSum: UInt64 { list.sum }
+    /// Whether other nodes should get this node's writes.
+    var expectsOthers: Bool { !accounts.isEmpty || misses(.unknownReplica) }
+    var surroundings: Surroundings { members.surroundings }
 
     subscript(node: NodeID) -> Account? { accounts[node] }
 
-    // MARK: Queries
+    /// Whether this node may lack the data of a node of one of these kinds.
+    func misses(_ kinds: Missing) -> Bool {
+        func isMissed(_ kind: Missing, if condition: @autoclosure () -> Bool) -> Bool {
+            kinds.contains(kind) && condition()
+        }
+        let mayLackReplicas: Bool = !isProved && surroundings.mayLackReplicas
+        return isMissed(.absentReplica, if: !list.absent.isEmpty)
+            || isMissed(.anyReplica, if: list.ids.contains { accounts[$0]?.standing != .peer })
+            || isMissed(.unknownReplica, if: mayLackReplicas && configuration.uses(.knownCluster))
+            || isMissed(.unmetSeed, if: surroundings.seeds != .met)
+            || isMissed(.oldMember, if: !members.awaitedOld.isEmpty)
+            || isMissed(.expectedPeer, if: surroundings.isAsking)
+            || isMissed(.uncoveredPeer, if: accounts.values.contains { $0.standing == .peer && !meets($0, .coverage) })
+            || isMissed(.nodeOfPeer, if: !configuration.isBootstrap && accounts.keys.contains(where: missesNodes))
+    }
+
+    /// Whether this peer is not synced, and knows of a node that it does not reach.
+    func missesNodes(_ peer: NodeID) -> Bool { accounts[peer]?.stay?.missesNodes == true }
+
+    // MARK: What is proved?
 
     /// The nodes that this work waits for, sorted.
     func lacking(_ need: Need) -> [NodeID] {
-        accounts.compactMap { $1.counts(for: need) && !$1.meets(need, provedSince: provedSince) ? $0 : nil }.sorted()
+        accounts.compactMap { $1.counts(for: need) && !meets($1, need) ? $0 : nil }.sorted()
     }
 
-    /// Whether the peer may not know of a replica that this node has admitted.
-    func isUntold(_ node: NodeID) -> Bool { accounts[node]?.stay.map { $0.toldAt < admittedAt } ?? false }
-
     /// Whether one node meets the need.
-    func hasAny(_ need: Need) -> Bool { accounts.values.contains { $0.meets(need, provedSince: provedSince) } }
+    func hasAny(_ need: Need) -> Bool { accounts.values.contains { meets($0, need) } }
 
     /// The least such wall time of the nodes whose data is expected; `.min`: one of them has no comparison.
     func least(_ time: (PeerComparison) -> Int64, where counts: (NodeID) -> Bool) -> Int64 {
@@ -51,7 +97,80 @@ struct Ledger: Sendable {
         }
     }
 
-    // MARK: Changes
+    /// Whether there are other replicas, all are known, and each has had a comparison, even if they never ran together.
+    /// `mayBeSaved`: a comparison of an earlier process will do.
+    func hasComparedAll(mayBeSaved: Bool) -> Bool {
+        guard !misses(.unlisted), accounts.values.contains(where: \.standing.delivers) else { return false }
+        return lacking(.wholeRoster(mayBeSaved: mayBeSaved)).isEmpty
+    }
+
+    /// Whether coverage from a reconciliation that began at this instant is late enough for the proof.
+    func counts(coverageSince began: EngineInstant) -> Bool { began >= cutoffs.coverage }
+
+    /// All that this peer had at this instant is here. Only an equal root hash or a reconciliation shows that.
+    func coveredUntil(_ peer: NodeID) -> EngineInstant? { accounts[peer]?.stay?.coveredUntil }
+
+    /// Whether the origin's stream may have counted a row that the store has passed over.
+    func mayLackRows(of origin: NodeID) -> Bool {
+        guard let since = cutoffs.streams else { return false }
+        return coveredUntil(origin) ?? .zero <= since
+    }
+
+    /// The origins for which `mayLackRows` is `false`; `nil`: all.
+    var originsWithAllRows: Set<NodeID>? {
+        cutoffs.streams == nil ? nil : Set(accounts.keys.filter { !mayLackRows(of: $0) })
+    }
+
+    /// The comparisons that the next process needs, so that an office which is off at night can sweep. There are none
+    /// while all replicas run. An old copy of the file has equally old times, and what they have proved stays true.
+    func saved(under roster: Roster) -> SavedComparisons {
+        guard misses(.absentReplica) else { return SavedComparisons() }
+        let leaving: Int64 = least(\.wallMilliseconds) { accounts[$0]?.isReplica == false }
+        var saved = SavedComparisons(under: roster)
+        for node in list.ids {
+            guard let comparison = accounts[node]?.comparison, comparison.namesAll else { continue }
+            let wall: Int64 = min(comparison.wallMilliseconds, leaving)
+            saved.add(wall: wall, informed: min(wall, comparison.informedMilliseconds), of: node)
+        }
+        return saved.isEmpty ? SavedComparisons() : saved
+    }
+
+    private func meets(_ account: Account, _ need: Need) -> Bool { account.meets(need, provedSince: cutoffs.coverage) }
+
+    // MARK: The list changes
+
+    mutating func setMembers(_ others: [Roster.Replica], local: Roster.Replica) {
+        members.others = others
+        members.local = local
+    }
+
+    mutating func setSurroundings(_ surroundings: Surroundings) { members.surroundings = surroundings }
+
+    mutating func enter(_ cluster: ClusterIdentity) { members.cluster = cluster }
+
+    /// Call this when the roster, the members or the peers have changed.
+    mutating func relist(under roster: Roster, _ table: PeerTable, at now: EngineInstant) {
+        members.tooOld = table.versions.tooOld
+        let replicas: [Roster.Replica] = members.complete(roster).replicas.filter { $0.nodeID != members.id }
+        list(replicas, peers: table.peers.map(\.nodeID), hasVisits: !table.isLarge, at: now) { [members] in
+            if $0.isNameless || members.tooOld.contains($0.nodeID) { return .excluded }
+            return members.isRunning($0.name, table) ? .replaced : .absent
+        }
+        guard !configuration.uses(.comparedUntil) else { return }
+        for replica in list.absent { accounts[replica.nodeID]?.comparison = nil }
+    }
+
+    /// The store has another roster than `old`, which is empty at the start.
+    mutating func noteRoster(after old: Roster, _ store: StoreState, _ table: PeerTable, at now: EngineInstant) {
+        let roster: Roster = store.gc.roster
+        // A replica may have come and gone that only other nodes have met.
+        let newlyOut: [NodeID] = roster.formerIDs.filter { $0 != members.id && !old.isOut($0) }
+        if newlyOut.contains(where: { accounts[$0] == nil }) { voidComparisons(at: now) }
+        if roster.replicas.contains(where: { !old.knows($0.nodeID) }) { cutoffs.roster = now }
+        relist(under: roster, table, at: now)
+        guard old == Roster(), configuration.uses(.comparedUntil) else { return }
+        restore(store.gc.comparisons, under: roster, upTo: store.wallMilliseconds + WallReading.allowedSkewMilliseconds)
+    }
 
     /// Sets the list. `standing`: that of a replica which is no peer. `hasVisits`: whether new peers may be on a visit.
     mutating func list(
@@ -63,16 +182,16 @@ struct Ledger: Sendable {
             // A replaced replica is not expected back when its successor has gone too.
             listed[replica.nodeID] = accounts[replica.nodeID]?.standing == .replaced ? .replaced : standing(replica)
         }
-        (replicas, replicaIDs, absent) = (new, new.map(\.nodeID), new.filter { listed[$0.nodeID] == .absent })
-        let isVisit: Bool = hasVisits && isProved && !absent.isEmpty
+        list = List(
+            replicas: new, ids: new.map(\.nodeID), absent: new.filter { listed[$0.nodeID] == .absent },
+            sum: new.reduce(members.id.rawValue) { $0 ^ $1.nodeID.rawValue })
+        let isVisit: Bool = hasVisits && isProved && misses(.absentReplica)
         for node in Set(accounts.keys).union(listed.keys).sorted() {
             let old: Account? = accounts[node]
-            // Such a peer may have handed its rows to one that was covered before.
-            if let old, old.standing == .peer, listed[node] != .peer, !isProved,
-                !old.meets(.coverage, provedSince: provedSince)
-            {
-                provedSince = now
-            }
+            // A peer that goes uncovered may have handed its rows to one that was covered before.
+            let wasUncoveredPeer: Bool = old.map { $0.standing == .peer && !meets($0, .coverage) } ?? false
+            let goesUncovered: Bool = wasUncoveredPeer && listed[node] != .peer
+            if goesUncovered, !isProved { cutoffs.coverage = now }
             if old?.standing.delivers ?? true, listed[node]?.delivers != true {
                 capComparisons(at: old?.comparison, since: now)
             }
@@ -83,49 +202,13 @@ struct Ledger: Sendable {
                 return account
             }
         }
-        for node in replicaIDs { accounts[node]?.isReplica = true }
+        for node in list.ids { accounts[node]?.isReplica = true }
     }
 
-    mutating func note(_ evidence: Evidence, from node: NodeID) {
-        if case .comparison(let comparison) = evidence, comparison.until < comparedSince { return }
-        accounts[node]?.note(evidence)
-    }
-
-    /// A former replica may have handed its rows to one that was compared before. So no comparison up to now proves more
-    /// than the last one with that replica. `nil`: there was none, or this node has lost rows.
-    mutating func capComparisons(at last: PeerComparison?, since now: EngineInstant) {
-        for (node, account) in accounts {
-            accounts[node]?.comparison = last.flatMap { account.comparison?.capped(at: $0) }
-        }
-        comparedSince = now
-    }
-
-    mutating func giveProof() { proof = .held }
-
-    /// This node may lack rows that no earlier evidence could show.
-    mutating func voidProof(at now: EngineInstant) {
-        (proof, provedSince) = (proof == .pending ? .pending : .lost, now)
-        capComparisons(at: nil, since: now)
-    }
-
-    mutating func forgetComparison(with node: NodeID) { accounts[node]?.comparison = nil }
-
-    /// The comparisons that the next process needs. There are none while all replicas run.
-    func saved(under roster: Roster) -> SavedComparisons {
-        guard !absent.isEmpty else { return SavedComparisons() }
-        let leaving: Int64 = least(\.wallMilliseconds) { accounts[$0]?.isReplica == false }
-        var saved = SavedComparisons(under: roster)
-        for node in replicaIDs {
-            guard let comparison = accounts[node]?.comparison, comparison.namesAll else { continue }
-            let wall: Int64 = min(comparison.wallMilliseconds, leaving)
-            saved.add(wall: wall, informed: min(wall, comparison.informedMilliseconds), of: node)
-        }
-        return saved.isEmpty ? SavedComparisons() : saved
-    }
-
-    /// Takes over the comparisons of an earlier process, unless they are later than the wall time `latest`.
+    /// Takes over the comparisons of an earlier process, unless they are later than the wall time `latest`. They count
+    /// only for the sweep.
     mutating func restore(_ saved: SavedComparisons, under roster: Roster, upTo latest: Int64) {
-        for node in replicaIDs {
+        for node in list.ids {
             guard let (wall, informed) = saved[node, roster], wall <= latest else { continue }
             let last = PeerComparison(
                 until: .zero, wallMilliseconds: wall, namesAll: true, informedMilliseconds: informed)
@@ -134,14 +217,88 @@ struct Ledger: Sendable {
         }
     }
 
+    // MARK: Evidence comes
+
+    mutating func note(_ evidence: Evidence, from node: NodeID) {
+        if case .comparison(let comparison) = evidence, comparison.until < cutoffs.comparison { return }
+        accounts[node]?.note(evidence)
+    }
+
+    mutating func handle(_ end: ReconciliationEnd, _ store: StoreState, at now: EngineInstant) {
+        guard let outcome = end.outcome else { return }
+        if outcome.isComplete { note(.coverage(until: end.began), from: end.peer) }
+        guard let led = end.led else { return }
+        if !outcome.isWhole { notePassedOver(at: now) }
+        if outcome.isHandedOver {
+            unshared.noteCompared(asOf: end.began, at: now)
+            let mayInherit: Bool = outcome.isPeerSynced && outcome.hasPeerRoster
+            note(.receipt(since: end.began, edits: led.baseline.edits, mayInherit: mayInherit), from: end.peer)
+        }
+        if outcome.hasPeerRoster { note(.roster(since: end.began), from: end.peer) }
+        if outcome.isProof, let step = led.step { note(.step(step), from: end.peer) }
+        guard end.donor != nil, outcome.isComplete, let until = led.reach(of: outcome) else { return }
+        // The earlier of the two nodes' times counts. So one right clock keeps a record from being swept early.
+        let own: Int64 = store.confirmedMilliseconds - (now.wholeMilliseconds - until.wholeMilliseconds)
+        let both: Int64 = led.donorEpoch.map { min(own, $0 + until.wholeMilliseconds) } ?? .min
+        let wall: Int64 = configuration.uses(.clockHold) ? both : own
+        // A donor that misses a seed, or has not stored a member, may know of writers that this node does not wait for.
+        // Its comparison has no wall time, and counts only for catching up.
+        let comparison = PeerComparison(
+            until: until, wallMilliseconds: outcome.lacksRoster ? .min : wall, namesAll: outcome.namesAll,
+            informedMilliseconds: outcome.isHandedOver ? led.baseline.offeredMilliseconds : .min,
+            isTogether: !misses(.absentReplica) || !configuration.uses(.sweepProof))
+        note(.comparison(comparison), from: end.peer)
+    }
+
+    /// Whether a reconciliation has to tell this peer of a new replica. Two shops may reach only their office, and must
+    /// still count each other for a majority. Mostly the peer's heartbeats soon show that it knows the same replicas.
+    mutating func mustTellRoster(
+        after heartbeat: ReplicationMessage.Heartbeat, _ table: PeerTable, at now: EngineInstant
+    ) -> Bool {
+        let node: NodeID = heartbeat.stream.origin
+        guard let toldAt = accounts[node]?.stay?.toldAt, toldAt < cutoffs.roster else { return false }
+        guard !table.isLarge, configuration.uses(.knownCluster) else { return false }
+        let hearsAllReplicas: Bool = heartbeat.witness == table.membersSum && !misses(.absentReplica)
+        let isKnown: Bool = hearsAllReplicas || heartbeat.versionClaim?.replicaSum == list.sum
+        if isKnown { note(.roster(since: now), from: node) }
+        return !isKnown && now - cutoffs.roster >= Self.rosterPatience
+    }
+
+    mutating func noteProof() { isProved = true }
+
+    // MARK: Evidence goes
+
+    /// This node may lack rows that no earlier evidence could show.
+    mutating func voidEvidence(at now: EngineInstant) {
+        isProved = false
+        cutoffs.coverage = now
+        voidComparisons(at: now)
+    }
+
+    /// This node has given rows up, or the comparisons have the times of clocks that were ahead.
+    mutating func voidComparisons(at now: EngineInstant) { capComparisons(at: nil, since: now) }
+
+    /// See `mayLackRows`.
+    mutating func notePassedOver(at now: EngineInstant) { cutoffs.streams = now }
+
+    /// A replica that leaves, is evicted or is replaced may have handed its rows to one that was compared before. So no
+    /// comparison up to now proves more than the last one with that replica. `nil`: there was none.
+    private mutating func capComparisons(at last: PeerComparison?, since now: EngineInstant) {
+        for (node, account) in accounts {
+            accounts[node]?.comparison = last.flatMap { account.comparison?.capped(at: $0) }
+        }
+        cutoffs.comparison = now
+    }
+
     /// What has to hold between two inputs.
-    func invariants(peers: [NodeID]) -> KeyValuePairs<String, Bool> {
+    func invariants(peers: [NodeID], isProved: Bool) -> KeyValuePairs<String, Bool> {
         [
             "exactly the peers have a stay": accounts.filter { $1.stay != nil }.keys.sorted() == peers,
-            "each account is of a replica or a peer": Set(accounts.keys) == Set(replicaIDs + peers),
+            "each account is of a replica or a peer": Set(accounts.keys) == Set(list.ids + peers),
             "only a node whose data is expected has a comparison": accounts.values.allSatisfy {
                 $0.standing.delivers || $0.comparison == nil
             },
+            "the ledger and the life cycle agree on the proof": self.isProved == isProved,
         ]
     }
 }

@@ -38,8 +38,19 @@ package struct UnsharedWrites: Sendable {
     /// Some commits are missing from `count`.
     mutating func noteUncounted(at now: EngineInstant) { uncountedAt = now }
 
+    /// An equal root hash, or a second-hand head of this node's stream, lowers the count.
+    mutating func note(_ heartbeat: ReplicationMessage.Heartbeat, isEqual: Bool, own: StreamID, at now: EngineInstant) {
+        if isEqual { noteCompared(asOf: now, at: now) }
+        note(heartbeat.others, own: own, at: now)
+    }
+
+    /// A peer has stored these heads.
+    mutating func note(_ heads: [ReplicationMessage.StreamHead], own: StreamID, at now: EngineInstant) {
+        for told in heads where told.stream == own { noteStored(upTo: told.head, at: now) }
+    }
+
     /// A peer has stored this node's stream up to `head`.
-    mutating func noteStored(upTo head: UInt64, at now: EngineInstant) {
+    private mutating func noteStored(upTo head: UInt64, at now: EngineInstant) {
         while let first = commits.first, first.head <= head {
             (shared, progressAt) = (commits.removeFirst().written, now)
         }

@@ -1,6 +1,7 @@
 internal import ACSReplicatedData
 
-/// The donor's part in GC during one reconciliation: it learns the initiator's watermark, and tells a guest which rows it refuses.
+/// The donor's part in GC during one reconciliation: it learns the initiator's watermark, and tells a rejoining replica
+/// which rows it refuses.
 struct DonorGC: Sendable {
     /// Refusals that wait for the donor's next answer. One batch of ordinary keys takes a fifth of this.
     private static let maxRefusedBytes = 2 << 20
@@ -23,8 +24,8 @@ struct DonorGC: Sendable {
     /// Whether the donor lacks the initiator's watermark.
     var isBehind: Bool { !own.watermark.includes(peerWatermark) }
 
-    /// Whether the initiator has opened as a guest.
-    var hasGuest: Bool { terms?.isGuest == true }
+    /// Whether the initiator has opened to rejoin.
+    var hasRejoiningPeer: Bool { terms?.isRejoining == true }
 
     /// Whether the donor has stored the initiator's roster.
     var hasRoster: Bool { meeting != .failed }
@@ -67,12 +68,13 @@ struct DonorGC: Sendable {
 
     /// Keeps the key and the stamp of presence of each refused row, in the form of a tombstone.
     mutating func note(_ merge: MergeOutcome) {
-        guard terms?.isGuest == true else {
+        guard terms?.isRejoining == true else {
             // The watermark may have risen during the reconciliation.
             if merge.refused.contains(where: { !$0.isDeleted }) { hasUntoldRefusals = true }
             return
         }
-        // The key was created again after the comparison, so this reconciliation does not bring the guest that version.
+        // The key was created again after the comparison, so this reconciliation does not bring the rejoining replica
+        // that version.
         if merge.outlivedCount > 0 { hasUntoldRefusals = true }
         for row in merge.refused {
             guard refused.bytes < Self.maxRefusedBytes else { return hasUntoldRefusals = true }

@@ -1,6 +1,7 @@
 internal import ACSReplicatedData
 
-/// The initiator's part in GC during one reconciliation: it learns the donor's watermark, and enters if it lacks that watermark.
+/// The initiator's part in GC during one reconciliation: it learns the donor's watermark, and enters if it lacks that
+/// watermark.
 struct InitiatorGC: Sendable {
     let plan: ReconciliationPlan
     /// The donor's watermark before it read any row.
@@ -9,15 +10,15 @@ struct InitiatorGC: Sendable {
     private var buried: VersionVector?
     private var hasMet = false
     private var hasTold = false
-    /// The ticket at the opening, if this node is a guest.
+    /// The ticket at the opening, if this node rejoins.
     private var ticket: Fence.Ticket?
 
     init(_ plan: ReconciliationPlan) { self.plan = plan }
 
-    var isGuest: Bool { ticket != nil }
+    var isRejoining: Bool { ticket != nil }
 
-    /// The next request that ends a whole reconciliation. `mayEnter`: the donor has judged all rows of this node, and has sent all
-    /// of its own. This node would refuse a living row that comes after the watermark.
+    /// The next request that ends a whole reconciliation. `mayEnter`: the donor has judged all rows of this node, and
+    /// has sent all of its own. This node would refuse a living row that comes after the watermark.
     mutating func nextEnding(mayEnter: Bool) -> GCRequest? {
         if let buried = buried.take() { return .bury(buried) }
         return mayEnter ? ticket.take().map { .enter(donorWatermark, $0) } : nil
@@ -45,6 +46,6 @@ struct InitiatorGC: Sendable {
             messages.append(.gc(top.gc))
             if case .propose(let proposal) = plan.purpose { messages.append(.proposal(proposal)) }
         }
-        return (ReconciliationTerms(plan, digest: top.gc.digest, isGuest: isGuest), messages)
+        return (ReconciliationTerms(plan, digest: top.gc.digest, isRejoining: isRejoining), messages)
     }
 }

@@ -1,6 +1,7 @@
 package import ACSReplicatedData
 
-/// One side of a reconciliation, as a value without I/O. The App drives it over an exchange, the simulator over a model of one.
+/// One side of a reconciliation, as a value without I/O. The App drives it over an exchange, the simulator over a model
+/// of one.
 ///
 /// Carry out each turn, then call `received` or `answered` as it says. An error ends the
 /// reconciliation; rows that were merged stay.

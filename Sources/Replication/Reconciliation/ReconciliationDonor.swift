@@ -99,7 +99,8 @@ package struct ReconciliationDonor: Reconciliation {
         case (.serving, .rows(let rows)):
             guard !rows.isEmpty else { return ReconciliationTurn(then: .receive) }
             gathered.append(rows)
-            return gathered.isFull || gc.hasGuest ? storeSorted(isLast: false) : ReconciliationTurn(then: .receive)
+            return gathered.isFull || gc.hasRejoiningPeer
+                ? storeSorted(isLast: false) : ReconciliationTurn(then: .receive)
         case (.serving, .finish): return gathered.isEmpty ? done() : storeSorted(isLast: true)
         default: throw .malformed
         }

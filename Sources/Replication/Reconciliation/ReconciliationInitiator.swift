@@ -14,7 +14,8 @@ package struct ReconciliationInitiator: Reconciliation {
         case adopting
         /// The initiator has opened, and the donor has not accepted yet.
         case calling(isEmpty: Bool)
-        /// The initiator has opened with the last key of its bulk load. The rows after that key come, or a reason to open again.
+        /// The initiator has opened with the last key of its bulk load. The rows after that key come, or a reason to
+        /// open again.
         case resuming
         /// `isEmpty`: this node has no row, so rows may come in key order.
         case opened(isEmpty: Bool)
@@ -61,12 +62,12 @@ package struct ReconciliationInitiator: Reconciliation {
     private var gathered: SortBuffer
     /// Until the first digests are sent.
     private var leadingRow: LeadingRow?
-    private var visit: InitiatorGC
+    private var gc: InitiatorGC
     private var outcome = ReconciliationOutcome()
 
     /// `node`: this node's id, by which the donor notices a copied database.
     package init(node: NodeID, plan: ReconciliationPlan = ReconciliationPlan(), limit: ReadLimit = ReadLimit()) {
-        (visit, mayResume) = (InitiatorGC(plan), plan.mayResume)
+        (gc, mayResume) = (InitiatorGC(plan), plan.mayResume)
         pages = PageBuffer(limit)
         gathered = SortBuffer(pageBytes: limit.pageBytes, maxMemoryBytes: limit.sortedBytes)
         self.node = node
@@ -76,8 +77,8 @@ package struct ReconciliationInitiator: Reconciliation {
     /// Asks the store for the top of its tree, with which the reconciliation opens.
     package mutating func begin() -> ReconciliationTurn { ReconciliationTurn(then: .ask(.topSums)) }
 
-    /// Ends the reconciliation. Rows that were merged stay, and another donor may be tried. Only a failed meeting is passed over, so
-    /// that a node with a full disk can still send its rows.
+    /// Ends the reconciliation. Rows that were merged stay, and another donor may be tried. Only a failed meeting is
+    /// passed over, so that a node with a full disk can still send its rows.
     package mutating func storeFailed() -> ReconciliationTurn? {
         guard case .meeting = state else { return nil }
         outcome.lacksRoster = true
@@ -95,7 +96,7 @@ package struct ReconciliationInitiator: Reconciliation {
             state = next
             return ReconciliationTurn(then: .receive)
         case (.entering, .collect(let answer)):
-            outcome.isBehind = visit.isGuest || answer == .outdated
+            outcome.isBehind = gc.isRejoining || answer == .outdated
             return enter()
         case (.adopting, .adopted), (.meeting, .collect):
             state = .summing
@@ -151,12 +152,12 @@ package struct ReconciliationInitiator: Reconciliation {
             return ReconciliationTurn(then: .ask(.adopt(cluster)))
         case (.calling, .gc(let theirs)), (.resuming, .gc(let theirs)):
             state = .meeting
-            return ReconciliationTurn(then: .ask(.collect(try visit.meet(theirs))))
+            return ReconciliationTurn(then: .ask(.collect(try gc.meet(theirs))))
         case (.opened, .gc(let theirs)), (.finishing, .gc(let theirs)):
-            visit.noteReport(theirs)
+            gc.noteReport(theirs)
             return ReconciliationTurn(then: .receive)
         case (.batchSent, .refused(let rows)), (.finishing, .refused(let rows)):
-            guard visit.isGuest else { throw .malformed }
+            guard gc.isRejoining else { throw .malformed }
             state = .forgetting(then: state)
             return ReconciliationTurn(then: .ask(.collect(.forget(rows))))
         case (.opened, .done(let done)), (.finishing, .done(let done)):
@@ -180,8 +181,8 @@ package struct ReconciliationInitiator: Reconciliation {
             // The donor has found no difference so far, and goes on.
             guard !rows.isEmpty else { return ReconciliationTurn(then: .receive) }
             gathered.append(rows)
-            // A guest forgets refused rows between its merges.
-            return gathered.isFull || visit.isGuest ? storeSorted(then: .batch) : ReconciliationTurn(then: .receive)
+            // A rejoining replica forgets refused rows between its merges.
+            return gathered.isFull || gc.isRejoining ? storeSorted(then: .batch) : ReconciliationTurn(then: .receive)
         case (.batchSent, .wants(let wants)):
             // The donor may want only rows whose digests it has got.
             guard wants.count <= Self.maxBatchBuckets,
@@ -198,9 +199,9 @@ package struct ReconciliationInitiator: Reconciliation {
         let resumeKey: RowKey? = mayResume && !isEmpty ? top.resumeKey : nil
         state = resumeKey == nil ? .calling(isEmpty: isEmpty) : .resuming
         leadingRow = top.leadingRow
-        let (terms, messages) = visit.open(top)
+        let (terms, messages) = gc.open(top)
         let open = ReconciliationMessage.Open(
-            highestVersion: visit.plan.version, node: node, cluster: top.cluster,
+            highestVersion: gc.plan.version, node: node, cluster: top.cluster,
             summary: top.summary, topSums: isEmpty ? [] : top.sums, terms: terms, resumeKey: resumeKey)
         return ReconciliationTurn(sending: (messages + [.open(open)]).map { $0.encoded() }, then: .receive)
     }
@@ -214,31 +215,31 @@ package struct ReconciliationInitiator: Reconciliation {
     private mutating func storePages(then next: AfterMerge) -> ReconciliationTurn {
         guard !pages.hasLeadingRow else {
             state = .merging(then: .pages(then: next))
-            return ReconciliationTurn(then: .ask(pages.takeLeadingRow(from: visit.donorWatermark)))
+            return ReconciliationTurn(then: .ask(pages.takeLeadingRow(from: gc.donorWatermark)))
         }
         state = .merging(then: next)
-        return ReconciliationTurn(then: .ask(pages.take(from: visit.donorWatermark)))
+        return ReconciliationTurn(then: .ask(pages.take(from: gc.donorWatermark)))
     }
 
     private mutating func storeSorted(then next: AfterMerge, sending messages: [[UInt8]] = []) -> ReconciliationTurn {
         state = .merging(then: next)
-        return ReconciliationTurn(sending: messages, then: .ask(gathered.take(from: visit.donorWatermark)))
+        return ReconciliationTurn(sending: messages, then: .ask(gathered.take(from: gc.donorWatermark)))
     }
 
     private mutating func end(_ done: ReconciliationMessage.Done) -> ReconciliationTurn {
         (outcome.isPeerSynced, outcome.hasPeerAll) = (done.isSynced, done.hasAll)
         (outcome.isPeerBehind, outcome.hasPeerRoster) = (done.isBehind, done.hasRoster)
-        if visit.plan.expectsWholeRoster, !done.rosterNamesAll { outcome.lacksRoster = true }
+        if gc.plan.expectsWholeRoster, !done.rosterNamesAll { outcome.lacksRoster = true }
         outcome.namesAll = done.rosterNamesAll && !outcome.lacksRoster
         outcome.peerEditLagMilliseconds = done.editLagMilliseconds
         outcome.hasPeerSkipped = done.hasSkipped
-        outcome.isBehind = visit.isGuest
+        outcome.isBehind = gc.isRejoining
         return enter()
     }
 
     private mutating func enter() -> ReconciliationTurn {
         guard outcome.isWhole, outcome.keptCount == 0, outcome.postponedCount == 0,
-            let request = visit.nextEnding(
+            let request = gc.nextEnding(
                 mayEnter: outcome.hasPeerAll && !outcome.hasSkipped && !outcome.hasPeerSkipped)
         else {
             state = .over

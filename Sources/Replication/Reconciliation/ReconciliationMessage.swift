@@ -1,8 +1,8 @@
 package import ACSReplicatedData
 package import Transport
 
-/// Messages of a reconciliation: the exchange in which two replicas find and repair their differences. Integers are big-endian.
-/// Each message begins with the version u8 and the kind u8:
+/// Messages of a reconciliation: the exchange in which two replicas find and repair their differences. Integers are
+/// big-endian. Each message begins with the version u8 and the kind u8:
 ///
 ///     open      1, its version again u8, highest version u8, node u64, unused u64 (up to 0.6.0 a clock), cluster (33
 ///               bytes, see `ClusterIdentity`), root u128, count u64, 256 x u64 sums if count > 0, `ReconciliationTerms`
@@ -70,7 +70,7 @@ package enum ReconciliationMessage: Hashable, Sendable {
     case cluster(ClusterIdentity)
     case gc(GCState)
     case proposal(Proposal)
-    /// Rows of a guest that the donor's fence keeps out.
+    /// Rows of a rejoining replica that the donor's fence keeps out.
     case refused([EncodedRow])
 
     /// Opens a reconciliation.
@@ -86,7 +86,7 @@ package enum ReconciliationMessage: Hashable, Sendable {
         /// The 256 sums below the root; empty for an empty replica.
         package var topSums: [UInt64]
         /// By default those of an ordinary reconciliation.
-        package var terms = ReconciliationTerms(ReconciliationPlan(), digest: 0, isGuest: false)
+        package var terms = ReconciliationTerms(ReconciliationPlan(), digest: 0, isRejoining: false)
         /// See `TopSums.resumeKey`.
         package var resumeKey: RowKey?
     }

@@ -18,11 +18,11 @@ package struct ReconciliationOutcome: Hashable, Sendable {
     var lacksRoster: Bool = false
     /// This side's roster now has every node that the donor waits for.
     var namesAll: Bool = false
-    /// Todos that the donor refused, and that are among the rescued ones now.
+    /// Living rows that the donor refused, and that are among the rescued ones now.
     package var rescuedCount = 0
-    /// Todos that the donor refused, and that this side keeps, since it doubts the donor's watermark.
+    /// Living rows that the donor refused, and that this side keeps, since it doubts the donor's watermark.
     package var keptCount = 0
-    /// Todos of the other side that this side's fence has refused.
+    /// Living rows of the other side that this side's fence has refused.
     package var refusedCount = 0
     /// See `MergeOutcome.postponedCount`. This side then stays behind.
     package var postponedCount: Int = 0
@@ -55,7 +55,7 @@ package struct ReconciliationOutcome: Hashable, Sendable {
     /// Whether all rows that came are stored here.
     package var isWhole: Bool { passedOverCount == 0 && failedMergeCount == 0 }
 
-    /// Whether all todos and all deletes of the other side are here.
+    /// Whether all living rows and all deletes of the other side are here.
     var isComplete: Bool { isWhole && !isBehind && refusedCount == 0 && !hasPeerSkipped }
 
     /// Whether the donor has all rows of this side, and all deletes that this side has collected.
@@ -64,8 +64,8 @@ package struct ReconciliationOutcome: Hashable, Sendable {
     /// Whether each side has all that the other one had.
     var isProof: Bool { isWhole && !isBehind && isHandedOver && hasPeerRoster && !hasPeerSkipped }
 
-    /// Whether the reconciliation repaired a difference. The peer has later versions of the rows that were passed over here, so
-    /// what is sent for them is in vain and not counted.
+    /// Whether the reconciliation repaired a difference. The peer has later versions of the rows that were passed over
+    /// here, so what is sent for them is in vain and not counted.
     package var isProductive: Bool { mergedCount > 0 || sentCount > passedOverCount }
 
     /// Adds the result of one merge.

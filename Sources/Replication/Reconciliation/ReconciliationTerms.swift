@@ -40,7 +40,7 @@ package struct ReconciliationPlan: Hashable, Sendable {
 
 /// The part of `open` for garbage collection, copies and edits.
 ///
-///     seniority u64, digest of the GC state u64, step u8, flags u8 (1: guest, 2: donor u64 follows, 4: asks for edits)
+///     seniority u64, digest of the GC state u64, step u8, flags u8 (1: rejoins, 2: donor u64 follows, 4: asks for edits)
 package struct ReconciliationTerms: Hashable, Sendable {
     /// The purpose, without its proposal.
     enum Step: UInt8, Sendable { case repair, gather, propose }
@@ -49,15 +49,15 @@ package struct ReconciliationTerms: Hashable, Sendable {
     let digest: UInt64
     let step: Step
     /// The initiator lacks the donor's watermark, and wants to know which of its rows the donor refuses.
-    let isGuest: Bool
+    let isRejoining: Bool
     /// The donor is to take over its waiting edits first, or else to tell their lag. Releases up to 0.5.0 ignore this.
     package let asksForEdits: Bool
     let donor: NodeID?
 
-    init(_ plan: ReconciliationPlan, digest: UInt64, isGuest: Bool) {
+    init(_ plan: ReconciliationPlan, digest: UInt64, isRejoining: Bool) {
         (seniority, donor) = (plan.seniority, plan.donor)
         self.digest = digest
-        self.isGuest = isGuest
+        self.isRejoining = isRejoining
         asksForEdits = plan.asksForEdits
         step =
             switch plan.purpose {
@@ -70,7 +70,7 @@ package struct ReconciliationTerms: Hashable, Sendable {
     func append(to bytes: inout [UInt8]) {
         bytes.append(bigEndian: seniority)
         bytes.append(bigEndian: digest)
-        bytes += [step.rawValue, UInt8(bits: isGuest, donor != nil, asksForEdits)]
+        bytes += [step.rawValue, UInt8(bits: isRejoining, donor != nil, asksForEdits)]
         if let donor { bytes.append(bigEndian: donor.rawValue) }
     }
 
@@ -80,7 +80,7 @@ package struct ReconciliationTerms: Hashable, Sendable {
         guard let step = Step(rawValue: try reader.integer()) else { throw ReconciliationMessage.Failure.malformed }
         self.step = step
         let flags = try reader.integer(UInt8.self)
-        isGuest = flags & 1 != 0
+        isRejoining = flags & 1 != 0
         asksForEdits = flags & 4 != 0
         donor = flags & 2 != 0 ? NodeID(try reader.integer()) : nil
     }

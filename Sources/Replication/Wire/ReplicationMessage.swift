@@ -65,8 +65,8 @@ package enum ReplicationMessage: Hashable, Sendable {
         /// sender, by their own messages. The value is the lower half of the exclusive or of their ids and the
         /// sender's; `nil`: it is no witness.
         package var witness: UInt32?
-        /// The identity of the sender's cluster, until that is founded. So nodes that begin together need no reconciliations to
-        /// become one cluster.
+        /// The identity of the sender's cluster, until that is founded. So nodes that begin together need no
+        /// reconciliations to become one cluster.
         package var cluster: ClusterIdentity?
         /// How far other nodes' streams that moved lately have come.
         package var others: [StreamHead] = []
@@ -95,7 +95,7 @@ package enum ReplicationMessage: Hashable, Sendable {
 
     /// Asks the origin for changes that were lost.
     package struct Pull: Hashable, Sendable {
-        /// Numbers that one pull may ask for. A reconciliation repairs larger holes.
+        /// Numbers that one pull may ask for. A reconciliation repairs larger gaps.
         package static let maxNumbers = 64
 
         /// A stream of the node that is asked.

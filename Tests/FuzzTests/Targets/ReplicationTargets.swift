@@ -99,22 +99,21 @@ extension FuzzTarget {
     private static func checkEngine(_ input: [UInt8]) throws {
         var engine = ReplicationEngine(configuration: ReplicationConfiguration(), nodeID: NodeID(1), start: 1, seed: 1)
         func address(_ number: UInt32) -> PeerAddress { PeerAddress(host: .v4(0x0a00_0000 + number), port: 7946) }
-        _ = engine.open(summary: .empty, at: .zero)
+        _ = engine.open(at: .zero)
         _ = engine.setPeers(
-            (2...4).map { ReplicationPeer(nodeID: NodeID(UInt64($0)), address: address($0)) },
-            summary: .empty, at: .zero)
+            (2...4).map { ReplicationPeer(nodeID: NodeID(UInt64($0)), address: address($0)) }, at: .zero)
         var reader = ByteReader(input)
         var now = EngineInstant.zero
         while let length = try? reader.integer(UInt16.self) {
             let message = Array((try? reader.slice(Int(length))) ?? reader.rest)
             now = now + .milliseconds(Int64(length % 700))
-            var effects = engine.advance(to: now, summary: .empty)
+            var effects = engine.advance(to: now)
             effects += engine.receive(
                 [
                     Arrival(
                         message: message, sender: address(2 + UInt32(length % 3)),
                         delivery: .broadcast(reachedEveryone: length % 2 == 0))
-                ], summary: .empty, at: now)
+                ], at: now)
             for case .merge(let token, let rows) in effects {
                 try require(rows.count * 19 <= message.count, "\(rows.count) rows in \(message.count) bytes")
                 let outcome = MergeOutcome(isNews: rows.map { _ in true })
@@ -131,7 +130,7 @@ extension FuzzTarget {
             }
             if reader.isAtEnd { break }
         }
-        _ = engine.advance(to: now + .seconds(60), summary: .empty)
+        _ = engine.advance(to: now + .seconds(60))
     }
 }
 

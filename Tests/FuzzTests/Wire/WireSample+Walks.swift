@@ -45,10 +45,10 @@ extension WireSample {
     }
 
     private static func opens(_ proposal: Proposal) -> [WireSample] {
-        func open(_ errand: ReconciliationPlan, isGuest: Bool = false) -> ReconciliationMessage.Open {
+        func open(_ errand: ReconciliationPlan, isRejoining: Bool = false) -> ReconciliationMessage.Open {
             ReconciliationMessage.Open(
                 highestVersion: 5, node: nodeA, cluster: cluster, summary: .empty, topSums: [],
-                terms: ReconciliationTerms(errand, digest: 0x00d1_6e57, isGuest: isGuest))
+                terms: ReconciliationTerms(errand, digest: 0x00d1_6e57, isRejoining: isRejoining))
         }
         var filled = open(ReconciliationPlan(seniority: 12, donor: nodeB))
         filled.summary = TreeSummary(root: UInt128(7) << 100 | 9, count: 3)
@@ -59,7 +59,7 @@ extension WireSample {
             return walk("open-resume-\(kind)", .open(resuming))
         }
         return resumed + [
-            walk("open", .open(filled)), walk("open-guest", .open(open(ReconciliationPlan(), isGuest: true))),
+            walk("open", .open(filled)), walk("open-guest", .open(open(ReconciliationPlan(), isRejoining: true))),
             walk("open-edits", .open(open(ReconciliationPlan(asksForEdits: true)))),
             walk("open-gather", .open(open(ReconciliationPlan(purpose: .gather)))),
             walk("open-propose", .open(open(ReconciliationPlan(purpose: .propose(proposal))))),

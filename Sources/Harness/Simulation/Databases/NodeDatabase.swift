@@ -124,7 +124,7 @@ struct FoundRow {
 /// One piece of work for a transaction.
 enum DatabaseWork {
     case write(ClientWrite)
-    case merge(ReplicationEngine.MergeToken, [EncodedRow], from: Watermark)
+    case merge(MergeToken, [EncodedRow], from: Watermark)
     /// Rows from a walk of the process.
     case walkMerge(ExchangeID, [EncodedRow], from: Watermark, isBulk: Bool)
     case endBulkLoad

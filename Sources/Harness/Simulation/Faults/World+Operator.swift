@@ -32,7 +32,7 @@ extension World {
         let disputes: [(node: SimulatedNode, peer: SimulatedNode, keeps: Bool)] = present.flatMap { node in
             (node.process?.core.replication.peerStatus(at: now) ?? []).compactMap { status in
                 guard status.obstacle == .disputedWatermark else { return nil }
-                return present.first { $0.nodeID == status.nodeID }.map { (node, $0, status.keepsTodos) }
+                return present.first { $0.nodeID == status.nodeID }.map { (node, $0, status.keepsRows) }
             }
         }
         let shown = disputes.contains(where: \.keeps) ? disputes.filter(\.keeps) : disputes

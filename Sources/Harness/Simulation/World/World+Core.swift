@@ -135,7 +135,7 @@ extension World {
             commit(.endBulkLoad, on: index)
             interruptBulkLoad(of: index)
         case .takeEdits: takeEdits(on: node)
-        case .openAPI: open(index)
+        case .beginServing: open(index)
         case .emit(let event): note(event, of: index)
         }
     }

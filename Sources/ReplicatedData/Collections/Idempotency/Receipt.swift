@@ -83,8 +83,8 @@ package struct Receipt {
 }
 
 extension Receipt.Effect {
-    /// Whether a node that stores this version has the effect, or has seen it end. A receipt and its records are separate rows,
-    /// so an interrupted catch-up may bring one without the other.
+    /// Whether a node that stores this version has the effect, or has seen it end. A receipt and its records are
+    /// separate rows, so an interrupted catch-up may bring one without the other.
     ///
     /// - Parameter collectedUpTo: see `WriteTerms.collectedUpTo`.
     func hasArrived(in record: UserRecord?, collectedUpTo: HybridTime) -> Bool {

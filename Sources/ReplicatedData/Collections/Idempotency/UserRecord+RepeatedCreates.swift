@@ -36,7 +36,8 @@ extension UserRecord {
         return nil
     }
 
-    /// The values and elements that `create`, or an earlier edit above it, would beat. An assigned counter comes with its offsets.
+    /// The values and elements that `create`, or an earlier edit above it, would beat. An assigned counter comes with
+    /// its offsets.
     private func edits(after first: Stamp, losingTo create: Stamp, in repeated: UserRecord) -> [Field] {
         func loses(_ edit: Field, to all: [Field]) -> Bool {
             guard first < edit.stamp, edit.stamp < create, let rival = all.shown(edit.name)?.stamp else { return false }

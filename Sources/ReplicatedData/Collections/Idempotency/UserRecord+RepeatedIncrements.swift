@@ -23,7 +23,8 @@ extension UserRecord {
     /// A share with the opposite amount for each execution but the first. Every node makes the same bytes, so any node may
     /// write them, and as often as it likes.
     ///
-    /// Only the executions that the counter has count here. A receipt can outlive its increment, and the repeat must then stay.
+    /// Only the executions that the counter has count here. A receipt can outlive its increment, and the repeat must
+    /// then stay.
     private func corrections(of name: ArraySlice<UInt8>, _ effects: [Receipt.Effect], _ dropped: DroppedEntries)
         -> [Field]
     {

@@ -1,0 +1,230 @@
+package import ACSReplicatedData
+package import Transport
+
+/// Reconciliations: how they begin, what they ask of the engine under way, and their end.
+extension ReplicationEngine {
+    // MARK: Beginning
+
+    /// Begins the reconciliations of a request that may begin now, and returns their peers.
+    mutating func grant(_ request: ReconciliationRequest, at now: EngineInstant) -> [ReplicationPeer] {
+        var request: ReconciliationRequest = request
+        if request.reason.sparesLoadingPeers {
+            request.candidates.removeAll { table.isLoading($0.nodeID, store, ledger, at: now) }
+        }
+        let begun: [ReplicationPeer] = reconciliations.begin(request, at: now) { node, isWanted in
+            var baseline = ActiveReconciliation.Baseline(
+                stream: streams[node]?.extent, edits: store.edits, ownHead: own.head)
+            guard isWanted || waits.needComparisons else { return baseline }
+            baseline.isComparison = true
+            baseline.offeredMilliseconds = ledger.least(\.wallMilliseconds) { $0 != node }
+            return baseline
+        }
+        if request.reason != .copy { stats.startedReconciliations += begun.count }
+        return begun
+    }
+
+    /// The same for a request with the rule of its reason. With the deadline `now`, the caller has to ask again.
+    mutating func reconcile(
+        _ reason: ReconciliationReason, with candidates: [ReplicationPeer], until deadline: EngineInstant? = nil,
+        at now: EngineInstant
+    ) -> [Effect] {
+        guard !candidates.isEmpty else { return [] }
+        return grant(ReconciliationRequest(reason, with: candidates, until: deadline, configuration), at: now)
+            .map(Effect.reconcile)
+    }
+
+    /// Asks for a reconciliation with this peer after a random delay.
+    mutating func enqueue(_ reason: ReconciliationReason, with node: NodeID, at now: EngineInstant) {
+        guard lifecycle.isOpen, let peer = table[node] else { return }
+        reconciliations.enqueue(reason, with: peer, configuration, using: &generator, at: now)
+    }
+
+    /// Begins the queued reconciliations that are due and still needed.
+    mutating func advanceQueue(at now: EngineInstant) -> [Effect] {
+        var effects: [Effect] = []
+        for var queued in reconciliations.queue {
+            // The peer may have moved since.
+            guard let node = queued.candidates.first?.nodeID, let peer = table[node] else { continue }
+            let mayDiffer: Bool = table[report: node].summary != store.summary || table.isQuiet(node, at: now)
+            let needsComparison: Bool = mayDiffer && queued.reason != .gap
+            guard needsComparison || streams[node]?.window.hasGap == true else {
+                reconciliations.dequeue(queued.reason, with: node)
+                continue
+            }
+            queued.candidates = [peer]
+            effects += grant(queued, at: now).map(Effect.reconcile)
+        }
+        return effects
+    }
+
+    // MARK: Leading
+
+    /// What the reconciliation that `.reconcile` asked for is to do.
+    package func plan(with peer: ReplicationPeer) -> ReconciliationPlan {
+        let led: ActiveReconciliation? = reconciliations[peer.nodeID]
+        var plan = ReconciliationPlan(
+            purpose: led?.request.purpose ?? .repair, seniority: lifecycle.copies.seniority,
+            donor: led?.namesDonor == true ? peer.nodeID : nil, version: versions.upperBound,
+            mayResume: lifecycle.isDonor(peer.nodeID) && configuration.uses(.resume),
+            asksForEdits: led?.baseline.isComparison == true && configuration.awaitsEdits)
+        plan.expectsWholeRoster = peer.versions.upperBound >= WireVersion.deltas
+        return plan
+    }
+
+    /// The peer has accepted. `heads`: how far its answer goes in each stream. `wallMilliseconds`: its confirmed time;
+    /// 0: there is none.
+    package mutating func reconciliationAccepted(
+        by node: NodeID, _ heads: [ReplicationMessage.StreamHead], wallMilliseconds: UInt64 = 0, at now: EngineInstant
+    ) {
+        reconciliations.noteAccepted(by: node, heads, wallMilliseconds: wallMilliseconds, at: now)
+        guard lifecycle.isDonor(node) else { return }
+        for origin in streams.expect(heads, hasDiscarded: awaitsDonor) { reviewGap(of: origin, at: now) }
+    }
+
+    /// The donor has told its GC state.
+    package mutating func noteState(_ state: GCState, of donor: NodeID) {
+        if !state.watermark.includes(store.gc.watermark) { reconciliations.noteFork(of: donor) }
+    }
+
+    /// The reconciliation has merged or skipped rows, so it makes progress.
+    package mutating func reconciliationProgressed(with node: NodeID, at now: EngineInstant) {
+        lifecycle.noteProgress(with: node, at: now)
+    }
+
+    /// The question that the store gets in a reconciliation with `peer`, whichever side leads it.
+    package mutating func vet(_ question: StoreQuestion, of peer: NodeID, at now: EngineInstant) -> StoreQuestion {
+        let mayDoubt: Bool = configuration.uses(.floorDoubt)
+        // The rounds of a node with an old snapshot seem to include those that it has forgotten.
+        let doubtsAll: Bool = mayDoubt && lifecycle.admission.past == .evictedUnproven
+        switch question {
+        // Only the first sync may make a bulk load.
+        case .bulkLoad(let rows, let watermark) where lifecycle.isDonor(peer) && configuration.uses(.bulkLoad):
+            lifecycle.beginBulkLoad(from: peer)
+            return .bulkLoad(rows, from: doubtsAll ? watermark.doubted : watermark)
+        case .bulkLoad(let rows, let watermark), .merge(let rows, let watermark):
+            return .merge(rows, from: doubtsAll ? watermark.doubted : watermark)
+        case .collect(.forget(let rows)) where mayDoubt:
+            let hasForked: Bool = reconciliations[peer]?.hasForked == true
+            let keeps: Bool = lifecycle.keepsRowsRefused(by: peer, hasForked: hasForked, ledger, table, at: now)
+            return keeps ? .collect(.dispute(rows)) : question
+        default: return question
+        }
+    }
+
+    /// The store has removed these rows, which the donor has refused.
+    package mutating func noteRemoved(_ rows: [RowHeader], after donor: NodeID, at now: EngineInstant) {
+        guard reconciliations.isActive(with: donor), rows.contains(where: { !$0.isDeleted }) else { return }
+        lifecycle.noteRefusal(by: donor)
+        noteGivenUp(at: now)
+    }
+
+    /// The store has given up living rows, so nothing that this node has held or compared counts.
+    mutating func noteGivenUp(at now: EngineInstant) {
+        ledger.voidComparisons(at: now)
+        guard lifecycle.isOpen else { return }
+        waits.noteLoss(areOwnWritesLost: true, at: now)
+        streams.noteAllLost()
+        for peer in peers { reviewGap(of: peer.nodeID, at: now) }
+    }
+
+    // MARK: Serving
+
+    /// A peer opens a reconciliation.
+    package mutating func noteOpened(_ open: ReconciliationMessage.Open, at now: EngineInstant) {
+        if open.node == table.id {
+            lifecycle.noteCopy(seniority: open.terms.seniority, at: now)
+        } else if open.terms.step != .repair {
+            gc.follow(open.node, at: now)
+        }
+    }
+
+    /// The donor's side of the reconciliation that `open` begins; `nil`: this node refuses it as busy. `heldSince`: when
+    /// `open` came, if it has waited for this node's edits.
+    package mutating func donor(for open: ReconciliationMessage, heldSince: EngineInstant?, at now: EngineInstant)
+        -> ReconciliationDonor?
+    {
+        // With a leaving node, a reconciliation would not prove that a remaining one has the data.
+        guard !lifecycle.isLeaving else { return nil }
+        var initiator: NodeID = table.id
+        if case .open(let open) = open {
+            initiator = open.node
+            // A node without peers has no other way to meet its cluster.
+            let isStranger: Bool = own.cluster.isStrange(open.cluster.mark, isMember: table.has(initiator))
+            if isStranger, !table.isEmpty { return nil }
+        }
+        let time: Int64 = Sweeper.sweepableMilliseconds(store, lifecycle, configuration, at: now)
+        return ReconciliationDonor(
+            node: table.id, isSynced: isSynced, wallMilliseconds: UInt64(clamping: time),
+            heads: storedHeads(for: initiator, at: now), rosterNamesAll: ledger.isNamedWholly(by: store.gc.roster),
+            editLagMilliseconds: heldSince.map(store.edits.lagMilliseconds) ?? 0, limit: configuration.readLimit)
+    }
+
+    /// The heads that a donor tells: its own, and those of its peers. With more than `maxHeads` peers, only a starting node
+    /// gets all of them. The others get those of streams that have moved lately.
+    mutating func storedHeads(for node: NodeID, at now: EngineInstant) -> [ReplicationMessage.StreamHead] {
+        let getsAll: Bool = table.count <= configuration.maxHeads || !table[report: node].isReady
+        let origins: [NodeID]? = getsAll ? peers.map(\.nodeID) : nil
+        return [ownHead] + streams.headsToTell(of: origins, ledger, using: &generator, at: now)
+    }
+
+    // MARK: Ending
+
+    /// The reconciliation that `.reconcile` asked for has ended well.
+    package mutating func reconciliationFinished(
+        with node: NodeID, _ outcome: ReconciliationOutcome, at now: EngineInstant
+    ) -> [Effect] { endReconciliation(with: node, .success(outcome), at: now) }
+
+    /// The reconciliation that `.reconcile` asked for could not begin, or has broken off.
+    package mutating func reconciliationFailed(with node: NodeID, _ error: ReconciliationError, at now: EngineInstant)
+        -> [Effect]
+    { endReconciliation(with: node, .failure(error), at: now) }
+
+    /// A reconciliation that a peer has led has ended well. `began`: when it began.
+    package mutating func reconciliationServed(
+        _ outcome: ReconciliationOutcome, with node: NodeID, since began: EngineInstant, at now: EngineInstant
+    ) { record(ReconciliationEnd(peer: node, began: began, result: .success(outcome)), at: now) }
+
+    private mutating func endReconciliation(
+        with node: NodeID, _ result: Result<ReconciliationOutcome, ReconciliationError>, at now: EngineInstant
+    ) -> [Effect] {
+        guard var end = reconciliations.end(with: node, result, isPeer: table.has(node), at: now) else { return [] }
+        end.isFirstSync = lifecycle.isDonor(node)
+        // A question for a copy proves nothing, even if another node has the address by now.
+        guard end.led?.reason != .copy else {
+            _ = lifecycle.handle(end, store, ledger, table, at: now)
+            return []
+        }
+        record(end, at: now)
+        var effects: [Effect] = end.outcome == nil ? [] : lookAgain(at: node, at: now)
+        effects += end.events(with: table[node]).map(Effect.emit)
+        effects += goOn(lifecycle.handle(end, store, ledger, table, at: now), since: end.began, at: now)
+        if end.outcome?.isHandedOver == true { effects += advanceHandOver(at: now) }
+        reviewGap(of: node, at: now)
+        // The node may have opened just now, and only an open one holds heads.
+        effects += waits.handle(end, storedHeads(at: now), table)
+        guard let outcome = end.outcome else { return effects + advanceRound(at: now) }
+        if outcome.isComplete, end.donor != nil { effects += judgeProof() }
+        return effects + readmit(after: outcome, at: now) + advanceRound(at: now) + advanceComparisons(at: now)
+    }
+
+    /// Tells the parts that only note the end, and do nothing about it.
+    private mutating func record(_ end: ReconciliationEnd, at now: EngineInstant) {
+        stats.count(end)
+        for origin in streams.handle(end, table) { reviewGap(of: origin, at: now) }
+        ledger.handle(end, store, at: now)
+        table.handle(end, at: now)
+        gc.handle(end, at: now)
+    }
+
+    private mutating func goOn(_ progress: Lifecycle.Progress, since began: EngineInstant, at now: EngineInstant)
+        -> [Effect]
+    {
+        let effects: [Effect] = progress.hasSyncedDonor ? proveBySyncedPeer(since: began) : []
+        switch progress.next {
+        case .nothing: return effects
+        case .judgeProof: return effects + judgeProof()
+        case .continueFirstSync: return effects + advanceFirstSync(at: now)
+        case .open: return effects + endStart(at: now)
+        }
+    }
+}

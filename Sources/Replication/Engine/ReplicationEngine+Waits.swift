@@ -1,0 +1,62 @@
+package import Transport
+
+/// The requests that wait for tokens, write concern or a catch-up.
+extension ReplicationEngine {
+    /// Covers all commits that `committed` was given.
+    package var ownHead: ReplicationMessage.StreamHead { .init(stream: own.id, head: own.head) }
+
+    /// Whether `advanceWaits` has anything to look at.
+    package var hasWaits: Bool { !waits.isEmpty }
+
+    /// Begins a wait, which ends with `.waitEnded`.
+    package mutating func begin(_ wait: Wait, id: UInt64, at now: EngineInstant) -> [Effect] {
+        guard waits.add(wait, id: id, at: now) else { return [.waitEnded(id, Wait.End(.crowded))] }
+        if wait == .caughtUp { store.edits.want(at: now) }
+        return []
+    }
+
+    /// All waits time out by then, also later ones, since a stopping node has to answer its requests.
+    package mutating func limitWaits(to deadline: EngineInstant) { waits.limit(to: deadline) }
+
+    /// Ends the waits that are over, and sends questions and confirmations. Call this after each input.
+    package mutating func advanceWaits(at now: EngineInstant) -> [Effect] {
+        let stored: StoredHeads = storedHeads(at: now)
+        var effects: [Effect] = waits.payDebts(stored, table)
+        if waits.hasLatest {
+            let uncompared: [NodeID] = waits.advanceLatest(ledger, table, reconciliations, at: now, &effects)
+            effects += catchUp(with: uncompared, at: now)
+        }
+        let isSynced: Bool = lifecycle.isSynced(table)
+        guard let demand = waits.advance(stored, store, ledger, table, isSynced: isSynced, &effects) else {
+            return effects
+        }
+        effects += catchUp(with: waits.uncompared(ledger), at: now)
+        if !demand.heads.isEmpty, configuration.uses(.tokenWalks) {
+            effects += reconcile(.token, with: waits.holders(of: demand.heads, stored, table), at: now)
+            if demand.asks { effects += demand.questions(from: own.id, table, using: &generator) }
+        }
+        let mayConfirm: Bool = lifecycle.isOpen && !demand.awaited.isEmpty
+        guard mayConfirm, configuration.uses(.confirmingWalks) else { return effects }
+        let overdue: [NodeID] = reconciliations.byLastEnd(demand.overdue(table, at: now))
+        return effects + reconcile(.confirmation, with: overdue.compactMap { table[$0] }, until: now, at: now)
+    }
+
+    /// A replica holds these heads, which may be this node's or those of a writer that it does not reach.
+    mutating func receive(_ answer: ReplicationMessage.Heads, from sender: PeerAddress, at now: EngineInstant)
+        -> [Effect]
+    {
+        if table.has(answer.sender.origin) { ledger.unshared.note(answer.heads, own: own.id, at: now) }
+        waits.note(answer, storedHeads(at: now), ledger, table)
+        return ConfirmationRelay.passOn(answer, from: sender, streams.followed, table)
+    }
+
+    @inline(__always)  // A call would copy the whole engine.
+    func storedHeads(at now: EngineInstant) -> StoredHeads {
+        StoredHeads(own: own, streams, ledger, isOpen: lifecycle.isOpen, at: now)
+    }
+
+    private mutating func catchUp(with nodes: [NodeID], at now: EngineInstant) -> [Effect] {
+        guard !nodes.isEmpty, configuration.uses(.catchUp) else { return [] }
+        return reconcile(.catchUp, with: reconciliations.byLastEnd(nodes).compactMap { table[$0] }, at: now)
+    }
+}

@@ -1,0 +1,102 @@
+internal import ACSReplicatedData
+internal import Transport
+
+/// This node's part in removing what has ended: it keeps the roster, leads rounds that collect tombstones, and sweeps
+/// expired records. See DESIGN.md, "Garbage collection".
+struct GarbageCollection: Sendable {
+    private let configuration: ReplicationConfiguration
+    private var keeper: RosterKeeper
+    private var collector: GarbageCollector
+    private var reportedHoldups: Set<NodeID> = []
+    var sweeper = Sweeper()
+
+    init(id: NodeID, _ configuration: ReplicationConfiguration) {
+        self.configuration = configuration
+        keeper = RosterKeeper(retention: configuration.memberRetention)
+        collector = GarbageCollector(node: id, interval: configuration.gcInterval)
+    }
+
+    var invariants: KeyValuePairs<String, Bool> { collector.invariants }
+
+    /// What the store should note of members, absences, versions and comparisons; `nil`: nothing.
+    mutating func amendment(
+        _ store: StoreState, _ lifecycle: Lifecycle, _ ledger: Ledger, _ table: PeerTable, at now: EngineInstant
+    ) -> GCRequest? {
+        let standing = RosterKeeper.Standing(
+            isSynced: lifecycle.mayLeadRound(ledger, table), hasCompared: lifecycle.awaitsOnlyAbsent(ledger))
+        return keeper.amendment(
+            standing, versions: table.seenVersions(store, ledger, isOpen: lifecycle.isOpen), store, ledger, table,
+            at: now)
+    }
+
+    // MARK: Rounds
+
+    /// The next step of this node's round. A round needs tombstones, a leader that has all rows, and all replicas as peers.
+    mutating func advanceRound(
+        _ store: StoreState, _ lifecycle: Lifecycle, _ ledger: Ledger, _ table: PeerTable, isReconciling: Bool,
+        at now: EngineInstant
+    ) -> GarbageCollector.Step {
+        let hasWork: Bool = store.tombstoneCount > 0
+        let isPossible: Bool = hasWork && !store.gc.isFull && !ledger.misses(.anyReplica)
+        if isPossible, lifecycle.mayLeadRound(ledger, table) {
+            return collector.advance(ledger, store.gc, age: dueAge(store), isReconciling: isReconciling, at: now)
+        }
+        collector.rest(at: now)
+        guard hasWork, !lifecycle.isLeaving else { return .wait }
+        return collector.survey(age: dueAge(store), at: now).map { .ask($0) } ?? .wait
+    }
+
+    /// The store has answered a request of a round; `nil`: it has failed. Returns the next request.
+    mutating func answered(_ answer: GCAnswer?, _ store: StoreState, at now: EngineInstant) -> GCRequest? {
+        collector.answered(answer, age: dueAge(store), at: now)
+    }
+
+    /// Another node reconciles with this one for its round.
+    mutating func follow(_ leader: NodeID, at now: EngineInstant) { collector.follow(leader, at: now) }
+
+    /// A round has ended well, here or elsewhere.
+    mutating func watermarkRose(at now: EngineInstant) { collector.watermarkRose(at: now) }
+
+    /// A reconciliation that fails, skips rows or reaches another node at the address proves nothing for a round.
+    mutating func handle(_ end: ReconciliationEnd, at now: EngineInstant) {
+        guard let led = end.led else { return }
+        collector.reconciliationEnded(with: end.peer, step: led.step, isProof: end.outcome?.isProof == true, at: now)
+    }
+
+    /// The age from which a tombstone is collected. A retention of one interval or less waits for no late delete.
+    private func dueAge(_ store: StoreState) -> Duration {
+        let retention: Duration = configuration.tombstoneRetention ?? configuration.gcInterval
+        guard retention > configuration.gcInterval else { return retention }
+        return store.gc.dueAge(retention: retention, at: store.confirmedMilliseconds)
+    }
+
+    // MARK: Holdups
+
+    /// The replicas that a round would have to wait for now, sorted by id.
+    func holdups(_ store: StoreState, _ ledger: Ledger, _ table: PeerTable, at now: EngineInstant) -> [Holdup] {
+        let wall: Int64 = store.wallMilliseconds
+        return ledger.replicas.compactMap { replica in
+            guard table.has(replica.nodeID) else { return store.gc.holdup(by: replica, missedSince: wall) }
+            return collector.failing[replica.nodeID].map {
+                Holdup(
+                    replica: replica, cause: .behind, sinceMilliseconds: wall - (now - $0).wholeNanoseconds / 1_000_000)
+            }
+        }
+    }
+
+    /// Reports a replica once, when overdue tombstones wait for it and it has missed three rounds.
+    mutating func reportHoldups(
+        _ store: StoreState, _ ledger: Ledger, _ table: PeerTable, isOpen: Bool, at now: EngineInstant
+    ) -> [ReplicationEvent] {
+        let isOverdue: Bool = store.tombstoneCount > 0 && store.gc.hasOverdueTombstones
+        let lasting: [Holdup] = (isOpen && isOverdue ? holdups(store, ledger, table, at: now) : []).filter {
+            .milliseconds(store.wallMilliseconds - $0.sinceMilliseconds) >= configuration.gcInterval * 3
+        }
+        let reported: Set<NodeID> = exchange(&reportedHoldups, with: Set(lasting.map(\.replica.nodeID)))
+        return lasting.filter { !reported.contains($0.replica.nodeID) }.map { holdup in
+            var holdup: Holdup = holdup
+            holdup.mayBeGone = holdup.cause == .behind || Absence(of: holdup.replica.name, ledger, table) == .down
+            return .heldUp(holdup)
+        }
+    }
+}

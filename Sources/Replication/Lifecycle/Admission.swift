@@ -1,0 +1,49 @@
+internal import ACSReplicatedData
+internal import Transport
+
+/// This node's own place in the roster, and whether it is rejoining. See DESIGN.md, "Rejoining".
+struct Admission: Sendable {
+    /// Whether rounds of garbage collection may have taken place without this node.
+    enum Past: Sendable {
+        /// They have all waited for it.
+        case member
+        /// It has rows, and no other node knew its id at its start: it was restored or adopted, or stood alone.
+        case newcomer
+        /// It has left, or was evicted.
+        case evicted
+        /// It was evicted by a node with neither proof nor majority, whose own file may be an old one.
+        case evictedUnproven
+    }
+
+    /// Donors that have refused living rows of this node in a reconciliation under way.
+    private var refusers: Set<NodeID> = []
+    /// Since when the stored roster has this node as out.
+    private(set) var outSince: EngineInstant?
+    /// Lasts beyond the return to the roster, until all replicas have this node's watermark.
+    private(set) var past: Past = .member
+
+    var isOut: Bool { outSince != nil }
+
+    /// Whether this node is out of the roster by an order that it has to believe.
+    var isShutOut: Bool { isOut && past != .evictedUnproven }
+
+    /// Whether clients could see rows that the cluster has deleted. That is so from the first refused living row until its
+    /// reconciliation ends, and while the node is shut out. An evicted node without peers cannot rejoin, and serves like
+    /// any node that is cut off.
+    func isRejoining(hasPeers: Bool) -> Bool { !refusers.isEmpty || (isShutOut && hasPeers) }
+
+    mutating func noteNewcomer() { past = .newcomer }
+
+    mutating func noteRoster(_ roster: Roster, own: NodeID, at now: EngineInstant) {
+        outSince = roster.isOut(own) ? outSince ?? now : nil
+        if isOut { past = roster.isOutUnproven(own) ? .evictedUnproven : .evicted }
+    }
+
+    /// All replicas run, and have this node's watermark and roster.
+    mutating func noteAgreement() { if !isOut { past = .member } }
+
+    mutating func noteRefusal(by donor: NodeID) { refusers.insert(donor) }
+
+    /// A reconciliation that this node led has ended, well or not.
+    mutating func noteEnd(with peer: NodeID) { refusers.remove(peer) }
+}

@@ -1,0 +1,383 @@
+internal import ACSReplicatedData
+internal import Transport
+
+/// The life of one process of a node. It alone decides whether the node serves clients, and whether it is synced.
+///
+///     phase       joining ──beginFirstSync──▶ firstSync ──open──▶ indexing ──open──▶ open
+///                    │                            └───────────────open──────────────▶ ▲
+///                    └────────────────────────────open────────────────────────────────┘
+///     proof       pending ──prove──▶ held ◀──prove / loseProof──▶ lost
+///     suspension  none ◀──reviewSuspension──▶ retiring, copy, nameTaken, rejoining, otherKey, otherTransport
+///     retirement  none ◀──beginRetirement / cancelRetirement──▶ under way ──reviewRetirement──▶ done
+///     hand-over   none ──beginHandOver──▶ under way ──endHandOver──▶ ended
+///
+/// `unavailability` tells why clients get no answer. A new reason is a case of `Unavailability`. If it delays the start,
+/// it belongs in `reasonToWait`. If it can stop a node that is already open, it belongs in `reasonToSuspend`.
+struct Lifecycle: Sendable {
+    private enum Phase: Sendable {
+        /// Membership has not decided yet whether other nodes are there.
+        case joining
+        case firstSync(FirstSync)
+        /// The store builds the indexes that a bulk load has left out.
+        case indexing
+        case open
+    }
+
+    /// Whether this process has proved that it has the cluster's data.
+    private enum Proof: Sendable { case pending, held, lost }
+
+    /// What the end of a reconciliation means for the life cycle.
+    struct Progress {
+        enum Next { case nothing, judgeProof, continueFirstSync, open }
+
+        /// All data of a synced donor is here, which is a proof.
+        var hasSyncedDonor: Bool = false
+        var next: Next = .nothing
+    }
+
+    private let configuration: ReplicationConfiguration
+    private var phase: Phase = .joining
+    private var proof: Proof = .pending
+    private(set) var start: Start
+    private(set) var admission = Admission()
+    private(set) var copies: CopyWatch
+    private var departure: (retirement: Retirement?, handOver: HandOver?)
+    /// Why the node serves no clients even if it is open, as of the last input; `nil`: there is no such reason.
+    private(set) var suspension: Unavailability?
+
+    init(_ configuration: ReplicationConfiguration, copies: CopyWatch) {
+        self.configuration = configuration
+        self.copies = copies
+        start = Start(configuration)
+    }
+
+    // MARK: Does the node serve?
+
+    /// Whether the start is over.
+    var isOpen: Bool { if case .open = phase { true } else { false } }
+    /// Whether the hand-over has begun. Other nodes should no longer rely on this one.
+    var isLeaving: Bool { departure.handOver != nil }
+    /// Whether the node does its part for the cluster. A suspended node does, since that is how most suspensions end.
+    var isActive: Bool { isOpen && !isLeaving }
+    var isServing: Bool { isActive && suspension == nil }
+
+    /// Why clients get no answer; `nil`: they do. `heldBack`: why membership keeps this node from joining, if it does.
+    func unavailability(heldBack: Unavailability?, _ store: StoreState, _ ledger: Ledger, _ table: PeerTable)
+        -> Unavailability?
+    {
+        isOpen ? suspension : suspension ?? heldBack ?? reasonToWait(store, ledger, table)
+    }
+
+    /// Why the start is not over. `Start.earliestOpening` tells for how long each of these holds the node back.
+    private func reasonToWait(_ store: StoreState, _ ledger: Ledger, _ table: PeerTable) -> Unavailability {
+        if case .indexing = phase { return .syncing }
+        if firstSync?.isIdle(table, configuration) == false { return .syncing }
+        if let mismatch = ledger.seedMismatch(store) { return mismatch }
+        return awaitsRestOfLoad(store, ledger, table) ? .halfLoaded : .awaitingSeeds
+    }
+
+    /// Why an answer to a client could be wrong or get lost now. The first reason that applies counts.
+    private func reasonToSuspend(_ store: StoreState, _ ledger: Ledger, _ table: PeerTable, at now: EngineInstant)
+        -> Unavailability?
+    {
+        // A write after the order to leave would not reach the heir.
+        if departure.retirement != nil { return .retiring }
+        // Nobody can tell the timestamps and streams of two nodes with one id apart.
+        if copies.isLater(at: now), configuration.uses(.copyWatch) { return .copy }
+        if ledger.surroundings.hasLostName { return .nameTaken }
+        if admission.isRejoining(hasPeers: !table.isEmpty) { return .rejoining }
+        return isOpen ? ledger.seedMismatch(store) : nil
+    }
+
+    // MARK: Is it synced?
+
+    var isProved: Bool { proof == .held }
+    var hasLostProof: Bool { proof == .lost }
+
+    /// The only definition of "synced": the node has proved that it has the cluster's data, and that data keeps coming.
+    func isSynced(_ table: PeerTable) -> Bool { isServing && isProved && !table.hasObstacle }
+
+    /// Whether the node has the data of all peers, and only replicas that are out of reach keep it from the proof.
+    func awaitsOnlyAbsent(_ ledger: Ledger) -> Bool {
+        guard isServing, !isProved else { return false }
+        return !ledger.misses([.unknownReplica, .expectedPeer, .uncoveredPeer])
+    }
+
+    /// Whether the start may end by its time limit, and the node has not got the data of any peer yet.
+    func isCatchingUp(_ ledger: Ledger, _ table: PeerTable) -> Bool {
+        guard start.limit != nil, proof == .pending else { return false }
+        return !table.isEmpty && !ledger.hasAny(.coverage)
+    }
+
+    // MARK: Transitions of the start
+
+    /// The process has read its database. What it has found decides how long the start may take.
+    mutating func begin(_ store: StoreState, id: NodeID, isBulkLoading: Bool, at now: EngineInstant) {
+        precondition(isJoining, "the start begins in the phase \(phase)")
+        if !store.isEmpty, !store.gc.roster.knows(id) { admission.noteNewcomer() }
+        start.begin(isEmpty: store.isEmpty, isBulkLoading: isBulkLoading, isMember: admission.past == .member, at: now)
+    }
+
+    /// Membership has found other nodes. Until one of them has sent its data, this node would tell clients that records do
+    /// not exist, and they would create them again. So it first reconciles with a donor.
+    mutating func beginFirstSync(_ store: StoreState, at now: EngineInstant) {
+        precondition(isJoining, "a first sync begins in the phase \(phase)")
+        phase = .firstSync(FirstSync(own: store.summary, at: now))
+    }
+
+    /// The donor sends an empty node more than one page, and the store drops its indexes for speed. From here on, the node
+    /// has a part of the data. It is not empty, so it must not take itself for the first node of a cluster.
+    mutating func beginBulkLoad(from donor: NodeID) {
+        precondition(isDonor(donor), "a bulk load comes from \(donor), which is not the donor")
+        if !start.isHalfLoaded { firstSync?.forgetDonors() }
+        start.noteBulkLoad(from: donor)
+    }
+
+    /// The node has all the data that it is going to wait for. It may be unsynced: a site has to work without its peers.
+    /// After a bulk load, the first call only has the store build its indexes, and the second one opens.
+    mutating func open() {
+        precondition(!isOpen, "an open node opens again")
+        if start.isBulkLoading, !isIndexing {
+            phase = .indexing
+        } else {
+            phase = .open
+            start.endBulkLoad()
+        }
+    }
+
+    // MARK: Transitions of the proof
+
+    /// The node has all data of a synced peer, or of every node that it can know of. The proof survives the failure of
+    /// members, since a node that fails takes nothing from this one.
+    mutating func prove(_ ledger: inout Ledger) {
+        precondition(!isProved, "a node with a proof gives another one")
+        proof = .held
+        ledger.noteProof()
+    }
+
+    /// The store has found damage, or has joined a cluster with a history of its own. It may lack rows that no earlier
+    /// evidence could show. The node serves on, since it still has most of its data, and compares itself anew.
+    mutating func loseProof(_ ledger: inout Ledger, at now: EngineInstant) {
+        if isProved { proof = .lost }
+        ledger.voidEvidence(at: now)
+    }
+
+    // MARK: Transitions of the service
+
+    /// Suspends or resumes the service after an input. Returns whether `suspension` has changed.
+    mutating func reviewSuspension(_ store: StoreState, _ ledger: Ledger, _ table: PeerTable, at now: EngineInstant)
+        -> Bool
+    {
+        let reason: Unavailability? = reasonToSuspend(store, ledger, table, at: now)
+        assert(departure.retirement == nil || reason != nil, "a retiring node serves")
+        return exchange(&suspension, with: reason) != reason
+    }
+
+    /// The operator takes this node out of the cluster for good. It stops serving, so that its heir gets every write.
+    mutating func beginRetirement(at now: EngineInstant) {
+        precondition(departure.retirement == nil, "a retiring node retires again")
+        departure.retirement = Retirement(deadline: now + configuration.retirementLimit, began: now)
+    }
+
+    /// Ends a retirement that a peer has confirmed, or whose time is over. After a success the service stays suspended
+    /// until the process stops. After a failure the caller cancels the retirement.
+    mutating func reviewRetirement(_ store: StoreState, _ ledger: Ledger, at now: EngineInstant) -> RetirementEnd? {
+        guard let deadline = departure.retirement?.deadline else { return nil }
+        // A reconciliation of the retirement may have rescued rows, and those are not handed over.
+        guard hasHeir(ledger), store.rescuedCount == 0 else { return now < deadline ? nil : .unconfirmed }
+        departure.retirement?.deadline = nil
+        return .done
+    }
+
+    /// The node stays after all. It serves again once the stored roster has it back.
+    mutating func cancelRetirement() {
+        precondition(departure.retirement != nil, "a node that does not retire stays")
+        departure.retirement = nil
+    }
+
+    /// The process stops, in any phase. Its last writes may be on no other disk, so it makes sure that a peer has them.
+    /// There is no way back: a leaving node is not synced, is nobody's donor, and does not end its start.
+    mutating func beginHandOver(at now: EngineInstant) {
+        precondition(!isLeaving, "a leaving node leaves again")
+        departure.handOver = HandOver(at: now)
+    }
+
+    /// The node has its answer, or no more time. Membership may say farewell now.
+    mutating func endHandOver() {
+        precondition(pendingHandOver != nil, "no hand-over is under way")
+        departure.handOver?.hasEnded = true
+    }
+
+    var invariants: KeyValuePairs<String, Bool> {
+        [
+            "an open node is in no bulk load": !isOpen || !start.isBulkLoading,
+            "only a bulk load is followed by indexing": !isIndexing || start.isBulkLoading,
+        ]
+    }
+
+    // MARK: The first sync
+
+    var isJoining: Bool { if case .joining = phase { true } else { false } }
+    var isIndexing: Bool { if case .indexing = phase { true } else { false } }
+    /// All data of this node came from other nodes.
+    var isBlank: Bool { !isOpen && start.beganEmpty }
+
+    private var firstSync: FirstSync? {
+        get { if case .firstSync(let sync) = phase { sync } else { nil } }
+        set { if let newValue { phase = .firstSync(newValue) } }
+    }
+
+    /// Whether the first sync reconciles with this node now.
+    func isDonor(_ node: NodeID) -> Bool { firstSync?.isAsking(node) == true }
+
+    func awaitsRestOfLoad(_ store: StoreState, _ ledger: Ledger, _ table: PeerTable) -> Bool {
+        start.awaitsRestOfLoad(firstSync, store, ledger, table)
+    }
+
+    /// When the first sync or the hand-over has to be looked at again.
+    func deadline(_ table: PeerTable) -> EngineInstant? {
+        guard !isLeaving else { return pendingHandOver?.deadline }
+        guard let deadline = firstSync?.deadline(table, configuration) else { return nil }
+        return min(deadline, start.latestOpening ?? deadline)
+    }
+
+    /// The next step of the first sync.
+    mutating func advanceFirstSync(_ store: StoreState, _ ledger: Ledger, _ table: PeerTable, at now: EngineInstant)
+        -> FirstSync.Step
+    {
+        guard !isLeaving, var sync = firstSync else { return .wait }
+        if let latest = start.latestOpening, now >= latest {
+            start.noteTimeout()
+            return .open
+        }
+        let earliest: EngineInstant = start.earliestOpening(sync, store, ledger, table, at: now)
+        defer { firstSync = sync }
+        return sync.advance(table, configuration, own: store.summary, waitsUntil: earliest, at: now)
+    }
+
+    /// A reconciliation for `FirstSync.Step.ask` has begun.
+    mutating func noteDonor(_ node: NodeID) { firstSync?.reconciliationBegan(with: node) }
+
+    mutating func noteProgress(with node: NodeID, at now: EngineInstant) {
+        firstSync?.noteProgress(with: node, at: now)
+    }
+
+    /// A donor that has not ended the first sync may be able to by now. No node becomes synced before it has compared
+    /// with a half-loaded one, so that one must not wait for a synced donor.
+    mutating func noteHeartbeat(of node: NodeID, _ ledger: Ledger, _ table: PeerTable) {
+        guard firstSync != nil else { return }
+        if table[report: node].isSynced || start.hasRestOfLoad(at: node, ledger, table) {
+            firstSync?.donorRecovered(node)
+        }
+    }
+
+    mutating func handle(
+        _ end: ReconciliationEnd, _ store: StoreState, _ ledger: Ledger, _ table: PeerTable, at now: EngineInstant
+    ) -> Progress {
+        guard let led = end.led else { return Progress() }
+        admission.noteEnd(with: end.peer)
+        guard led.reason != .copy else {
+            copies.tried(isCopy: end.error == .refused(.sameNode), at: now)
+            return Progress()
+        }
+        guard let outcome = end.outcome else {
+            let isStoreFault: Bool = end.error == .store && !isBlank
+            firstSync?.reconciliationFailed(with: end.peer, isStoreFault: isStoreFault)
+            return Progress()
+        }
+        if outcome.isComplete { start.noteCompleteData() }
+        let isDonorSynced: Bool = outcome.isPeerSynced && ledger.trustsSyncedPeer(store)
+        let isProof: Bool = isDonorSynced && outcome.isComplete
+        guard var sync = firstSync else { return Progress(hasSyncedDonor: isProof, next: .judgeProof) }
+        guard sync.isAsking(end.peer) else { return Progress() }
+        defer { firstSync = sync }
+        let hasRest: Bool = isDonorSynced || start.hasRestOfLoad(at: end.peer, ledger, table)
+        if outcome.isWhole, hasRest { start.noteWholeLoad() }
+        let isOver: Bool = sync.reconciliationFinished(outcome, isDonorSynced: isDonorSynced, at: now)
+        // A blank donor may have all rows later.
+        if start.isHalfLoaded, table[report: end.peer].isBlank { sync.forgetDonors() }
+        return Progress(
+            hasSyncedDonor: isProof && isOver, next: isOver && !start.isHalfLoaded ? .open : .continueFirstSync)
+    }
+
+    // MARK: Rejoining
+
+    /// The stored roster or watermark has changed.
+    mutating func noteRoster(_ roster: Roster, id: NodeID, at now: EngineInstant) {
+        admission.noteRoster(roster, own: id, at: now)
+    }
+
+    /// A donor has made the store give up living rows. It may name more, so clients must not see the rest yet.
+    mutating func noteRefusal(by donor: NodeID) { admission.noteRefusal(by: donor) }
+
+    /// Makes a former outsider an ordinary member once all replicas run, and have its watermark and roster.
+    mutating func reviewAdmission(_ store: StoreState, _ ledger: Ledger, _ table: PeerTable, at now: EngineInstant) {
+        guard admission.past != .member, isSynced(table) else { return }
+        if !ledger.misses(.unreached), table.votes(on: store.gc.mark, at: now).isUnanimous { admission.noteAgreement() }
+    }
+
+    /// Whether this node keeps the rows that `donor` calls deleted. `hasForked`: see `ActiveReconciliation`.
+    ///
+    /// A node that is restored from a machine's snapshot has forgotten some of its own creates. Its next collected delete
+    /// can raise its watermark over them, so that they look deleted. Giving rows up cannot be taken back. So this node
+    /// does it only if it can explain why it lacks the donor's watermark. Otherwise it serves on, and both sides report
+    /// the obstacle `disputed_floor` until the operator decides.
+    func keepsRowsRefused(
+        by donor: NodeID, hasForked: Bool, _ ledger: Ledger, _ table: PeerTable, at now: EngineInstant
+    ) -> Bool {
+        // A node that was synced in this run, or knows a round that the donor lacks, has no old file.
+        let isUpToDate: Bool = proof != .pending || hasForked
+        switch admission.past {
+        case .evicted: return false
+        case .evictedUnproven: return true
+        case .newcomer: return isUpToDate
+        case .member:
+            if isUpToDate || ledger.misses(.expectedPeer) { return true }
+            // Either this node's file is old, or the donor's was. The other peers tell which. A node that serves clients
+            // does not give way to a single one, unless only a slow link has made it open before this reconciliation.
+            let votes: PeerTable.Votes = table.votes(onMarkOf: donor, at: now)
+            let needsTwo: Bool = isOpen && !start.isCutShort
+            return !votes.isMajority || (needsTwo && votes.agreeing < 2)
+        }
+    }
+
+    /// Whether this node is out of the roster, and needs a reconciliation to get back in.
+    func seeksReadmission(_ ledger: Ledger) -> Bool {
+        admission.isOut && !hasHeir(ledger) && !ledger.surroundings.hasLostName
+    }
+
+    /// Whether this node adds itself to the roster again after this reconciliation. It then has the donor's watermark.
+    func mayReturn(
+        after outcome: ReconciliationOutcome, _ store: StoreState, _ ledger: Ledger, _ table: PeerTable,
+        at now: EngineInstant
+    ) -> Bool {
+        guard admission.isOut, !outcome.isBehind else { return false }
+        guard departure.retirement == nil, !ledger.surroundings.hasLostName else { return false }
+        // The mark of an unproven eviction stays in the roster as long as a peer may have a doubtful watermark.
+        return admission.isShutOut || table.votes(on: store.gc.mark, at: now).isUnanimous
+    }
+
+    /// Whether this node may raise the watermark. If it lacked rows of a replica, they would look deleted afterwards.
+    func mayLeadRound(_ ledger: Ledger, _ table: PeerTable) -> Bool {
+        guard !admission.isOut else { return false }
+        return isSynced(table) || (awaitsOnlyAbsent(ledger) && !ledger.misses(.absentReplica))
+    }
+
+    // MARK: Copies, and leaving
+
+    /// A node with this node's id may run at this address.
+    mutating func suspectCopy(at address: PeerAddress) { copies.suspect(address) }
+
+    /// A node with this node's id has spoken. `seniority`: see `CopyWatch`; `nil`: it has not told.
+    mutating func noteCopy(seniority: UInt64?, at now: EngineInstant) { copies.heard(seniority: seniority, at: now) }
+
+    var retirement: Retirement? { departure.retirement }
+    /// The hand-over, while it is under way.
+    var pendingHandOver: HandOver? { departure.handOver.flatMap { $0.hasEnded ? nil : $0 } }
+
+    /// Whether this node retires, and a synced peer has all its data and knows that it is out.
+    private func hasHeir(_ ledger: Ledger) -> Bool {
+        guard let began = departure.retirement?.began, let outSince = admission.outSince else { return false }
+        return ledger.hasAny(.receipt(since: outSince, editsUpTo: began, mayInherit: true))
+    }
+}

@@ -1,0 +1,85 @@
+internal import ACSReplicatedData
+internal import Transport
+
+/// What follows from the peers' heartbeats, and from their silence.
+extension PeerTable {
+    /// The longest time between heartbeats that all nodes allow; `nil`: one of them needs every heartbeat. So does a member
+    /// without the tag `idle`, and a large cluster, where each heartbeat reaches only a few peers.
+    var idleInterval: Duration? {
+        guard var shortest = configuration.idleHeartbeatInterval, !isLarge else { return nil }
+        for peer in peers { shortest = min(shortest, peer.idleHeartbeatInterval ?? .zero) }
+        return shortest > configuration.heartbeatInterval ? shortest : nil
+    }
+
+    /// Whether this peer has been silent for so long that its data may differ without notice.
+    func isSilent(_ node: NodeID, at now: EngineInstant) -> Bool {
+        !isLarge && self[report: node].silence(at: now) > configuration.usualDifference
+    }
+
+    /// Whether it has been silent for half that time. A reconciliation that begins now ends before the silence counts.
+    func isQuiet(_ node: NodeID, at now: EngineInstant) -> Bool {
+        !isLarge && self[report: node].silence(at: now) > configuration.usualDifference / 2
+    }
+
+    /// Whether two heartbeats of this peer are missing. In a large cluster that is usual.
+    func isOverdue(_ node: NodeID, at now: EngineInstant) -> Bool {
+        self[report: node].silence(at: now) > configuration.heartbeatInterval * (2 * configuration.silenceFactor)
+    }
+
+    /// Whether the peer's root has differed for so long that this node starts a reconciliation. The node with the lower id
+    /// goes first, and the other one only if that does not help.
+    func hasDifferedForLong(_ node: NodeID, at now: EngineInstant) -> Bool {
+        guard let since = self[report: node].differsSince else { return false }
+        return now - since >= configuration.heartbeatInterval * (id < node ? 0.9 : 2.9)
+    }
+
+    /// Whether a peer is fetching all of its data now, or much of it. A reconciliation that this node led would send it the
+    /// same rows again, in random order. A peer that is far behind gets only so much time, since it may be unable to dial
+    /// or to store.
+    func isLoading(_ node: NodeID, _ store: StoreState, _ ledger: Ledger, at now: EngineInstant) -> Bool {
+        guard !isOverdue(node, at: now), configuration.uses(.loneLoad) else { return false }
+        let report: PeerReport = self[report: node]
+        guard !report.isBlank else { return true }
+        // With a start limit, an open peer may still be in its first reconciliation.
+        let isStarting: Bool = !report.isSynced && (!report.isReady || configuration.startLimit != nil)
+        let isFarBehind: Bool = report.isHeard && report.rowCount < max(store.summary.count, 1_024) - 1_024
+        guard isStarting, isFarBehind else { return false }
+        return ledger[node]?.stay.map { now - $0.since < configuration.syncTimeout * 10 } ?? false
+    }
+
+    /// These peers in random order, but the synced ones first, and those without a heartbeat last. Among the synced ones,
+    /// those come last whose heartbeat is overdue, since they may be cut off.
+    func ranked(_ peers: [ReplicationPeer], using generator: inout SeededGenerator, at now: EngineInstant)
+        -> [ReplicationPeer]
+    {
+        func rank(_ peer: ReplicationPeer) -> Int {
+            let report: PeerReport = self[report: peer.nodeID]
+            guard report.isSynced else { return report.isHeard ? 2 : 3 }
+            return !isLarge && isOverdue(peer.nodeID, at: now) ? 1 : 0
+        }
+        return peers.shuffled(using: &generator).sorted { rank($0) < rank($1) }
+    }
+
+    /// How many peers have this `GCState.mark`. In a large cluster only recent heartbeats count.
+    func votes(on mark: UInt32?, at now: EngineInstant) -> Votes {
+        let voters: [PeerReport] = reports.filter { report in
+            let isRecent: Bool = report.isHeard && report.silence(at: now) <= configuration.headsInterval
+            return !report.isBlank && (!isLarge || isRecent)
+        }
+        return Votes(agreeing: voters.count { $0.mark == mark }, count: voters.count)
+    }
+
+    /// The same for the mark in this peer's heartbeats.
+    func votes(onMarkOf node: NodeID, at now: EngineInstant) -> Votes {
+        votes(on: self[report: node].isHeard ? self[report: node].mark : nil, at: now)
+    }
+
+    /// The open peers whose last heartbeat has shown this node's rows, watermark and roster.
+    func equals(of store: StoreState) -> [NodeID] {
+        peers.map(\.nodeID).filter { node in
+            let report: PeerReport = self[report: node]
+            let isEqual: Bool = report.summary == store.summary && report.mark == store.gc.mark
+            return report.isReady && isEqual
+        }
+    }
+}

@@ -1,0 +1,211 @@
+internal import ACSReplicatedData
+internal import Transport
+
+/// The peers, what their heartbeats say, and what keeps their data away. All of it goes when a node is no longer a peer.
+struct PeerTable: Sendable {
+    private struct State: Sendable {
+        var report = PeerReport()
+        var watch = ObstacleWatch()
+    }
+
+    /// What `replace` has changed.
+    struct Change {
+        /// Peers with the id of this node or of another peer, since a database was copied. They are left out.
+        var copies: [ReplicationPeer] = []
+        /// Peers that do not speak the chosen version and were not noted before. They are left out.
+        var leftOut: [ReplicationPeer] = []
+        var gone: Set<NodeID> = []
+        /// Peers with another address. Another disk may have that id there, if a database was copied.
+        var moved: [NodeID] = []
+        /// Sorted by id.
+        var newcomers: [NodeID] = []
+    }
+
+    /// How many of the peers with data of their own have some watermark and roster.
+    struct Votes {
+        let agreeing: Int
+        let count: Int
+
+        var isMajority: Bool { agreeing * 2 > count }
+        var isUnanimous: Bool { agreeing == count }
+    }
+
+    /// When the peers came and spoke.
+    private struct Contact: Sendable {
+        var since: EngineInstant?
+        var heardAt: EngineInstant = .zero
+        /// At the last change of the peers, membership expected many more.
+        var isInRush: Bool = false
+    }
+
+    let configuration: ReplicationConfiguration
+    /// This node's id, which no peer has.
+    let id: NodeID
+    /// Sorted by node id, each id once. All of them speak `versions.spoken`.
+    private(set) var peers: [ReplicationPeer] = []
+    var versions: PeerVersions
+    private var states: [NodeID: State] = [:]
+    private var contact = Contact()
+    private var ownRoots = RecentRoots()
+    /// Peers with an obstacle, as of the last look.
+    private var obstructedCount: Int = 0
+
+    init(id: NodeID, _ configuration: ReplicationConfiguration) {
+        self.configuration = configuration
+        self.id = id
+        versions = PeerVersions(own: configuration.versions)
+    }
+
+    // MARK: The peers
+
+    var count: Int { peers.count }
+    var isEmpty: Bool { peers.isEmpty }
+    /// Whether a heartbeat goes to only some of the peers. Silence of one peer then says nothing.
+    var isLarge: Bool { count > ClusterSize.maxDirectPeers }
+    /// Whether each new peer causes an extra heartbeat. That heartbeat goes to all peers, so a node on its way into a large
+    /// cluster would send hundreds.
+    var greetsPeers: Bool { !isLarge && !contact.isInRush }
+    /// Since when there has been at least one peer.
+    var since: EngineInstant? { contact.since }
+    /// When the last heartbeat came, or else the first peer; zero before that.
+    var heardAt: EngineInstant { contact.heardAt }
+    var occupancy: Occupancy { Occupancy("states of peers", states.count, limit: count) }
+
+    subscript(node: NodeID) -> ReplicationPeer? { index(of: node).map { peers[$0] } }
+
+    func has(_ node: NodeID) -> Bool { index(of: node) != nil }
+
+    private func index(of node: NodeID) -> Int? {
+        var low: Int = 0
+        var high: Int = peers.count
+        while low < high {
+            let middle: Int = (low + high) / 2
+            if peers[middle].nodeID < node { low = middle + 1 } else { high = middle }
+        }
+        return low < peers.count && peers[low].nodeID == node ? low : nil
+    }
+
+    /// Sets the present peers. `isInRush`: many more are about to come.
+    mutating func replace(with newPeers: [ReplicationPeer], isInRush: Bool, at now: EngineInstant) -> Change {
+        var change = Change()
+        let old: [ReplicationPeer] = peers
+        let addresses: Set<PeerAddress> = Set(old.map(\.address))
+        // If an original and its copy are both listed, the one that was a peer before stays.
+        func order(_ peer: ReplicationPeer) -> (Int, PeerAddress) {
+            (addresses.contains(peer.address) ? 0 : 1, peer.address)
+        }
+        var originals: [ReplicationPeer] = []
+        for peer in newPeers.sorted(by: { $0.nodeID == $1.nodeID ? order($0) < order($1) : $0.nodeID < $1.nodeID }) {
+            // Stamps and streams of two nodes with one id cannot be told apart.
+            if peer.nodeID == id || peer.nodeID == originals.last?.nodeID {
+                change.copies.append(peer)
+            } else {
+                originals.append(peer)
+            }
+        }
+        (peers, change.leftOut) = versions.choose(among: originals)
+        contact.since = peers.isEmpty ? nil : contact.since ?? now
+        contact.isInRush = isInRush
+        if contact.heardAt == .zero, !newPeers.isEmpty { contact.heardAt = now }
+        change.gone = Set(old.map(\.nodeID).filter { !has($0) })
+        change.moved = old.filter { peer in self[peer.nodeID].map { $0.address != peer.address } ?? false }.map(
+            \.nodeID)
+        change.newcomers = Set(peers.map(\.nodeID)).subtracting(old.map(\.nodeID)).sorted()
+        for node in change.gone {
+            guard let watch = states.removeValue(forKey: node)?.watch, watch.isFailing else { continue }
+            for peer in peers { update(peer.nodeID) { $0.watch.inherit(watch, at: now) } }
+        }
+        for node in change.newcomers { update(node) { $0.report.began(at: now) } }
+        if !change.gone.isEmpty { countObstructed() }
+        return change
+    }
+
+    /// Changes the state of a peer. For other nodes it does nothing, and returns `nil`.
+    @discardableResult
+    private mutating func update<Result>(_ node: NodeID, _ body: (inout State) -> Result) -> Result? {
+        guard has(node) else { return nil }
+        return body(&states[node, default: State()])
+    }
+
+    // MARK: Their heartbeats
+
+    /// For an unknown node, the report that a new peer has.
+    subscript(report node: NodeID) -> PeerReport { states[node]?.report ?? PeerReport() }
+
+    /// In the order of `peers`.
+    var reports: [PeerReport] { peers.map { self[report: $0.nodeID] } }
+
+    mutating func noteOwnRoot(_ summary: TreeSummary) { ownRoots.note(summary) }
+
+    /// A heartbeat of a peer has come, whichever start of it has sent that.
+    mutating func noteSign(at now: EngineInstant) { contact.heardAt = now }
+
+    /// See `PeerReport.contradicts`.
+    mutating func contradicts(_ heartbeat: ReplicationMessage.Heartbeat, _ followed: FollowedStream) -> Bool {
+        update(heartbeat.stream.origin) { $0.report.contradicts(heartbeat, followed) } == true
+    }
+
+    /// `isUpToDate`: every change that the peer has sent is here and merged.
+    ///
+    /// Under steady writes the roots differ all the time, and each reconciliation would send the busy records whole. So a
+    /// difference begins anew while the peer moves through roots that this node has had too. Equal heads would not prove
+    /// equal data. Several writers at once seldom pass through the same roots, so they still reconcile.
+    mutating func note(
+        _ heartbeat: ReplicationMessage.Heartbeat, own: TreeSummary, isUpToDate: Bool, at now: EngineInstant
+    ) {
+        let last: PeerReport = self[report: heartbeat.stream.origin]
+        let hasDiffered: Bool = last.differsSince != nil && configuration.uses(.recentRoots)
+        let isInStep: Bool = hasDiffered && ownRoots.areInStep(from: last.summary, to: heartbeat.summary)
+        update(heartbeat.stream.origin) {
+            if isInStep { $0.report.noteInStep() }
+            $0.report.note(heartbeat, own: own, isUpToDate: isUpToDate, at: now)
+        }
+    }
+
+    // MARK: Obstacles
+
+    subscript(watch node: NodeID) -> ObstacleWatch { states[node]?.watch ?? ObstacleWatch() }
+
+    /// A member without a common version is an obstacle at once, since it may have data.
+    var hasObstacle: Bool { obstructedCount > 0 || versions.leftOutCount > 0 }
+
+    /// All data of the peer is here.
+    mutating func noteCovered(_ node: NodeID) { update(node) { $0.watch.noteCovered() } }
+
+    mutating func handle(_ end: ReconciliationEnd, at now: EngineInstant) {
+        // In a large cluster peers are busy now and then, which is no obstacle.
+        guard end.error != .refused(.busy) || !isLarge else { return }
+        update(end.peer) { state in
+            state.watch.note(end.result, at: now)
+            guard end.led != nil, let outcome = end.outcome else { return }
+            if outcome.isWhole { state.report.noteInStep() }
+            state.watch.keepsRows = outcome.keptCount > 0
+        }
+    }
+
+    /// Reports each obstacle that has begun or ended. `mergeDelay`: for how long the store has left a merge unanswered.
+    mutating func lookForObstacles(
+        _ ledger: Ledger, _ streams: FollowedStreams, mergeDelay: Duration, at now: EngineInstant
+    ) -> [ReplicationEvent] {
+        var events: [ReplicationEvent] = []
+        let isStoreFailing: Bool = states.values.contains { $0.watch.blamesStore }
+        // Heartbeats wait behind a merge, so a slow store makes all peers seem silent.
+        let isDeaf: Bool = mergeDelay > configuration.usualDifference / 4
+        let patience: Duration = configuration.obstaclePatience
+        for peer in peers {
+            let isSilent: Bool = isSilent(peer.nodeID, at: now)
+            let isNews: Bool? = update(peer.nodeID) {
+                if isSilent, isDeaf { $0.watch.noteFailure(.store, at: now) }
+                return $0.watch.look(
+                    knownUntil: ledger[peer.nodeID]?.stay?.knownUntil ?? now, gapSince: streams[peer.nodeID]?.gapSince,
+                    isSilent: isSilent, isStoreFailing: isStoreFailing, patience: patience, at: now)
+            }
+            guard isNews == true else { continue }
+            events.append(self[watch: peer.nodeID].obstacle.map { .obstructed(peer, $0) } ?? .unobstructed(peer))
+        }
+        countObstructed()
+        return events
+    }
+
+    private mutating func countObstructed() { obstructedCount = states.values.count { $0.watch.obstacle != nil } }
+}

@@ -1,0 +1,77 @@
+internal import Transport
+
+/// Chooses how a message with changes travels: in one packet, in fragments, or by an exchange.
+///
+/// An exchange costs 2.5 round trips over datagrams. So it is left for changes above 32 KiB, and for large clusters.
+struct ChangesSender: Sendable {
+    let id: NodeID
+    /// See `ReplicationConfiguration.maxMessageBytes`.
+    var maxMessageBytes: Int
+
+    /// The largest broadcast. An exchange could carry more, but later broadcasts would overtake it, and listeners miss it.
+    func maxBatchBytes(_ table: PeerTable) -> Int {
+        guard table.configuration.uses(.wholeBatches) else { return 0 }
+        return max(maxMessageBytes, sendsFragments(table) ? Fragment.capacity(maxBytes: maxMessageBytes) : 0)
+    }
+
+    /// Sends a message to all peers but those in `skipping`. `mayShorten`: all of them understand deltas.
+    func broadcast(
+        _ forms: ChangesForms, skipping: [PeerAddress], mayShorten: Bool, _ table: PeerTable,
+        _ stats: inout ReplicationStats, using generator: inout SeededGenerator
+    ) -> [ReplicationEffect] {
+        // A node that joins later begins with a reconciliation.
+        guard !table.isEmpty else { return [] }
+        var short: [[UInt8]]?
+        if let deltas = forms.deltas, mayShorten { short = pieces(of: deltas, table) }
+        if let pieces = short ?? pieces(of: forms.whole, table) {
+            stats.sentMessages += 1
+            // Repetitions would multiply the bytes of large changes. A lost fragment is a gap like any other.
+            var options = BroadcastOptions(skipping: skipping, isRepeated: pieces.count == 1)
+            if pieces.count == 1 {
+                options.forListeners = forms.forListeners(besideDeltas: short != nil, maxBytes: maxMessageBytes)
+            }
+            return pieces.map { .broadcast($0, options) }
+        }
+        var targets: [PeerAddress] = table.peers.map(\.address).filter { !skipping.contains($0) }
+        // In a large cluster a push goes to some peers, and they relay it.
+        let reachesEveryone: Bool = targets.count <= ClusterSize.maxDirectPeers
+        if !reachesEveryone {
+            targets.shuffle(using: &generator)
+            targets = Array(targets.prefix(Self.fanOut(targets.count)))
+        }
+        guard !targets.isEmpty else { return [] }
+        stats.pushedMessages += 1
+        return [push(forms.whole, reachesEveryone: reachesEveryone, to: targets)]
+    }
+
+    /// Sends a whole message to one peer.
+    func send(_ message: [UInt8], to peer: PeerAddress, _ table: PeerTable) -> [ReplicationEffect] {
+        pieces(of: message, table)?.map { .send($0, to: peer) } ?? [push(message, reachesEveryone: true, to: [peer])]
+    }
+
+    /// In a large cluster each fragment would go to other peers, and few would get all.
+    private func sendsFragments(_ table: PeerTable) -> Bool { !table.isLarge && table.configuration.uses(.fragments) }
+
+    /// A changes message as messages of the transport; `nil`: it needs an exchange.
+    private func pieces(of message: [UInt8], _ table: PeerTable) -> [[UInt8]]? {
+        if message.count <= maxMessageBytes { return [message] }
+        guard sendsFragments(table) else { return nil }
+        return Fragment.split(message, maxBytes: maxMessageBytes)?.map { $0.encoded() }
+    }
+
+    private func push(_ message: [UInt8], reachesEveryone: Bool, to targets: [PeerAddress]) -> ReplicationEffect {
+        let push = ReconciliationMessage.Push(reachedEveryone: reachesEveryone, sender: id, changes: message)
+        return .push(ReconciliationMessage.push(push).encoded(), to: targets)
+    }
+
+    /// max(4, ceil(ln n) + 2). That many random targets reach nearly all of n peers if each one relays what is news to it.
+    private static func fanOut(_ count: Int) -> Int {
+        var logarithm: Int = 0
+        var power: Double = 1
+        while power < Double(count) {
+            power *= 2.718281828
+            logarithm += 1
+        }
+        return max(4, logarithm + 2)
+    }
+}
