@@ -65,8 +65,8 @@ package struct NodeCore: Sendable {
 
     /// Why clients may not be served; `nil`: they may.
     package func unavailability(at moment: Moment) -> Unavailability? {
-        let heldBack: Unavailability? = membership.isHeldBack ? membership.isHeldBackByCopy ? .copy : .nameTaken : nil
-        return replication.unavailability(heldBack: heldBack, summary: moment.summary)
+        let cause: Unavailability = membership.isHeldBackByCopy ? .copy : .nameTaken
+        return replication.unavailability(heldBack: membership.isHeldBack ? cause : nil, summary: moment.summary)
     }
 
     /// `ReplicationEngine.isSynced` between two inputs: the store may have found damage since the last one.
@@ -426,7 +426,7 @@ package struct NodeCore: Sendable {
             case .sweep(let time): out.append(.sweep(upTo: time))
             case .endBulkLoad: out.append(.endBulkLoad)
             case .reconcile(let peer):
-                carryOut(exchanges.replication.walk(with: peer, &replication, moment, &out), moment, &out)
+                carryOut(exchanges.replication.reconcile(with: peer, &replication, moment, &out), moment, &out)
             case .emit(let event):
                 out.append(.emit(.replication(event)))
                 if case .becameReady = event {

@@ -2,16 +2,16 @@ internal import ACSReplicatedData
 internal import ACSReplication
 internal import Transport
 
-/// The exchanges of replication: walks, and pushes of changes that are too large to broadcast, opened by this node or
-/// by a peer.
+/// The exchanges of replication: reconciliations, and pushes of changes that are too large to broadcast, opened by this
+/// node or by a peer.
 ///
 /// Each exchange is a small state machine. Its functions pass messages to the engine, append the exchange's steps to
 /// `out`, and return the engine's effects.
 struct ReplicationExchanges: Sendable {
     private enum Talk: Sendable {
-        /// This node dials a peer for a walk.
+        /// This node dials a peer for a reconciliation.
         case dialling(ReplicationPeer)
-        case walking(Walking, with: NodeID, Role)
+        case reconciling(ReconciliationSide, with: NodeID, Role)
         case pushing
         /// The peer's first message is awaited, or is among the held ones.
         case serving
@@ -21,13 +21,13 @@ struct ReplicationExchanges: Sendable {
         case served
     }
 
-    /// This node's side of a walk.
+    /// This node's side of a reconciliation.
     private enum Role: Sendable {
         case leading
         case following(since: EngineInstant, mayCompress: Bool)
     }
 
-    /// How long a walk waits for this node's edits. Then it goes on without them, since it also repairs.
+    /// How long a reconciliation waits for this node's edits. Then it goes on without them, since it also repairs.
     private static let editPatience: Duration = .seconds(1)
 
     private let node: NodeID
@@ -36,7 +36,7 @@ struct ReplicationExchanges: Sendable {
     private var talks: Conversations<Talk>
     private var pushes = PushQueues()
     private var servedReconciliations: Set<ExchangeID> = []
-    /// The walks of peers that wait for this node's edits, oldest first.
+    /// The reconciliations of peers that wait for this node's edits, oldest first.
     private var held: [(id: ExchangeID, open: ReconciliationMessage, since: EngineInstant)] = []
     /// Exchanges that wait for a merge.
     private var merges: [MergeToken: ExchangeID] = [:]
@@ -60,13 +60,14 @@ struct ReplicationExchanges: Sendable {
     var occupancy: [Occupancy] {
         [
             Occupancy("exchanges of replication", talks.count, limit: Conversations<Talk>.limit),
-            Occupancy("walks served", servedReconciliations.count, limit: maxServedReconciliations), pushes.occupancy,
+            Occupancy("reconciliations served", servedReconciliations.count, limit: maxServedReconciliations),
+            pushes.occupancy,
         ]
     }
 
     // MARK: - Openings
 
-    mutating func walk(
+    mutating func reconcile(
         with peer: ReplicationPeer, _ engine: inout ReplicationEngine, _ moment: Moment,
         _ out: inout [NodeCore.Effect]
     ) -> [ReplicationEngine.Effect] {
@@ -159,10 +160,10 @@ struct ReplicationExchanges: Sendable {
     ) -> [ReplicationEngine.Effect] {
         switch talks[id] {
         case (_, .dialling(let donor))?:
-            var walking = Walking(
+            var side = ReconciliationSide(
                 ReconciliationInitiator(node: node, plan: engine.plan(with: donor), limit: readLimit))
-            let turn = walking.begin()
-            return follow(turn, id, walking, with: donor.nodeID, .leading, &engine, moment, &out)
+            let turn = side.begin()
+            return follow(turn, id, side, with: donor.nodeID, .leading, &engine, moment, &out)
         case (let peer, .pushing)?: sendNextPush(id, to: peer, at: moment.time, &out)
         default: break
         }
@@ -176,7 +177,7 @@ struct ReplicationExchanges: Sendable {
         traffic.receivedBytes += bytes.count
         guard let (peer, talk) = talks[id] else { return [] }
         switch talk {
-        case .walking(var walking, let other, let role):
+        case .reconciling(var side, let other, let role):
             let message = try Self.decode(bytes, engine.versions)
             switch (role, message) {
             case (.leading, .accepted(let wallMilliseconds, let heads)):
@@ -186,8 +187,8 @@ struct ReplicationExchanges: Sendable {
             case (.leading, .rows): engine.reconciliationProgressed(with: other, at: moment.time)
             default: break
             }
-            let turn = try walking.received(message)
-            return follow(turn, id, walking, with: other, role, &engine, moment, &out)
+            let turn = try side.received(message)
+            return follow(turn, id, side, with: other, role, &engine, moment, &out)
         case .pushing:
             // The answer confirms that the peer has stored the changes.
             sendNextPush(id, to: peer, at: moment.time, &out)
@@ -214,23 +215,23 @@ struct ReplicationExchanges: Sendable {
         _ answer: StoreAnswer, _ id: ExchangeID, _ engine: inout ReplicationEngine, _ moment: Moment,
         _ out: inout [NodeCore.Effect]
     ) throws(ReconciliationError) -> [ReplicationEngine.Effect] {
-        guard case .walking(var walking, let other, let role)? = talks[id]?.talk else { return [] }
+        guard case .reconciling(var side, let other, let role)? = talks[id]?.talk else { return [] }
         if case .leading = role {
             engine.reconciliationProgressed(with: other, at: moment.time)
             if case .collect(.done(let removed)) = answer { engine.noteRemoved(removed, after: other, at: moment.time) }
         }
-        let turn = try walking.answered(answer, of: moment.cluster)
-        return follow(turn, id, walking, with: other, role, &engine, moment, &out)
+        let turn = try side.answered(answer, of: moment.cluster)
+        return follow(turn, id, side, with: other, role, &engine, moment, &out)
     }
 
-    /// A walk may go on without what could not be stored. Any other exchange ends.
+    /// A reconciliation may go on without what could not be stored. Any other exchange ends.
     private mutating func storeFailed(
         _ id: ExchangeID, _ engine: inout ReplicationEngine, _ moment: Moment, _ out: inout [NodeCore.Effect]
     ) throws(ReconciliationError) -> [ReplicationEngine.Effect] {
         guard let (peer, talk) = talks[id] else { return [] }
-        guard case .walking(var walking, let other, let role) = talk else { throw .store }
-        if let turn = walking.storeFailed() {
-            return follow(turn, id, walking, with: other, role, &engine, moment, &out)
+        guard case .reconciling(var side, let other, let role) = talk else { throw .store }
+        if let turn = side.storeFailed() {
+            return follow(turn, id, side, with: other, role, &engine, moment, &out)
         }
         guard case .following = role else { throw .store }
         // Without an answer the peer would blame the network.
@@ -239,9 +240,9 @@ struct ReplicationExchanges: Sendable {
         return []
     }
 
-    /// Carries out one turn of a walk with `other`. The engine has a say on the question to the store.
+    /// Carries out one turn of a reconciliation with `other`. The engine has a say on the question to the store.
     private mutating func follow(
-        _ turn: ReconciliationTurn, _ id: ExchangeID, _ walking: Walking, with other: NodeID, _ role: Role,
+        _ turn: ReconciliationTurn, _ id: ExchangeID, _ side: ReconciliationSide, with other: NodeID, _ role: Role,
         _ engine: inout ReplicationEngine, _ moment: Moment, _ out: inout [NodeCore.Effect]
     ) -> [ReplicationEngine.Effect] {
         guard let peer = talks[id]?.peer else { return [] }
@@ -267,13 +268,13 @@ struct ReplicationExchanges: Sendable {
                 .emit(outcome.failedMergeCount > 0 ? .serveFailed(peer, .store) : .reconciliationServed(peer, outcome)))
             return []
         }
-        out.append(talks.follow(step, id, .walking(walking, with: other, role), at: moment.time))
+        out.append(talks.follow(step, id, .reconciling(side, with: other, role), at: moment.time))
         return []
     }
 
     // MARK: - Served
 
-    /// Serves the held walks whose edits are taken over, or whose time is up.
+    /// Serves the held reconciliations whose edits are taken over, or whose time is up.
     mutating func serveHeld(
         _ engine: inout ReplicationEngine, _ moment: Moment, _ out: inout [NodeCore.Effect]
     ) -> [ReplicationEngine.Effect] {
@@ -302,13 +303,13 @@ struct ReplicationExchanges: Sendable {
             close(id, sending: [ReconciliationMessage.refusal(.busy).encoded()], at: moment.time, &out)
             return []
         }
-        var walking = Walking(donor)
-        let turn = try walking.received(open)
+        var side = ReconciliationSide(donor)
+        let turn = try side.received(open)
         servedReconciliations.insert(id)
         // Within one machine, bytes travel faster than zlib compresses them.
         let mayCompress: Bool = talks[id]?.peer.isLoopback == false
         let role: Role = .following(since: heldSince ?? moment.time, mayCompress: mayCompress)
-        return follow(turn, id, walking, with: leader, role, &engine, moment, &out)
+        return follow(turn, id, side, with: leader, role, &engine, moment, &out)
     }
 
     private mutating func take(
@@ -365,13 +366,14 @@ struct ReplicationExchanges: Sendable {
         guard let (peer, talk) = talks[id] else { return [] }
         switch talk {
         case .dialling(let donor): return engine.reconciliationFailed(with: donor.nodeID, error, at: moment.time)
-        case .walking(_, let donor, .leading): return engine.reconciliationFailed(with: donor, error, at: moment.time)
+        case .reconciling(_, let donor, .leading):
+            return engine.reconciliationFailed(with: donor, error, at: moment.time)
         case .pushing:
             pushes.drop(peer)
             out.append(.emit(.pushFailed(peer, error)))
         case .serving, .served:
             if !isProper { out.append(.emit(.serveFailed(peer, error))) }
-        case .walking(_, _, .following), .merging: out.append(.emit(.serveFailed(peer, error)))
+        case .reconciling(_, _, .following), .merging: out.append(.emit(.serveFailed(peer, error)))
         }
         return []
     }

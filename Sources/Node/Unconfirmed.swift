@@ -2,7 +2,7 @@ internal import ACSReplicatedData
 package import ACSReplication
 
 /// The outcomes of writes that are on this node's disk, or an answer that was made of them. Only `Node.confirm` gives the
-/// value out, so no caller can answer before the replicas of its concerns have the writes.
+/// value out, so no caller can forget to wait for the replicas of its concerns.
 ///
 /// All rows that the value tells of are in this node's stream already. See DESIGN.md, "Confirming a write".
 package struct Unconfirmed<Value> {

@@ -146,7 +146,7 @@ struct WalkTests {
         let open = ReconciliationMessage.Open(
             node: NodeID(2), cluster: .tested, summary: TreeSummary(root: 1, count: 1),
             topSums: .init(repeating: 0, count: 256))
-        var responder = Walking(ReconciliationDonor(node: NodeID(1), isSynced: true))
+        var responder = ReconciliationSide(ReconciliationDonor(node: NodeID(1), isSynced: true))
         _ = try responder.received(.open(open))
         let sums = TopSums(
             summary: TreeSummary(root: 2, count: 1), sums: .init(repeating: 0, count: 256), cluster: .tested)

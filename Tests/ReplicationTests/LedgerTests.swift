@@ -15,7 +15,7 @@ struct LedgerTests {
 
     private mutating func list(_ nodes: [UInt64], peers: [UInt64] = [], replaced: UInt64 = 0, at time: Int64) {
         let replicas = nodes.map { Roster.Replica(nodeID: NodeID($0), name: "node-\($0)") }
-        ledger.list(replicas, peers: peers.map { NodeID($0) }, hasVisits: false, at: second(time)) {
+        ledger.setList(replicas, peers: peers.map { NodeID($0) }, hasVisits: false, at: second(time)) {
             $0.nodeID.rawValue == replaced ? .replaced : .absent
         }
     }
@@ -117,11 +117,11 @@ struct LedgerTests {
         }
         #expect(kinds() == [])
         list([1, 2], peers: [1], at: 0)
-        #expect(kinds() == [.absentReplica, .anyReplica, .uncoveredPeer])
+        #expect(kinds() == [.absentReplica, .nonPeerReplica, .uncoveredPeer])
         list([1, 2], peers: [1], replaced: 2, at: 1)
         ledger.note(.coverage(until: second(1)), from: NodeID(1))
         ledger.note(.missesNodes(true), from: NodeID(1))
-        #expect(kinds() == [.anyReplica, .nodeOfPeer])
+        #expect(kinds() == [.nonPeerReplica, .nodeOfPeer])
         list([], at: 2)
         var surroundings = Surroundings()
         (surroundings.seeds, surroundings.mayLackReplicas, surroundings.isAsking) = (.refusing, true, true)

@@ -128,8 +128,9 @@ struct RetentionTests {
         #expect(fence.state.hasOverdueTombstones == isNearlyFull)
         var collector = GarbageCollector(node: NodeID(2), interval: .seconds(10))
         var ledger = Ledger(id: NodeID(2), .init())
-        ledger.list([Roster.Replica(nodeID: NodeID(1), name: "first")], peers: [NodeID(1)], hasVisits: false, at: .zero)
-        { _ in .absent }
+        ledger.setList(
+            [Roster.Replica(nodeID: NodeID(1), name: "first")], peers: [NodeID(1)], hasVisits: false, at: .zero
+        ) { _ in .absent }
         let step = collector.advance(
             ledger, fence.state, age: .seconds(3_600), isReconciling: false, at: .zero + .seconds(9))
         #expect({ if case .ask = step { true } else { false } }() == isNearlyFull)

@@ -22,7 +22,12 @@ struct TestedEngine {
 
     mutating func open(isSynced: Bool, at now: EngineInstant) -> [Effect] {
         var surroundings = engine.ledger.surroundings
-        if isSynced { engine.lifecycle.prove(&engine.ledger) } else { surroundings.seeds = .refusing }
+        if isSynced {
+            engine.lifecycle.prove()
+            engine.ledger.noteProof()
+        } else {
+            surroundings.seeds = .refusing
+        }
         engine.ledger.setSurroundings(surroundings)
         return engine.open(at: now)
     }

@@ -5,7 +5,7 @@ package import ACSSimulation
 internal import ACSTestSupport
 package import Transport
 
-/// The result of a walk between two replicas in memory over a perfect exchange. The core's `Walking` drives each side.
+/// The result of a walk between two replicas in memory over a perfect exchange. The core's `ReconciliationSide` drives each side.
 package struct WalkPair {
     package private(set) var initiator = ReconciliationOutcome()
     package private(set) var responder = ReconciliationOutcome()
@@ -30,11 +30,12 @@ package struct WalkPair {
         limit: ReadLimit = ReadLimit()
     ) throws -> WalkPair {
         var pair = WalkPair()
-        var leading = Walking(ReconciliationInitiator(node: left.nodeID, plan: plan, limit: limit))
+        var leading = ReconciliationSide(ReconciliationInitiator(node: left.nodeID, plan: plan, limit: limit))
         var turn = leading.begin()
         var messages = try pair.carryOut(&turn, &leading, &left, \.initiator, wall)
         pair.toResponder += messages
-        var following = Walking(ReconciliationDonor(node: responderNode ?? right.nodeID, isSynced: true, limit: limit))
+        var following = ReconciliationSide(
+            ReconciliationDonor(node: responderNode ?? right.nodeID, isSynced: true, limit: limit))
         messages = try pair.deliver(messages, to: &following, &right, \.responder, wall)
         while !messages.isEmpty {
             pair.toInitiator += messages
@@ -47,7 +48,7 @@ package struct WalkPair {
 
     /// Delivers `messages` to one side and returns its answers.
     private mutating func deliver(
-        _ messages: [[UInt8]], to side: inout Walking, _ replica: inout MemoryReplica,
+        _ messages: [[UInt8]], to side: inout ReconciliationSide, _ replica: inout MemoryReplica,
         _ outcome: WritableKeyPath<WalkPair, ReconciliationOutcome>, _ wall: WallReading
     ) throws -> [[UInt8]] {
         var answers: [[UInt8]] = []
@@ -61,7 +62,7 @@ package struct WalkPair {
     /// Answers a side's questions from its replica until the side waits for the other or has finished. Returns its
     /// messages.
     private mutating func carryOut(
-        _ turn: inout ReconciliationTurn, _ side: inout Walking, _ replica: inout MemoryReplica,
+        _ turn: inout ReconciliationTurn, _ side: inout ReconciliationSide, _ replica: inout MemoryReplica,
         _ outcome: WritableKeyPath<WalkPair, ReconciliationOutcome>, _ wall: WallReading
     ) throws -> [[UInt8]] {
         var messages: [[UInt8]] = []

@@ -261,7 +261,7 @@ extension ReplicationEngine {
 
     /// Reconciles with the peers that have changes whose writers this node does not reach.
     mutating func askTellers(at now: EngineInstant) -> [Effect] {
-        guard streams.tellers.count > 0, !lifecycle.isLeaving else { return [] }
+        guard streams.tellers.count > 0, !lifecycle.isStopping else { return [] }
         var effects: [Effect] = []
         for teller in streams.tellersToAsk(waits.held, store, ledger, table, at: now) {
             guard let request = streams.tellers.request(for: teller, table) else { continue }

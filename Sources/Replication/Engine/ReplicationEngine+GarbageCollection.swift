@@ -71,7 +71,7 @@ extension ReplicationEngine {
 
     /// Runs with each regular heartbeat.
     mutating func advanceGC(at now: EngineInstant) -> [Effect] {
-        guard !lifecycle.isLeaving else { return [] }
+        guard !lifecycle.isStopping else { return [] }
         lifecycle.reviewAdmission(store, ledger, table, at: now)
         var effects: [Effect] = gc.amendment(store, lifecycle, ledger, table, at: now).map { [.collect($0)] } ?? []
         effects += gc.reportHoldups(store, ledger, table, isOpen: lifecycle.isOpen, at: now).map(Effect.emit)

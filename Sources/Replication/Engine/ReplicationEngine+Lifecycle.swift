@@ -43,7 +43,7 @@ extension ReplicationEngine {
 
     /// The store has answered `.endBulkLoad`. The node opens after a failure too, since its lists are then only slow.
     package mutating func bulkLoadEnded(at now: EngineInstant) -> [Effect] {
-        lifecycle.isIndexing && !lifecycle.isLeaving ? endStart(at: now) : []
+        lifecycle.isIndexing && !lifecycle.isStopping ? endStart(at: now) : []
     }
 
     mutating func advanceFirstSync(at now: EngineInstant) -> [Effect] {
@@ -75,7 +75,8 @@ extension ReplicationEngine {
 
     /// This node may lack rows: its store has found damage, or has joined a cluster with a history of its own.
     package mutating func voidProof(at now: EngineInstant) {
-        lifecycle.loseProof(&ledger, at: now)
+        if lifecycle.isProved { lifecycle.loseProof() }
+        ledger.voidEvidence(at: now)
         waits.noteLoss(areOwnWritesLost: false, at: now)
     }
 
@@ -92,7 +93,8 @@ extension ReplicationEngine {
     }
 
     private mutating func prove() -> [Effect] {
-        lifecycle.prove(&ledger)
+        lifecycle.prove()
+        ledger.noteProof()
         guard lifecycle.isOpen else { return [] }
         // The news may end the wait of other nodes. In a large cluster it takes several steps to reach all.
         own.heartbeats.hasten(to: .zero)
@@ -145,7 +147,7 @@ extension ReplicationEngine {
 
     /// Makes sure that another node has all data of this one; ends with `.handedOver`. Clients must not commit any more.
     package mutating func beginHandOver(at now: EngineInstant) -> [Effect] {
-        guard !lifecycle.isLeaving else { return [] }
+        guard !lifecycle.isStopping else { return [] }
         lifecycle.beginHandOver(at: now)
         store.edits.want(at: now)
         let saved: SavedComparisons = ledger.saved(under: store.gc.roster)

@@ -144,7 +144,7 @@ extension ReplicationEngine {
         -> ReconciliationDonor?
     {
         // With a leaving node, a reconciliation would not prove that a remaining one has the data.
-        guard !lifecycle.isLeaving else { return nil }
+        guard !lifecycle.isStopping else { return nil }
         var initiator: NodeID = table.id
         if case .open(let open) = open {
             initiator = open.node
@@ -203,11 +203,10 @@ extension ReplicationEngine {
         // The node may have opened just now, and only an open one holds heads.
         effects += waits.handle(end, storedHeads(at: now), table)
         guard let outcome = end.outcome else { return effects + advanceRound(at: now) }
-        if outcome.isComplete, end.donor != nil { effects += judgeProof() }
         return effects + readmit(after: outcome, at: now) + advanceRound(at: now) + advanceComparisons(at: now)
     }
 
-    /// Tells the parts that only note the end, and do nothing about it.
+    /// Tells the parts whose state the life cycle and the waits read next. None of them has an effect.
     private mutating func record(_ end: ReconciliationEnd, at now: EngineInstant) {
         stats.count(end)
         for origin in streams.handle(end, table) { reviewGap(of: origin, at: now) }

@@ -5,12 +5,12 @@ package import Transport
 extension ReplicationEngine {
     // MARK: This node
 
-    /// Whether the start is over.
+    /// Whether the start is over. The node serves clients unless it also has a `suspension`.
     package var isReady: Bool { lifecycle.isOpen }
     /// Why the node serves no clients even if it is ready, as of the last input; `nil`: there is no such reason.
     package var suspension: Unavailability? { lifecycle.suspension }
     /// Whether the hand-over has begun.
-    package var isLeaving: Bool { lifecycle.isLeaving }
+    package var isStopping: Bool { lifecycle.isStopping }
     /// Whether this node has the cluster's data: a comparison has proved it, and the data of all peers keeps coming.
     package var isSynced: Bool { lifecycle.isSynced(table) }
     /// Whether a proof is still to be given, for which `setSurroundings` has to tell the state of the seeds.

@@ -85,14 +85,14 @@ package struct ReplicationEngine: Sendable {
 
     private mutating func reportProgress(at now: EngineInstant) -> [Effect] {
         let stalls: [Stall] = stalls(wallMilliseconds: store.confirmedMilliseconds)
-        var events: [ReplicationEvent] = waits.stalls.report(stalls, isLeaving: lifecycle.isLeaving, at: now)
+        var events: [ReplicationEvent] = waits.stalls.report(stalls, isStopping: lifecycle.isStopping, at: now)
         if let progress = syncProgress(store.summary) { events.append(.syncProgressed(progress)) }
         return events.map(Effect.emit)
     }
 
     // MARK: The store
 
-    /// Call this first before each input. `nextExpiry`: the earliest of a record, in milliseconds since 1970.
+    /// Call this first before each input. `nextExpiry`: the earliest expiry of a record, in milliseconds since 1970.
     package mutating func noteRows(_ summary: TreeSummary, nextExpiry: Int64?) {
         store.summary = summary
         store.nextExpiry = nextExpiry

@@ -37,12 +37,12 @@ struct GarbageCollection: Sendable {
         at now: EngineInstant
     ) -> GarbageCollector.Step {
         let hasWork: Bool = store.tombstoneCount > 0
-        let isPossible: Bool = hasWork && !store.gc.isFull && !ledger.misses(.anyReplica)
+        let isPossible: Bool = hasWork && !store.gc.isFull && !ledger.misses(.nonPeerReplica)
         if isPossible, lifecycle.mayLeadRound(ledger, table) {
             return collector.advance(ledger, store.gc, age: dueAge(store), isReconciling: isReconciling, at: now)
         }
         collector.rest(at: now)
-        guard hasWork, !lifecycle.isLeaving else { return .wait }
+        guard hasWork, !lifecycle.isStopping else { return .wait }
         return collector.survey(age: dueAge(store), at: now).map { .ask($0) } ?? .wait
     }
 

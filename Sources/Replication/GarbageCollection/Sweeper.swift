@@ -43,7 +43,7 @@ struct Sweeper: Sendable {
     private var began: EngineInstant?
     private var notBefore: EngineInstant = .zero
 
-    /// Whether a record has expired, and waits for its sweep.
+    /// Whether a record has expired, and this node may sweep it once it has its comparisons.
     var isDue: Bool { due.waiting != nil }
 
     /// The time up to which any node may sweep this node's records. It is 0 while a copy of the database runs: that may

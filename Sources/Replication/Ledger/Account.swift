@@ -70,7 +70,8 @@ struct Account: Sendable {
         }
     }
 
-    /// Whether the work waits for this node at all. Any peer may take this node's data.
+    /// Whether the work waits for this node at all. A `replaced` replica holds up neither the proof nor a catch-up,
+    /// and an `excluded` one does not hold up the proof. Any peer may take this node's data.
     func counts(for need: Need) -> Bool {
         switch need {
         case .coverage, .wholeRoster: standing.delivers

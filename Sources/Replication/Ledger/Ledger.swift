@@ -21,8 +21,17 @@ struct Ledger: Sendable {
         var comparison: EngineInstant = .zero
         /// The stored roster has got a further replica.
         var roster: EngineInstant = .zero
-        /// The store has passed a row over, which the streams have counted as arrived.
+        /// See `PassedOver`.
         var streams: EngineInstant?
+    }
+
+    /// The store has passed a row over, which some stream has counted as arrived.
+    struct PassedOver {
+        fileprivate let at: EngineInstant
+        fileprivate let accounts: [NodeID: Account]
+
+        /// Whether that may be this origin's stream. Only later coverage rules it out.
+        func concerns(_ origin: NodeID) -> Bool { accounts[origin]?.stay?.coveredUntil ?? .zero <= at }
     }
 
     /// Peers get this long to meet a new replica themselves.
@@ -67,7 +76,7 @@ struct Ledger: Sendable {
         }
         let mayLackReplicas: Bool = !isProved && surroundings.mayLackReplicas
         return isMissed(.absentReplica, if: !list.absent.isEmpty)
-            || isMissed(.anyReplica, if: list.ids.contains { accounts[$0]?.standing != .peer })
+            || isMissed(.nonPeerReplica, if: list.ids.contains { accounts[$0]?.standing != .peer })
             || isMissed(.unknownReplica, if: mayLackReplicas && configuration.uses(.knownCluster))
             || isMissed(.unmetSeed, if: surroundings.seeds != .met)
             || isMissed(.oldMember, if: !members.awaitedOld.isEmpty)
@@ -110,16 +119,11 @@ struct Ledger: Sendable {
     /// All that this peer had at this instant is here. Only an equal root hash or a reconciliation shows that.
     func coveredUntil(_ peer: NodeID) -> EngineInstant? { accounts[peer]?.stay?.coveredUntil }
 
-    /// Whether the origin's stream may have counted a row that the store has passed over.
-    func mayLackRows(of origin: NodeID) -> Bool {
-        guard let since = cutoffs.streams else { return false }
-        return coveredUntil(origin) ?? .zero <= since
-    }
+    /// `nil`: the store has passed no row over.
+    var passedOver: PassedOver? { cutoffs.streams.map { PassedOver(at: $0, accounts: accounts) } }
 
-    /// The origins for which `mayLackRows` is `false`; `nil`: all.
-    var originsWithAllRows: Set<NodeID>? {
-        cutoffs.streams == nil ? nil : Set(accounts.keys.filter { !mayLackRows(of: $0) })
-    }
+    /// See `PassedOver`.
+    func mayLackRows(of origin: NodeID) -> Bool { passedOver?.concerns(origin) == true }
 
     /// The comparisons that the next process needs, so that an office which is off at night can sweep. There are none
     /// while all replicas run. An old copy of the file has equally old times, and what they have proved stays true.
@@ -152,7 +156,7 @@ struct Ledger: Sendable {
     mutating func relist(under roster: Roster, _ table: PeerTable, at now: EngineInstant) {
         members.tooOld = table.versions.tooOld
         let replicas: [Roster.Replica] = members.complete(roster).replicas.filter { $0.nodeID != members.id }
-        list(replicas, peers: table.peers.map(\.nodeID), hasVisits: !table.isLarge, at: now) { [members] in
+        setList(replicas, peers: table.peers.map(\.nodeID), hasVisits: !table.isLarge, at: now) { [members] in
             if $0.isNameless || members.tooOld.contains($0.nodeID) { return .excluded }
             return members.isRunning($0.name, table) ? .replaced : .absent
         }
@@ -173,7 +177,7 @@ struct Ledger: Sendable {
     }
 
     /// Sets the list. `standing`: that of a replica which is no peer. `hasVisits`: whether new peers may be on a visit.
-    mutating func list(
+    mutating func setList(
         _ new: [Roster.Replica], peers: [NodeID], hasVisits: Bool, at now: EngineInstant,
         standing: (Roster.Replica) -> Account.Standing
     ) {
@@ -236,13 +240,14 @@ struct Ledger: Sendable {
         }
         if outcome.hasPeerRoster { note(.roster(since: end.began), from: end.peer) }
         if outcome.isProof, let step = led.step { note(.step(step), from: end.peer) }
-        guard end.donor != nil, outcome.isComplete, let until = led.reach(of: outcome) else { return }
+        guard end.answeringStart != nil, outcome.isComplete, let until = led.reach(of: outcome) else { return }
         // The earlier of the two nodes' times counts. So one right clock keeps a record from being swept early.
         let own: Int64 = store.confirmedMilliseconds - (now.wholeMilliseconds - until.wholeMilliseconds)
         let both: Int64 = led.donorEpoch.map { min(own, $0 + until.wholeMilliseconds) } ?? .min
         let wall: Int64 = configuration.uses(.clockHold) ? both : own
         // A donor that misses a seed, or has not stored a member, may know of writers that this node does not wait for.
-        // Its comparison has no wall time, and counts only for catching up.
+        // Its comparison has no wall time, and counts only for catching up. A donor of 0.5.0 cannot say that its
+        // roster names all, so its comparison neither counts for the proof nor is saved.
         let comparison = PeerComparison(
             until: until, wallMilliseconds: outcome.lacksRoster ? .min : wall, namesAll: outcome.namesAll,
             informedMilliseconds: outcome.isHandedOver ? led.baseline.offeredMilliseconds : .min,

@@ -8,7 +8,7 @@ struct Missing: OptionSet, Sendable {
     /// A replica that is no peer, and may come back with data.
     static let absentReplica = Missing(rawValue: 1 << 0)
     /// The same, or a replica whose data is not expected: see `Account.Standing`.
-    static let anyReplica = Missing(rawValue: 1 << 1)
+    static let nonPeerReplica = Missing(rawValue: 1 << 1)
     /// A replica that the roster does not name. Before its proof, a node may know only a few of many. It then confirms
     /// neither `majority` nor `all`, and evicts nobody by itself.
     static let unknownReplica = Missing(rawValue: 1 << 2)
@@ -25,7 +25,7 @@ struct Missing: OptionSet, Sendable {
     /// A node that a peer misses, by that peer's heartbeats.
     static let nodeOfPeer = Missing(rawValue: 1 << 7)
 
-    /// A node that this one knows of, and does not reach. Its heartbeats tell that.
+    /// A node that this one knows of, and does not reach. This node's heartbeats report whether there is one.
     static let unreached: Missing = [.absentReplica, .unmetSeed, .oldMember]
     /// A node that the ledger has no account of. Without one, comparisons with all replicas prove the whole cluster.
     static let unlisted: Missing = [.unknownReplica, .unmetSeed, .oldMember]

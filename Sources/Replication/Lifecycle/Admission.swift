@@ -5,7 +5,7 @@ internal import Transport
 struct Admission: Sendable {
     /// Whether rounds of garbage collection may have taken place without this node.
     enum Past: Sendable {
-        /// They have all waited for it.
+        /// As far as its file knows, every round has waited for it.
         case member
         /// It has rows, and no other node knew its id at its start: it was restored or adopted, or stood alone.
         case newcomer

@@ -35,7 +35,7 @@ struct FirstSync: Hashable, Sendable {
     /// This node has no row, so every peer may have rows that it lacks.
     private var isEmpty: Bool
     /// How often a reconciliation is repeated that has not brought the donor's watermark.
-    private var entryRetries = 3
+    private var watermarkRetries = 3
     private var doubtsUntil = EngineInstant.zero
 
     /// The next step of the first sync.
@@ -104,8 +104,8 @@ struct FirstSync: Hashable, Sendable {
         -> Bool
     {
         guard let node = donor.take() else { preconditionFailure("the first sync has no donor") }
-        if outcome.isBehind, entryRetries > 0 {
-            entryRetries -= 1
+        if outcome.isBehind, watermarkRetries > 0 {
+            watermarkRetries -= 1
             if outcome.keptCount > 0 { doubtsUntil = now + Self.doubtWait }
             return false
         }

@@ -1,15 +1,11 @@
 internal import ACSReplicatedData
 internal import Transport
 
-/// The life of one process of a node. It alone decides whether the node serves clients, and whether it is synced.
+/// The life of one process of a node. No other part of the engines decides whether the node serves clients, or
+/// whether it is synced. The node around the engines only adds that its database must be open.
 ///
-///     phase       joining ──beginFirstSync──▶ firstSync ──open──▶ indexing ──open──▶ open
-///                    │                            └───────────────open──────────────▶ ▲
-///                    └────────────────────────────open────────────────────────────────┘
-///     proof       pending ──prove──▶ held ◀──prove / loseProof──▶ lost
-///     suspension  none ◀──reviewSuspension──▶ retiring, copy, nameTaken, rejoining, otherKey, otherTransport
-///     retirement  none ◀──beginRetirement / cancelRetirement──▶ under way ──reviewRetirement──▶ done
-///     hand-over   none ──beginHandOver──▶ under way ──endHandOver──▶ ended
+/// A node is `joining`, perhaps makes a first sync, and is then `open`. It serves while it is open and not suspended. Its proof,
+/// its place in the roster and its departure change beside that. DESIGN.md, "The life cycle", draws all transitions.
 ///
 /// `unavailability` tells why clients get no answer. A new reason is a case of `Unavailability`. If it delays the start,
 /// it belongs in `reasonToWait`. If it can stop a node that is already open, it belongs in `reasonToSuspend`.
@@ -56,9 +52,10 @@ struct Lifecycle: Sendable {
     /// Whether the start is over.
     var isOpen: Bool { if case .open = phase { true } else { false } }
     /// Whether the hand-over has begun. Other nodes should no longer rely on this one.
-    var isLeaving: Bool { departure.handOver != nil }
+    var isStopping: Bool { departure.handOver != nil }
     /// Whether the node does its part for the cluster. A suspended node does, since that is how most suspensions end.
-    var isActive: Bool { isOpen && !isLeaving }
+    var isActive: Bool { isOpen && !isStopping }
+    /// Clients get answers, and the node does not stop. The owner of a stopping node turns them away before the hand-over.
     var isServing: Bool { isActive && suspension == nil }
 
     /// Why clients get no answer; `nil`: they do. `heldBack`: why membership keeps this node from joining, if it does.
@@ -149,17 +146,16 @@ struct Lifecycle: Sendable {
 
     /// The node has all data of a synced peer, or of every node that it can know of. The proof survives the failure of
     /// members, since a node that fails takes nothing from this one.
-    mutating func prove(_ ledger: inout Ledger) {
+    mutating func prove() {
         precondition(!isProved, "a node with a proof gives another one")
         proof = .held
-        ledger.noteProof()
     }
 
     /// The store has found damage, or has joined a cluster with a history of its own. It may lack rows that no earlier
     /// evidence could show. The node serves on, since it still has most of its data, and compares itself anew.
-    mutating func loseProof(_ ledger: inout Ledger, at now: EngineInstant) {
-        if isProved { proof = .lost }
-        ledger.voidEvidence(at: now)
+    mutating func loseProof() {
+        precondition(isProved, "a node loses a proof that is \(proof)")
+        proof = .lost
     }
 
     // MARK: Transitions of the service
@@ -169,7 +165,6 @@ struct Lifecycle: Sendable {
         -> Bool
     {
         let reason: Unavailability? = reasonToSuspend(store, ledger, table, at: now)
-        assert(departure.retirement == nil || reason != nil, "a retiring node serves")
         return exchange(&suspension, with: reason) != reason
     }
 
@@ -185,6 +180,7 @@ struct Lifecycle: Sendable {
         guard let deadline = departure.retirement?.deadline else { return nil }
         // A reconciliation of the retirement may have rescued rows, and those are not handed over.
         guard hasHeir(ledger), store.rescuedCount == 0 else { return now < deadline ? nil : .unconfirmed }
+        precondition(admission.isOut, "a node retires that is still in the roster")
         departure.retirement?.deadline = nil
         return .done
     }
@@ -196,9 +192,9 @@ struct Lifecycle: Sendable {
     }
 
     /// The process stops, in any phase. Its last writes may be on no other disk, so it makes sure that a peer has them.
-    /// There is no way back: a leaving node is not synced, is nobody's donor, and does not end its start.
+    /// There is no way back: a leaving node is not synced, is nobody's donor, and asks no further donor.
     mutating func beginHandOver(at now: EngineInstant) {
-        precondition(!isLeaving, "a leaving node leaves again")
+        precondition(!isStopping, "a leaving node leaves again")
         departure.handOver = HandOver(at: now)
     }
 
@@ -236,7 +232,7 @@ struct Lifecycle: Sendable {
 
     /// When the first sync or the hand-over has to be looked at again.
     func deadline(_ table: PeerTable) -> EngineInstant? {
-        guard !isLeaving else { return pendingHandOver?.deadline }
+        guard !isStopping else { return pendingHandOver?.deadline }
         guard let deadline = firstSync?.deadline(table, configuration) else { return nil }
         return min(deadline, start.latestOpening ?? deadline)
     }
@@ -245,7 +241,7 @@ struct Lifecycle: Sendable {
     mutating func advanceFirstSync(_ store: StoreState, _ ledger: Ledger, _ table: PeerTable, at now: EngineInstant)
         -> FirstSync.Step
     {
-        guard !isLeaving, var sync = firstSync else { return .wait }
+        guard !isStopping, var sync = firstSync else { return .wait }
         if let latest = start.latestOpening, now >= latest {
             start.noteTimeout()
             return .open
@@ -287,8 +283,8 @@ struct Lifecycle: Sendable {
         }
         if outcome.isComplete { start.noteCompleteData() }
         let isDonorSynced: Bool = outcome.isPeerSynced && ledger.trustsSyncedPeer(store)
-        let isProof: Bool = isDonorSynced && outcome.isComplete
-        guard var sync = firstSync else { return Progress(hasSyncedDonor: isProof, next: .judgeProof) }
+        let hasSyncedDonor: Bool = isDonorSynced && outcome.isComplete
+        guard var sync = firstSync else { return Progress(hasSyncedDonor: hasSyncedDonor, next: .judgeProof) }
         guard sync.isAsking(end.peer) else { return Progress() }
         defer { firstSync = sync }
         let hasRest: Bool = isDonorSynced || start.hasRestOfLoad(at: end.peer, ledger, table)
@@ -297,21 +293,25 @@ struct Lifecycle: Sendable {
         // A blank donor may have all rows later.
         if start.isHalfLoaded, table[report: end.peer].isBlank { sync.forgetDonors() }
         return Progress(
-            hasSyncedDonor: isProof && isOver, next: isOver && !start.isHalfLoaded ? .open : .continueFirstSync)
+            hasSyncedDonor: hasSyncedDonor && isOver, next: isOver && !start.isHalfLoaded ? .open : .continueFirstSync)
     }
 
     // MARK: Rejoining
 
-    /// The stored roster or watermark has changed.
+    /// The stored roster or watermark has changed. If the roster has this node as out, rounds have not waited for it, and it
+    /// may show rows that the cluster has deleted. It keeps that past after its return, until `reviewAdmission`.
     mutating func noteRoster(_ roster: Roster, id: NodeID, at now: EngineInstant) {
         admission.noteRoster(roster, own: id, at: now)
+        precondition(!admission.isOut || admission.past != .member, "a node that is out counts as a member")
     }
 
     /// A donor has made the store give up living rows. It may name more, so clients must not see the rest yet.
     mutating func noteRefusal(by donor: NodeID) { admission.noteRefusal(by: donor) }
 
-    /// Makes a former outsider an ordinary member once all replicas run, and have its watermark and roster.
+    /// Makes a former outsider an ordinary member once all replicas run, and have its watermark and roster. Before that, a
+    /// replica may still come with a watermark from the time in which this node was out.
     mutating func reviewAdmission(_ store: StoreState, _ ledger: Ledger, _ table: PeerTable, at now: EngineInstant) {
+        precondition(!isStopping, "a stopping node reviews its admission")
         guard admission.past != .member, isSynced(table) else { return }
         if !ledger.misses(.unreached), table.votes(on: store.gc.mark, at: now).isUnanimous { admission.noteAgreement() }
     }
@@ -336,8 +336,9 @@ struct Lifecycle: Sendable {
             // Either this node's file is old, or the donor's was. The other peers tell which. A node that serves clients
             // does not give way to a single one, unless only a slow link has made it open before this reconciliation.
             let votes: PeerTable.Votes = table.votes(onMarkOf: donor, at: now)
-            let needsTwo: Bool = isOpen && !start.isCutShort
-            return !votes.isMajority || (needsTwo && votes.agreeing < 2)
+            let leastVotes: Int = isOpen && !start.isCutShort ? 2 : 1
+            let givesWay: Bool = votes.isMajority && votes.agreeing >= leastVotes
+            return !givesWay
         }
     }
 
@@ -353,7 +354,7 @@ struct Lifecycle: Sendable {
     ) -> Bool {
         guard admission.isOut, !outcome.isBehind else { return false }
         guard departure.retirement == nil, !ledger.surroundings.hasLostName else { return false }
-        // The mark of an unproven eviction stays in the roster as long as a peer may have a doubtful watermark.
+        // An unproven eviction stays in the roster as long as a peer may have a doubtful watermark.
         return admission.isShutOut || table.votes(on: store.gc.mark, at: now).isUnanimous
     }
 

@@ -3,7 +3,7 @@ internal import Transport
 
 /// What the database held at the start of this process, and so how early and how late the node may open.
 struct Start: Sendable {
-    /// An empty node fetches a donor's rows in key order, without indexes. See DESIGN.md, "The first sync".
+    /// An empty node fetches a donor's rows in key order, without indexes. See DESIGN.md, "The bulk load".
     private enum BulkLoad: Sendable {
         case none
         /// The store has a part of the rows. `firstDonor` is `nil` if an earlier process has fetched the first ones.
@@ -70,8 +70,9 @@ struct Start: Sendable {
         return donor == firstDonor || (table[report: donor].isHeard && !ledger.missesNodes(donor))
     }
 
-    /// `isMember`: the database is neither restored nor evicted. Such a one may have values that the cluster has deleted,
-    /// so it gets no limit.
+    /// `isMember` is `false` if the file itself shows a restore or an eviction. Such a file may hold values that the cluster
+    /// has deleted, so its start gets no limit. A node that does not know of its eviction yet may open, and is suspended
+    /// when it learns of it.
     mutating func begin(isEmpty: Bool, isBulkLoading: Bool, isMember: Bool, at now: EngineInstant) {
         beganAt = now
         beganEmpty = isEmpty || isBulkLoading

@@ -17,7 +17,7 @@ struct ReconciliationEnd: Sendable {
 
     /// The start of the peer that has answered; `nil`: none has, or another database answers at its address. A donor names
     /// its own head first.
-    var donor: StreamID? { led?.heads.first.flatMap { $0.stream.origin == peer ? $0.stream : nil } }
+    var answeringStart: StreamID? { led?.heads.first.flatMap { $0.stream.origin == peer ? $0.stream : nil } }
 
     /// What the operator learns of a reconciliation that this node has led. `member` is `nil` if the peer has gone.
     func events(with member: ReplicationPeer?) -> [ReplicationEvent] {

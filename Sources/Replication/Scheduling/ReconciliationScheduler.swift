@@ -54,9 +54,9 @@ struct ReconciliationScheduler: Sendable {
 
     func occupancy(_ table: PeerTable) -> [Occupancy] {
         [
-            Occupancy("walks led", count, limit: table.configuration.maxLedReconciliations),
-            Occupancy("walks in the queue", queue.count, limit: table.count * 3),
-            Occupancy("histories of walks", histories.count, limit: table.count + 1),
+            Occupancy("reconciliations led", count, limit: table.configuration.maxLedReconciliations),
+            Occupancy("reconciliations in the queue", queue.count, limit: table.count * 3),
+            Occupancy("histories of reconciliations", histories.count, limit: table.count + 1),
         ]
     }
 

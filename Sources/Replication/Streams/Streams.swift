@@ -299,7 +299,7 @@ struct Streams: Sendable {
         if outcome.isWhole, end.isFirstSync { followed.noteAnswered() }
         // A row that the donor has skipped may be the one in a gap.
         guard !outcome.hasPeerSkipped else { return [] }
-        let isOtherDatabase: Bool = led.isAccepted && end.donor == nil
+        let isOtherDatabase: Bool = led.isAccepted && end.answeringStart == nil
         if !isOtherDatabase { followed.update(end.peer) { $0.noteRepaired(led.baseline.stream) } }
         guard outcome.isWhole else { return [] }
         let covered: [ReplicationMessage.StreamHead] =

@@ -5,6 +5,7 @@ internal import Transport
 /// A and B cannot reach each other, but both reach C. B learns of A's writes from C's heartbeat, asks A in vain, and
 /// reconciles with C. So a write crosses one intermediate node within 2 s. A reconciliation for a differing root would
 /// begin only seconds later. A told head moves no window, so an invented one leads to a reconciliation and to nothing else.
+/// Paths over several intermediate nodes rely on differing roots.
 struct Tellers: Sendable {
     private struct Report: Sendable {
         let heads: [ReplicationMessage.StreamHead]

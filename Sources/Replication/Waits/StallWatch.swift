@@ -7,12 +7,12 @@ struct StallWatch: Sendable {
 
     private var stalled: [Stall.Work: (since: EngineInstant, isReported: Bool)] = [:]
 
-    /// Call this regularly with all present stalls. `isLeaving`: a stall that ends with the process has not resumed.
-    mutating func report(_ stalls: [Stall], isLeaving: Bool, at now: EngineInstant) -> [ReplicationEvent] {
+    /// Call this regularly with all present stalls. `isStopping`: a stall that ends with the process has not resumed.
+    mutating func report(_ stalls: [Stall], isStopping: Bool, at now: EngineInstant) -> [ReplicationEvent] {
         Stall.Work.allCases.compactMap { work in
             guard let stall = stalls.first(where: { $0.work == work }) else {
                 let wasReported: Bool = stalled.removeValue(forKey: work)?.isReported == true
-                return wasReported && !isLeaving ? .resumed(work) : nil
+                return wasReported && !isStopping ? .resumed(work) : nil
             }
             let (since, wasReported): (EngineInstant, Bool) = stalled[work] ?? (now, false)
             let isLasting: Bool = now - since >= Self.patience

@@ -9,8 +9,7 @@ struct StoredHeads {
     let isOpen: Bool
     private let followed: FollowedStreams
     private let firstUnmerged: [StreamID: UInt64]
-    /// See `Ledger.originsWithAllRows`.
-    private let originsWithAllRows: Set<NodeID>?
+    private let passedOver: Ledger.PassedOver?
 
     init(own: OwnStream, _ streams: Streams, _ ledger: Ledger, isOpen: Bool, at now: EngineInstant) {
         self.own = ReplicationMessage.StreamHead(stream: own.id, head: own.head)
@@ -18,7 +17,7 @@ struct StoredHeads {
         self.isOpen = isOpen
         followed = streams.followed
         firstUnmerged = streams.merges.firstUnmerged
-        originsWithAllRows = ledger.originsWithAllRows
+        passedOver = ledger.passedOver
     }
 
     /// The number up to which all writes of the stream are in the store. A node holds all its own streams, a peer's stream
@@ -28,7 +27,7 @@ struct StoredHeads {
         if stream == own.stream { return own.head }
         if stream == own.stream.wholeStore { return now.nanoseconds }
         if stream.origin == own.stream.origin { return stream.broadcasts.start < own.stream.start ? .max : 0 }
-        guard originsWithAllRows?.contains(stream.origin) ?? true else { return reconciled[stream] }
+        guard passedOver?.concerns(stream.origin) != true else { return reconciled[stream] }
         let stored: ReplicationMessage.StreamHead? = followed.storedHead(
             of: stream.origin, firstUnmerged: firstUnmerged)
         return max(reconciled[stream], stored.flatMap { $0.stream == stream ? $0.head : nil } ?? 0)

@@ -32,7 +32,7 @@ extension Ledger {
     /// the old ones. But while a replica is away, an unknown node may have joined behind a cut.
     func isFormer(_ node: NodeID, _ store: StoreState, isSynced: Bool) -> Bool {
         guard !store.gc.roster.knows(node) else { return store.gc.roster.isOut(node) }
-        let seesWholeCluster: Bool = isSynced && !replicas.isEmpty && !misses(.anyReplica)
+        let seesWholeCluster: Bool = isSynced && !replicas.isEmpty && !misses(.nonPeerReplica)
         let isStranger: Bool = node != members.id && self[node]?.stay == nil
         return seesWholeCluster && isStranger
     }

@@ -280,7 +280,7 @@ struct Waits: Sendable {
     /// before its start, for each side that has stored all of the other's rows.
     mutating func handle(_ end: ReconciliationEnd, _ stored: StoredHeads, _ table: PeerTable) -> [ReplicationEffect] {
         guard let led = end.led, let outcome = end.outcome else { return [] }
-        guard let donor = end.donor else { return [] }
+        guard let donor = end.answeringStart else { return [] }
         let isTrusted: Bool = stored.isOpen && end.began >= held.since
         let confirms: Bool = isTrusted && configuration.uses(.confirmingWalks)
         let hasDonorAll: Bool = outcome.isHandedOver && !outcome.isBehind
