@@ -355,20 +355,6 @@ def test_tills_that_resume_take_the_time_of_the_one_that_stopped_last(shop: Shop
     north.await_status("this machine's clock", "behind")
 
 
-@pytest.mark.parametrize("transport", cases(("udp",), ("zmq",)))
-def test_a_till_that_followed_a_slow_one_moves_its_cart_when_it_boots_right(shop: Shop, transport: str) -> None:
-    slow, till = nodes = shop(2, transport, error=-NIGHT)
-    for node in nodes:
-        node.stop()
-    slow.boot(-NIGHT)
-    till.boot(EPOCH)
-    eventually("the till follows", lambda: till.info()["clock"]["confirmed"])
-    till.ask("PUT", "/api/carts/morning", {})
-    till.stop()
-    till.boot(0)
-    eventually("the cart has its ttl", lambda: 28 * MINUTE < till.life("/api/carts/morning") < 31 * MINUTE)
-
-
 @pytest.mark.parametrize(("transport", "error"), cases(("zmq", -NIGHT), ("udp", EPOCH)), ids=["zmq-night", "udp-1970"])
 def test_one_slow_till_does_not_turn_the_office_back(shop: Shop, transport: str, error: float) -> None:
     office, till = nodes = shop(2, transport)

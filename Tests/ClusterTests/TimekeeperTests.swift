@@ -228,21 +228,19 @@ struct TimekeeperTests {
         #expect(site.areRight && site[0].shifts.map(\.milliseconds) == [day])
     }
 
-    @Test("a till that has followed a slow peer moves its expiries at the next start, and only once")
+    @Test("a till in 1970 that has followed a restarted office moves nothing when it boots with a right clock")
     func followerAtStart() {
         let site = Site.founded(2)
-        site.stop([1])
-        site.run(5 * minute)
-        site.stop([0])
-        site.run(day, step: hour)
-        site.boot(0..<2, in1970: [1])
+        site.stop(0..<2)
+        site.start([0])
+        site.boot([1], in1970: [1])
         site.run()
-        // A power cut saves nothing.
-        site[1].keeper = nil
+        let shiftCount = site[1].shifts.count
+        site.stop([1])
+        site.run(hour, step: minute)
         site.start([1], offset: 0)
         site.run()
-        #expect(site.error(1) == 0 && site[1].shifts.count == 2)
-        #expect(abs(site[1].shifts.map(\.milliseconds).reduce(0, +) - day - 5 * minute) <= 5_000)
+        #expect(site.error(1) == 0 && site[1].shifts.count == shiftCount)
     }
 
     @Test(

@@ -11,19 +11,6 @@ extension Script {
         sharedCart("two tills that resume", in1970: [], transport: .zmq),
         sharedCart("a till that resumes and a later one in 1970", in1970: [2]),
         sharedCart("two tills that resume with the profile wan", in1970: [], profile: .wan),
-        Script(.expiryShift, nodes: 2, "a till that has followed a resumed one moves its cart at its next start") {
-            world in
-            world.found(0..<2)
-            for index in 0..<2 { world.switchOff(index, bootsIn1970: index == 1) }
-            world.run(seconds: 90)
-            world.open([0, 1])
-            world.write(.create(text: "x"), keys: ["things/cart"], on: 1, timeToLive: .milliseconds(80_000))
-            world.run(seconds: 1)
-            for index in 0..<2 { world.switchOff(index, bootsIn1970: false) }
-            for node in world.nodes { (node.clock.bootMilliseconds, node.clock.offsetMilliseconds) = (nil, 0) }
-            world.open([0, 1])
-            return world.holds(seconds: 30) { $0.haveAll("things/cart") }
-        },
     ]
 
     /// The tills were switched off further apart than a cart lives. The next evening, the other one is the last.

@@ -142,7 +142,10 @@ package struct Timekeeper: Sendable {
         let pending: Int64? = expiries.isShifting ? expiries.pendingEpoch.map { $0 + now.wholeMilliseconds } : nil
         // The next start would take the lead of a fast clock for the lag of the time.
         let isFast: Bool = time.clock.epoch - line.epoch > WallReading.allowedSkewMilliseconds
-        let isSlow: Bool = line.isResumed && time.clock.wasWrong && !time.clock.isTrusted && !isFast
+        let doubtsClock: Bool = time.clock.wasWrong && !time.clock.isTrusted
+        // A confirmed peer with a resumed time may be right, after a quick restart. A shift would then revive expired records.
+        let mayBeRight: Bool = isFast || (line.source != nil && time.isConfirmed)
+        let isSlow: Bool = line.isResumed && doubtsClock && !mayBeRight
         var memory = SavedTime()
         memory.confirmed = time.confirmedEpoch + now.wholeMilliseconds
         memory.agreed = time.agreed
