@@ -80,12 +80,19 @@ package struct NodeCore: Sendable {
 
     /// Most messages of a channel that the core takes now. On replication there are none while the last batch is being
     /// merged, so that a slow disk fills the transport's queue and nothing else.
-    package func wantedArrivals(on channel: Channel) -> Int {
+    ///
+    /// This and the next question are `mutating` only because the compiler copies the whole core for another one.
+    @inline(never)
+    package mutating func wantedArrivals(on channel: Channel) -> Int {
         switch channel {
         case .membership: Self.maxArrivals
         case .replication: changes.isMerging ? 0 : Self.maxArrivals
         }
     }
+
+    /// See `ReplicationEngine.isCommon`.
+    @inline(never)
+    package mutating func isCommon(_ version: UInt8) -> Bool { ReplicationEngine.isCommon(version, in: &replication) }
 
     /// How long this node has heard nothing from other nodes, although there should be some: living members, and failed
     /// or missed ones that may only be cut off. 0 if there are none.
@@ -136,7 +143,7 @@ package struct NodeCore: Sendable {
         dispatch(input, moment, &out)
         while let effect = keys.nextEffect(at: moment.time) { carryOut(effect, moment, &out) }
         carryOut(replication.reviewLifecycle(at: moment.time), moment, &out)
-        if replication.hasWaits { carryOut(replication.advanceWaits(at: moment.time), moment, &out) }
+        carryOut(replication.advanceWaits(at: moment.time), moment, &out)
         if replication.takeEditRequest(at: moment.time) { out.append(.takeEdits) }
         findDeadline()
         return out

@@ -32,7 +32,7 @@ struct GateKeeper {
     mutating func endInput(of core: inout NodeCore, at moment: Moment) {
         if mayMove || moment.damageCount != damageCount { positions.forgetHeld() }
         damageCount = moment.damageCount
-        gate.isDeltasVersionCommon.set(Self.isDeltasVersionCommon(in: &core))
+        gate.isDeltasVersionCommon.set(core.isCommon(WireVersion.deltas))
         if mayMove { setGate(by: &core, at: moment) }
     }
 
@@ -46,10 +46,5 @@ struct GateKeeper {
         guard let age = core.replication.ageOfCompleteData(at: moment.time) else { return }
         // Whole seconds, so that the history notes it once a second at most.
         gate.caughtUpTo.value = (store.wallMilliseconds - Int64(age / .milliseconds(1))) / 1_000 * 1_000
-    }
-
-    @inline(never)
-    private static func isDeltasVersionCommon(in core: inout NodeCore) -> Bool {
-        core.replication.isCommon(WireVersion.deltas)
     }
 }

@@ -296,15 +296,10 @@ package actor NodeDriver {
     @inline(never)
     private static func ownHead(of core: inout NodeCore) -> UInt64 { core.replication.ownHead.head }
 
-    @inline(never)
-    private static func wantedArrivals(of core: inout NodeCore, on channel: Channel) -> Int {
-        core.wantedArrivals(on: channel)
-    }
-
     // MARK: - For the parts
 
     /// The most messages that the next `.arrived` may have.
-    func wantedArrivals(on channel: Channel) -> Int { Self.wantedArrivals(of: &core, on: channel) }
+    func wantedArrivals(on channel: Channel) -> Int { core.wantedArrivals(on: channel) }
 
     /// Tells the core of an exchange that a peer has opened, and gives the exchange a task.
     func serve(_ exchange: any Exchange, on channel: Channel) async {

@@ -14,7 +14,7 @@ extension ReplicationEngine {
     /// Call this after each input. Reports the end of a retirement, and a change of `suspension`.
     package mutating func reviewLifecycle(at now: EngineInstant) -> [Effect] {
         var effects: [Effect] = []
-        if let end = lifecycle.reviewRetirement(store, ledger, at: now) {
+        if lifecycle.retirement != nil, let end = lifecycle.reviewRetirement(store, ledger, at: now) {
             effects = (end == .done ? [] : stay()) + [.emit(.retirementEnded(end))]
         }
         if lifecycle.reviewSuspension(store, ledger, table, at: now) { effects.append(.emit(.closed(suspension))) }

@@ -29,9 +29,14 @@ extension ReplicationEngine {
     package var versions: ClosedRange<UInt8> { table.versions.own }
 
     /// Whether the cluster uses this version, which is above 4. This takes constant time.
+    @inline(__always)  // A call would copy the whole engine.
     package func isCommon(_ version: UInt8) -> Bool {
         table.versions.isCommon(version, by: store.gc.versions.common, replicaSum: ledger.replicaSum)
     }
+
+    /// `isCommon` for the engine's owner: see `nextDeadline(of:)`.
+    @inline(never)
+    package static func isCommon(_ version: UInt8, in engine: inout Self) -> Bool { engine.isCommon(version) }
 
     /// Whether another node with this node's id runs, even one that has never served.
     package func seesCopy(at now: EngineInstant) -> Bool { lifecycle.copies.hasCopy(at: now) }

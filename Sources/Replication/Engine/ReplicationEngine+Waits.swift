@@ -20,16 +20,16 @@ extension ReplicationEngine {
 
     /// Ends the waits that are over, and sends questions and confirmations. Call this after each input.
     package mutating func advanceWaits(at now: EngineInstant) -> [Effect] {
+        guard !waits.isEmpty else { return [] }
         let stored: StoredHeads = storedHeads(at: now)
         var effects: [Effect] = waits.payDebts(stored, table)
         if waits.hasLatest {
             let uncompared: [NodeID] = waits.advanceLatest(ledger, table, reconciliations, at: now, &effects)
             effects += catchUp(with: uncompared, at: now)
         }
+        guard waits.hasRequests else { return effects }
         let isSynced: Bool = lifecycle.isSynced(table)
-        guard let demand = waits.advance(stored, store, ledger, table, isSynced: isSynced, &effects) else {
-            return effects
-        }
+        let demand: Waits.Demand = waits.advance(stored, store, ledger, table, isSynced: isSynced, &effects)
         effects += catchUp(with: waits.uncompared(ledger), at: now)
         if !demand.heads.isEmpty, configuration.uses(.tokenWalks) {
             effects += reconcile(.token, with: waits.holders(of: demand.heads, stored, table), at: now)

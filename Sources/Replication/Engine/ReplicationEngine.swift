@@ -16,7 +16,7 @@ package struct ReplicationEngine: Sendable {
 
     /// Counts since the start.
     package internal(set) var stats = ReplicationStats()
-    let configuration: ReplicationConfiguration
+    @Shared var configuration: ReplicationConfiguration
     var generator: SeededGenerator
     /// What the driver has told of the store.
     var store: StoreState
@@ -39,7 +39,7 @@ package struct ReplicationEngine: Sendable {
 
     /// `start` must be greater at each start of this node; the store gives it. `seed`: for all random choices.
     package init(configuration: ReplicationConfiguration, nodeID: NodeID, start: UInt64, seed: UInt64) {
-        self.configuration = configuration
+        _configuration = Shared(wrappedValue: configuration)
         generator = SeededGenerator(seed: seed)
         store = StoreState(edits: EditBarrier(isNeeded: configuration.awaitsEdits))
         lifecycle = Lifecycle(configuration, copies: CopyWatch(start: start, seed: seed))

@@ -4,14 +4,14 @@ internal import Transport
 /// This node's part in removing what has ended: it keeps the roster, leads rounds that collect tombstones, and sweeps
 /// expired records. See DESIGN.md, "Garbage collection".
 struct GarbageCollection: Sendable {
-    private let configuration: ReplicationConfiguration
+    @Shared private var configuration: ReplicationConfiguration
     private var keeper: RosterKeeper
     private var collector: GarbageCollector
     private var reportedHoldups: Set<NodeID> = []
     var sweeper = Sweeper()
 
     init(id: NodeID, _ configuration: ReplicationConfiguration) {
-        self.configuration = configuration
+        _configuration = Shared(wrappedValue: configuration)
         keeper = RosterKeeper(retention: configuration.memberRetention)
         collector = GarbageCollector(node: id, interval: configuration.gcInterval)
     }

@@ -37,7 +37,7 @@ struct Ledger: Sendable {
     /// Peers get this long to meet a new replica themselves.
     private static let rosterPatience: Duration = .seconds(3)
 
-    let configuration: ReplicationConfiguration
+    @Shared var configuration: ReplicationConfiguration
     private(set) var members: Members
     /// The writes that only this node may have.
     var unshared = UnsharedWrites()
@@ -50,7 +50,7 @@ struct Ledger: Sendable {
     private(set) var isProved: Bool = false
 
     init(id: NodeID, _ configuration: ReplicationConfiguration) {
-        self.configuration = configuration
+        _configuration = Shared(wrappedValue: configuration)
         members = Members(id: id)
     }
 

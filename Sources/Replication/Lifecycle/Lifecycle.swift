@@ -31,7 +31,7 @@ struct Lifecycle: Sendable {
         var next: Next = .nothing
     }
 
-    private let configuration: ReplicationConfiguration
+    @Shared private var configuration: ReplicationConfiguration
     private var phase: Phase = .joining
     private var proof: Proof = .pending
     private(set) var start: Start
@@ -42,7 +42,7 @@ struct Lifecycle: Sendable {
     private(set) var suspension: Unavailability?
 
     init(_ configuration: ReplicationConfiguration, copies: CopyWatch) {
-        self.configuration = configuration
+        _configuration = Shared(wrappedValue: configuration)
         self.copies = copies
         start = Start(configuration)
     }

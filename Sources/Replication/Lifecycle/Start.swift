@@ -12,7 +12,7 @@ struct Start: Sendable {
         case whole
     }
 
-    private let configuration: ReplicationConfiguration
+    @Shared private var configuration: ReplicationConfiguration
     private var beganAt: EngineInstant = .zero
     private var load: BulkLoad = .none
     /// The database had no row, or only those of a bulk load.
@@ -22,7 +22,7 @@ struct Start: Sendable {
     /// The limit has ended the first sync, and no reconciliation has been complete since.
     private(set) var isCutShort: Bool = false
 
-    init(_ configuration: ReplicationConfiguration) { self.configuration = configuration }
+    init(_ configuration: ReplicationConfiguration) { _configuration = Shared(wrappedValue: configuration) }
 
     /// The store may lack its indexes for lists.
     var isBulkLoading: Bool { if case .none = load { false } else { true } }

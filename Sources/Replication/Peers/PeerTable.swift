@@ -38,7 +38,7 @@ struct PeerTable: Sendable {
         var isInRush: Bool = false
     }
 
-    let configuration: ReplicationConfiguration
+    @Shared var configuration: ReplicationConfiguration
     /// This node's id, which no peer has.
     let id: NodeID
     /// Sorted by node id, each id once. All of them speak `versions.spoken`.
@@ -51,7 +51,7 @@ struct PeerTable: Sendable {
     private var obstructedCount: Int = 0
 
     init(id: NodeID, _ configuration: ReplicationConfiguration) {
-        self.configuration = configuration
+        _configuration = Shared(wrappedValue: configuration)
         self.id = id
         versions = PeerVersions(own: configuration.versions)
     }

@@ -15,7 +15,7 @@ struct Streams: Sendable {
         case reconcile
     }
 
-    private let configuration: ReplicationConfiguration
+    @Shared private var configuration: ReplicationConfiguration
     private var reassembly = Reassembly()
     private(set) var deltas = DeltaInbox()
     private(set) var followed: FollowedStreams
@@ -25,7 +25,7 @@ struct Streams: Sendable {
     private(set) var tellers = Tellers()
 
     init(_ configuration: ReplicationConfiguration) {
-        self.configuration = configuration
+        _configuration = Shared(wrappedValue: configuration)
         followed = FollowedStreams(limit: configuration.maxStreams)
     }
 

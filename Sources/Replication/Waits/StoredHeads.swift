@@ -11,6 +11,7 @@ struct StoredHeads {
     private let firstUnmerged: [StreamID: UInt64]
     private let passedOver: Ledger.PassedOver?
 
+    @inline(__always)  // A call would copy three parts of the engine.
     init(own: OwnStream, _ streams: Streams, _ ledger: Ledger, isOpen: Bool, at now: EngineInstant) {
         self.own = ReplicationMessage.StreamHead(stream: own.id, head: own.head)
         self.now = now

@@ -30,7 +30,7 @@ struct Waits: Sendable {
     /// How long broadcasts and pulls get to bring a peer's write, before a token leads to a reconciliation.
     private static let streamPatience: Duration = .milliseconds(500)
 
-    private let configuration: ReplicationConfiguration
+    @Shared private var configuration: ReplicationConfiguration
     private var entries: [Entry] = []
     private var latest = LatestWaits()
     private var confirmations = Confirmations()
@@ -41,9 +41,11 @@ struct Waits: Sendable {
     private var nextAsk: EngineInstant?
     var stalls = StallWatch()
 
-    init(_ configuration: ReplicationConfiguration) { self.configuration = configuration }
+    init(_ configuration: ReplicationConfiguration) { _configuration = Shared(wrappedValue: configuration) }
 
     var isEmpty: Bool { entries.isEmpty && !hasLatest && !confirmations.hasDebts }
+    /// Whether requests wait, besides those for `Wait.latest`.
+    var hasRequests: Bool { !entries.isEmpty }
     var hasLatest: Bool { latest.count > 0 }
     /// Whether a reconciliation that begins now has to count as a comparison.
     var needComparisons: Bool { hasLatest || entries.contains { $0.wait.isCatchUp } }
@@ -95,12 +97,11 @@ struct Waits: Sendable {
         latest.advance(isCutShort: areCutShort(at: now), ledger, table, reconciliations, at: now, &effects)
     }
 
-    /// Ends the other waits that are over, and asks for confirmations. Returns `nil` if there were none.
+    /// Ends the other waits that are over, and asks for confirmations.
     mutating func advance(
         _ stored: StoredHeads, _ store: StoreState, _ ledger: Ledger, _ table: PeerTable, isSynced: Bool,
         _ effects: inout [ReplicationEffect]
-    ) -> Demand? {
-        guard !entries.isEmpty else { return nil }
+    ) -> Demand {
         let now: EngineInstant = stored.now
         let isRepetition: Bool = isRepetition(at: now)
         var demand = Demand(asks: isRepetition || nextAsk == nil)
