@@ -298,6 +298,16 @@ def cut_power(till, error, true_error):
     eventually("the history has the true time", lambda: query(till.database, last)[0] > least)
 
 
+def test_a_drop_forgets_the_first_times_of_its_history(shop):  # noqa: F811
+    [till] = shop(1)
+    till.ask("POST", "/api/products", {})
+    cut_power(till, EPOCH, NIGHT)
+    first_times = "SELECT place FROM acs_arrivals WHERE name = 'products'"
+    assert query(till.database, first_times)
+    run(executable(), "drop", "--collection", "products", "--yes", "--url", till.url)
+    eventually("the first times are gone", lambda: not query(till.database, first_times))
+
+
 def test_a_cursor_holds_across_power_cuts_and_a_restamping(shop):  # noqa: F811
     [till] = shop(1)
     jobs = [Job(till), Job(till, "orders")]

@@ -154,6 +154,7 @@ struct HistoryTables {
         guard tables[collection] != nil else { return }
         let notes: String = Self.notes(of: collection)
         let since: Int64 = try connection.integer("SELECT coalesce((SELECT at FROM \(notes) WHERE place = 0), \(now))")
+        try FirstArrivals.forget(collection, connection)
         // A delete with a condition would write each page to the log, which a nearly full disk has no room for.
         try connection.execute(
             """
