@@ -3,12 +3,15 @@
 import json
 import pathlib
 import shutil
+import subprocess
+import time
 from collections.abc import Iterator
 
 import pytest
 from harness.clients import Client
 from harness.files import back_up, connected, execute, query
-from harness.nodes import Node, await_settled, eventually, executable, run, start_cluster
+from harness.nodes import PATIENCE_SECONDS, Node, await_settled, eventually, executable, run, start_cluster
+from test_clocks import DAY, YEAR, library, shop, timestamp  # noqa: F401 (two are fixtures)
 
 COLLECTIONS = {"sales": {"fields": {"memo": "string", "count": "counter"}}}
 # With pages so small, a few hundred rows make a tree of three levels.
@@ -152,8 +155,7 @@ def test_each_intact_row_is_saved_and_no_other(original, tmp_path, damage, has_l
         assert (result["record_count"], result["todo_count"]) == tuple(map(len, original.content))
         assert result["rescued_count"] == 0 and "seed" not in result.get("warning", "")
         assert cluster_of(node.database) == cluster_of(original.file)
-        deletes = "SELECT extern_id FROM tombstones UNION SELECT extern_id FROM acs_tombstones"
-        assert query(node.database, deletes) == query(original.file, deletes)
+        assert deletes(node.database) == deletes(original.file)
 
 
 @pytest.mark.parametrize("damage", [free_trunk, lambda file: [1]], ids=["trunk", "header"])
@@ -170,6 +172,107 @@ def test_without_a_free_list_the_rows_below_a_destroyed_root_are_rescued(origina
         if damage is free_trunk:
             assert set(sales) & set(DELETED)
         assert ({name: sale for name, sale in sales.items() if name not in DELETED}, todos) == original.content
+
+
+def overwrite(file, page, offset, change):
+    content_of_file = bytearray(file.read_bytes())
+    start = (page - 1) * PAGE_BYTES + offset
+    content_of_file[start : start + len(change)] = change
+    file.write_bytes(content_of_file)
+
+
+def deletes(file):
+    return query(file, "SELECT extern_id FROM tombstones UNION SELECT extern_id FROM acs_tombstones")
+
+
+def full_leaf(file, table):
+    return pages(file, table, "pagetype = 'leaf' AND ncell > 1")
+
+
+EMPTY_LEAF = b"\x0d\0\0\0\0" + PAGE_BYTES.to_bytes(2, "big") + b"\0"
+# The page, the offset, and the new bytes. The number of cells is at offset 3.
+MISCOUNTS = {
+    "root with one cell": (root, 3, b"\0\1"),
+    "empty root": (root, 0, EMPTY_LEAF),
+    "leaf with one cell": (full_leaf, 3, b"\0\1"),
+    "leaf with too many cells": (full_leaf, 3, b"\x08"),
+}
+
+
+@pytest.mark.parametrize("damage", MISCOUNTS)
+@pytest.mark.parametrize("tables", [["acs_records", "acs_tombstones", "todos", "tombstones"], ["stamps"]], ids=len)
+def test_a_wrong_number_of_cells_hides_no_row(original, tmp_path, tables, damage):
+    file = original.copy(tmp_path, has_log=False)
+    find, offset, change = MISCOUNTS[damage]
+    for page in [find(file, table)[0] for table in tables]:
+        overwrite(file, page, offset, change)
+    with declared(tmp_path) as node:
+        assert restore(file, node)["warning"]
+        assert content(node) == original.content and deletes(node.database) == deletes(original.file)
+
+
+def test_a_leaf_that_looks_empty_gets_a_warning_and_a_destroyed_index_none(original, tmp_path):
+    file = original.copy(tmp_path, has_log=False)
+    leaf, before = full_leaf(file, "acs_records")[0], file.read_bytes()
+    destroy(file, root(file, "sqlite_autoindex_acs_records_1"))
+    assert "warning" not in json.loads(run(executable(), "restore", file, tmp_path / "whole.db", "--json"))
+    file.write_bytes(before)
+    overwrite(file, leaf, 0, EMPTY_LEAF)
+    assert "rows cannot be read" in run(executable(), "restore", file, tmp_path / "partial.db", "--json")
+
+
+def test_without_a_free_list_the_deletes_below_a_destroyed_root_are_kept(original, tmp_path):
+    file = original.copy(tmp_path, has_log=False)
+    destroy(file, [1] + root(file, "acs_tombstones") + root(file, "tombstones"))
+    with declared(tmp_path) as node:
+        assert restore(file, node)["rescued_count"] == 0
+        assert content(node) == original.content and set(deletes(node.database)) >= set(deletes(original.file))
+
+
+@pytest.mark.parametrize("tables", [["acs_tombstones"], ["acs_tombstones", "acs_records"]], ids=len)
+def test_an_outdated_delete_does_not_end_a_later_life(tmp_path, tables):
+    with declared(tmp_path) as node:
+        use_small_pages(node)
+        node.start_ready()
+        Client(node).load("sales", [{"id": name} for name in SALES[:50]])
+        requests = [{"method": "DELETE", "url": f"/api/sales/{name}"} for name in SALES[:50]]
+        Client(node).expect(200, "POST /api/_batch", {"requests": requests})
+        node.stop()
+        execute(node.database, COPY_RECORDS.replace("acs_records", "acs_tombstones"))
+        node.start_ready()
+        Client(node).load("sales", [{"id": name, "count": 1} for name in SALES[:25]])
+        before = content(node)
+        node.stop()
+        file = node.database.rename(tmp_path / "damaged.db")
+        expected = deletes(file)
+        destroy(file, [1] + [root(file, table)[0] for table in tables])
+        restore(file, node)
+        run(executable(), "rescued", "restore", "--all", "--url", node.url)
+        assert content(node) == before and deletes(node.database) == expected
+
+
+def test_a_delete_from_before_a_restamping_is_left_out(shop, tmp_path):  # noqa: F811
+    [till] = shop(1, error=YEAR)
+    till.ask("PUT", "/api/products/tea", {})
+    till.ask("DELETE", "/api/products/tea")
+    till.add("kept")
+    till.stop()
+    execute(till.database, COPY_RECORDS.replace("acs_records", "acs_tombstones"))
+    run(executable(), "clock", till.database, "--restamp", "--at", timestamp(time.time() - 2 * DAY))
+    lost = pages(till.database, "acs_tombstones", "path = '/'")[0]
+    scale = query(till.database, "PRAGMA page_size")[0] // PAGE_BYTES
+    destroy(till.database, [1, (lost - 1) * scale + 1])
+    run(executable(), "restore", till.database, tmp_path / "new.db")
+    assert not deletes(tmp_path / "new.db")
+
+
+def test_the_messages_name_the_next_command(original, tmp_path):
+    file = original.copy(tmp_path, has_log=False)
+    destroy(file, [1] + root(file, "acs_records"))
+    check = subprocess.run([executable(), "check", file], capture_output=True, text=True, timeout=PATIENCE_SECONDS)
+    assert check.returncode == 1 and "auto-cluster-sync restore" in check.stderr
+    output = run(executable(), "restore", file, tmp_path / "new.db")
+    assert "set aside" in output and "auto-cluster-sync rescued restore --all" in output
 
 
 def test_a_destroyed_leaf_brings_no_older_version_of_its_rows_back(original, tmp_path):
@@ -226,3 +329,30 @@ def test_a_till_without_a_schema_returns_to_its_cluster(tmp_path):
         office.start()
         await_settled([office, till])
         assert content(office) == sold
+
+
+def test_a_collected_delete_loses_against_a_life_that_only_a_peer_has(tmp_path):
+    with declared(tmp_path, "office") as office, declared(tmp_path) as till:
+        nodes = [office, till]
+        use_small_pages(till)
+        start_cluster(nodes, executable())
+        for name in SALES[:20]:
+            till.ask("PUT", f"/api/sales/{name}", {"count": 5})
+            till.ask("DELETE", f"/api/sales/{name}")
+        till.add("kept")
+        await_settled(nodes)
+        for node in nodes:
+            node.stop()
+            node.settings["node"]["database"] |= {"collection_interval": 0.2, "tombstone_retention": 0.2}
+        execute(till.database, COPY_RECORDS.replace("acs_records", "acs_tombstones"))
+        for node in nodes:
+            node.start()
+        eventually("the deletes are collected", lambda: not any(deletes(node.database) for node in nodes))
+        till.stop()
+        office.ask("PUT", f"/api/sales/{SALES[0]}", {"count": 1})
+        before, file = content(office), till.database.rename(tmp_path / "damaged.db")
+        destroy(file, [1] + pages(file, "acs_tombstones", "path = '/'"))
+        assert "20 deletes" in run(executable(), "restore", file, till.database)
+        till.start_ready()
+        await_settled(nodes)
+        assert content(office) == content(till) == before

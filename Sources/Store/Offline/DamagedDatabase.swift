@@ -62,21 +62,28 @@ package struct DamagedDatabase {
         } else {
             store = try Self.makeStore(at: target, inClusterOf: source, &salvage)
         }
-        var brokenKinds: Set<RowKey.Kind> = []
+        var brokenSpaces: [RowSpace] = []
         do {
             defer { Self.close(store, at: target) }
             for space in schemaFault == nil ? try RowSpace.all(in: source) : RowSpace.allCases {
                 var batch = Batch(of: space, into: store)
-                if try !Self.read(space, of: source, into: &batch, &salvage) {
-                    salvage.lacksRows = true
-                    brokenKinds.insert(space.kind)
-                    if pages == nil { pages = try DamagedPages(path) }
-                    try pages?.used.scan(space) { (row) throws(StoreError) in try batch.add(row) }
+                let isWhole: Bool = try Self.read(space, of: source, into: &batch, &salvage)
+                // A scan passes over rows without an error if a page has a wrong number of cells.
+                let verdict: Connection.TableVerdict = source.verdict(on: space.tables)
+                if !isWhole || verdict != .sound {
+                    let found: DamagedPages = if let pages { pages } else { try DamagedPages(path) }
+                    pages = found
+                    try found.used.scan(space) { (row) throws(StoreError) in try batch.add(row) }
+                    if verdict == .miscounted || !found.hasSoundTrees(space) {
+                        salvage.lacksRows = true
+                        brokenSpaces.append(space)
+                        try found.scanDoubtfulDeletes(space) { (row) throws(StoreError) in try batch.add(row) }
+                    }
                 }
                 try batch.finish(&salvage)
             }
         }
-        salvage.rescuedCount = try pages?.rescueDoubtful(of: brokenKinds, into: target) ?? 0
+        salvage.rescuedCount = try pages?.rescueDoubtful(of: brokenSpaces, into: target) ?? 0
         for query in ["SELECT 1 FROM acs_edits WHERE collection <> ''", RowTables.findRemoval]
         where (try? source.integer(query)) == 1 {
             salvage.lacksEdits = true
@@ -132,15 +139,17 @@ package struct DamagedDatabase {
         _ = Ballast.release(of: target, in: SystemFiles())
     }
 
-    /// Takes the rows that SQLite can reach. Returns `false` if it has met damage.
+    /// Takes the rows that SQLite can reach. Returns `false` if it has met damage, or a todo whose stamps may be lost.
     private static func read(
         _ space: RowSpace, of source: borrowing Connection, into batch: inout Batch, _ salvage: inout Salvage
     ) throws(StoreError) -> Bool {
         var hasDamagedRow: Bool = false
+        var lacksStamps: Bool = false
         let isWhole: Bool = try ReadableRows(space: space).scan(source) { (rows) throws(StoreError) in
             guard let row = rows.verifiedRow() else {
                 switch rows.state(RowHasher(key0: 0, key1: 0)) {
-                case .inserted, .edited, .invalid: salvage.lacksEdits = true
+                case .inserted: lacksStamps = true
+                case .edited, .invalid: salvage.lacksEdits = true
                 case .damaged, .verified: hasDamagedRow = true
                 }
                 return false
@@ -148,7 +157,9 @@ package struct DamagedDatabase {
             try batch.add(row)
             return true
         }
-        return isWhole && !hasDamagedRow
+        if lacksStamps { salvage.lacksEdits = true }
+        if !isWhole || hasDamagedRow { salvage.lacksRows = true }
+        return isWhole && !hasDamagedRow && !lacksStamps
     }
 
     /// Merges the rows of one space, some at a time, and counts them.

@@ -1,4 +1,5 @@
 internal import ACSReplicatedData
+internal import ACSRuntime
 
 /// What the pages of a damaged file hold beyond the reach of SQLite: below a destroyed inner page, or without a schema.
 struct DamagedPages {
@@ -18,11 +19,41 @@ struct DamagedPages {
 
     var isBackup: Bool { survey.roots["acs_backup"] != nil }
 
+    func hasSoundTrees(_ space: RowSpace) -> Bool { survey.sound.isSuperset(of: space.tables) }
+
+    /// Calls `take` on the tombstones of this space that may lie on free pages.
+    ///
+    /// An outdated tombstone loses against each later life of its key, as one in an old backup does. It is left out if
+    /// the file shows such a life, so that `rescueDoubtful` does not take the key for a known one. So is a tombstone
+    /// from the future: it may be from before a restamping, and would then beat later lives.
+    func scanDoubtfulDeletes(_ space: RowSpace, _ take: (EncodedRow) throws(StoreError) -> Void) throws(StoreError) {
+        guard space.isDeleted, !survey.doubtful.isEmpty else { return }
+        let found = try FoundRows(on: survey.used + survey.doubtful, of: file)
+        let living = RowSpace(space.kind, isDeleted: false)
+        var deletes: [RowKey: Stamp] = [:]
+        try found.scan(space) { row in
+            deletes[row.key] = max(deletes[row.key] ?? row.header.presenceStamp, row.header.presenceStamp)
+        }
+        try found.scan(living) { row in
+            if let delete = deletes[row.key], delete < row.header.presenceStamp { deletes[row.key] = nil }
+        }
+        // The clock of this machine may be slow.
+        var now: Int64 = WallClock.milliseconds()
+        try used.scan(living) { row in
+            deletes[row.key] = nil
+            now = max(now, row.header.latestStamp.time.milliseconds)
+        }
+        let wall = WallReading(milliseconds: now)
+        try found.scan(space) { (row) throws(StoreError) in
+            if deletes[row.key] != nil, !wall.isAhead(row.header.latestStamp.time) { try take(row) }
+        }
+    }
+
     /// Adds the records and todos that may be deleted ones to the rescued rows of `target`, unless it knows their keys.
     /// Returns their number. No store may have `target` open.
-    func rescueDoubtful(of kinds: Set<RowKey.Kind>, into target: String) throws(StoreError) -> Int {
-        let spaces: [RowSpace] = RowSpace.allCases.filter { kinds.contains($0.kind) && !isComplete($0.kind) }
-        guard !spaces.isEmpty else { return 0 }
+    func rescueDoubtful(of broken: [RowSpace], into target: String) throws(StoreError) -> Int {
+        let spaces: [RowSpace] = RowSpace.allCases.filter { broken.contains(RowSpace($0.kind, isDeleted: false)) }
+        guard !spaces.isEmpty, !survey.doubtful.isEmpty else { return 0 }
         let found = try FoundRows(on: survey.used + survey.doubtful, of: file)
         let connection = try Connection(path: target, mode: .readWrite)
         return try connection.transaction { () throws(StoreError) in
@@ -51,8 +82,9 @@ struct DamagedPages {
             return try connection.rescuedCount()
         }
     }
+}
 
-    private func isComplete(_ kind: RowKey.Kind) -> Bool {
-        survey.complete.isSuperset(of: kind == .todo ? ["todos", "stamps"] : [RowSpace.records.rawValue])
-    }
+extension RowSpace {
+    /// The tables that its rows are read from.
+    var tables: [String] { self == .todos ? [rawValue, "stamps"] : [rawValue] }
 }

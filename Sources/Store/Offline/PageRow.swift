@@ -97,12 +97,35 @@ extension PageFile {
         let isLeaf: Bool = bytes[header] >= 10
         let isTable: Bool = bytes[header] & 1 == 1
         let first: Int = header + (isLeaf ? 8 : 12)
-        let end: Int = first + 2 * bytes.bigEndian(2, at: header + 3)
-        let cells: [PageCell] = stride(from: first, to: min(end, bytes.count), by: 2).compactMap {
-            let start: Int = bytes.bigEndian(2, at: $0)
-            return start < end ? nil : PageCell(at: start, of: bytes, isLeaf: isLeaf, isTable: isTable)
+        // The stated number of cells may be damaged. The right one fills the bytes in use exactly.
+        var cells: [PageCell] = []
+        var rest: Int = Self.cellByteCount(of: bytes, header: header)
+        while rest > 0, case let pointer = first + 2 * cells.count, case let start = bytes.bigEndian(2, at: pointer),
+            start > pointer, let cell = PageCell(at: start, of: bytes, isLeaf: isLeaf, isTable: isTable)
+        {
+            cells.append(cell)
+            rest -= max(4, cell.end - start)
+        }
+        if rest != 0 || cells.isEmpty {
+            let end: Int = first + 2 * bytes.bigEndian(2, at: header + 3)
+            cells = stride(from: first, to: min(end, bytes.count), by: 2).compactMap {
+                let start: Int = bytes.bigEndian(2, at: $0)
+                return start < end ? nil : PageCell(at: start, of: bytes, isLeaf: isLeaf, isTable: isTable)
+            }
         }
         return (bytes, header, isLeaf, isTable, cells)
+    }
+
+    /// The size of the content area without its fragments and free blocks (section 1.6).
+    private static func cellByteCount(of bytes: [UInt8], header: Int) -> Int {
+        let content: Int = bytes.bigEndian(2, at: header + 5)
+        var count: Int = bytes.count - (content == 0 ? 65_536 : content) - Int(bytes[header + 7])
+        var (last, block): (Int, Int) = (0, bytes.bigEndian(2, at: header + 1))
+        while block > last {
+            count -= bytes.bigEndian(2, at: block + 2)
+            (last, block) = (block, bytes.bigEndian(2, at: block))
+        }
+        return count
     }
 
     private func payload(of cell: PageCell, in bytes: [UInt8]) -> [UInt8]? {

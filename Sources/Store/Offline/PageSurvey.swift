@@ -9,8 +9,8 @@ struct PageSurvey {
     private(set) var doubtful: [Int] = []
     /// The tables whose entries in the schema can be read, with their root pages.
     private(set) var roots: [String: Int] = [:]
-    /// The tables that have no rows on doubtful pages.
-    private(set) var complete: Set<String> = []
+    /// The wanted tables whose roots lead only to sound pages.
+    private(set) var sound: Set<String> = []
 
     /// Reads the whole file. `tables`: those whose pages are wanted.
     init(_ file: PageFile, tables: [String]) {
@@ -26,6 +26,11 @@ struct PageSurvey {
                 roots[String(decoding: name, as: UTF8.self)] = root
             }
         }
+        var linked: Set<Int> = []
+        for table in tables {
+            guard let root = roots[table] else { continue }
+            if Self.walk(from: root, of: file, avoiding: free, into: &linked) { sound.insert(table) }
+        }
         guard listed == nil else {
             // Another program's table may have old copies of rows.
             var foreign: Set<Int> = []
@@ -33,13 +38,7 @@ struct PageSurvey {
                 _ = Self.walk(from: root, of: file, avoiding: free, into: &foreign)
             }
             used = others.filter { !foreign.contains($0) }
-            complete = Set(tables)
             return
-        }
-        var linked: Set<Int> = []
-        for table in tables {
-            guard let root = roots[table] else { continue }
-            if Self.walk(from: root, of: file, avoiding: free, into: &linked) { complete.insert(table) }
         }
         used = linked.sorted()
         doubtful = others.filter { !linked.contains($0) }

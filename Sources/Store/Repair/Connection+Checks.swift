@@ -111,6 +111,20 @@ extension Connection {
         }
     }
 
+    /// What the integrity check finds in some tables and their indexes.
+    enum TableVerdict {
+        case sound, faulty
+        /// An index has another number of entries than its table.
+        case miscounted
+    }
+
+    /// A check that fails counts as a fault.
+    func verdict(on tables: [String]) -> TableVerdict {
+        guard let found = try? faults(of: tables, by: "integrity_check") else { return .faulty }
+        if found.contains(where: { $0.hasPrefix(Self.miscount) }) { return .miscounted }
+        return found.isEmpty ? .sound : .faulty
+    }
+
     /// The page of each fault that the quick check finds in a table and its indexes, in digits. `nil`: a fault has no page.
     func faultyPages(of table: String) -> [Substring]? {
         guard let reports = try? faults(of: [table], by: "quick_check") else { return nil }

@@ -19,7 +19,12 @@ struct CheckCommand: ParsableCommand {
     @OptionGroup var result: ResultOptions
 
     func run() throws {
-        let check = try FileCheck(file)
+        let check: FileCheck
+        do throws(StoreError) { check = try FileCheck(file) } catch {
+            guard error.isDamage else { throw error }
+            throw CommandFailure(
+                "\(error). If it is a node's database, 'auto-cluster-sync restore FILE NEW' saves its intact rows")
+        }
         let derived = try DerivedCheck(after: check)
         try result.show(Self.lines(check, derived).joined(separator: "\n"), Self.json(check, derived))
         guard check.faults.isEmpty, derived.faults.isEmpty else { throw ExitCode.failure }

@@ -58,8 +58,10 @@ struct RestoreCommand: ParsableCommand {
         var next: String = nextSteps
         if salvage.rescuedCount > 0 {
             next +=
-                "\nIts list of free pages is damaged, so \(salvage.rescuedCount.counted("more row")) may have been "
-                + "deleted.\nThe node keeps these apart until you decide: see 'auto-cluster-sync rescued --help'."
+                "\nAlso saved, but set aside: \(salvage.rescuedCount.counted("intact row")). The list of free pages is "
+                + "damaged, so rows that you had deleted may be among them.\n"
+                + "Once the node runs and is synced, 'auto-cluster-sync rescued list' shows them, and "
+                + "'auto-cluster-sync rescued restore --all' brings them back."
         }
         try result.show(
             "Restored \(to) from a damaged database, with \(contents)\n\(next)",
