@@ -60,6 +60,12 @@ extension UserRecord {
         return entries.shown(.share, of: name).allSatisfy { $0.stamp < last } || change(of: name, base: base) == 0
     }
 
+    /// Whether the field's value is certainly an integer or null. The answer needs no sum of the shares.
+    package func showsInteger(of name: ArraySlice<UInt8>) -> Bool {
+        let base: FieldValue = fields.shown(name)?.value ?? .null
+        return (base == .null || base.type == .integer) && entries.shown(.element, of: name).isEmpty
+    }
+
     /// The base with its entries. A sum stops at the ends of 64 bits.
     func value(of name: ArraySlice<UInt8>, base: Field?) -> FieldValue {
         let plain: FieldValue = base?.value ?? .null

@@ -154,8 +154,15 @@ final class CollectionTable {
     func mistypedCount(in record: UserRecord?) -> Int {
         guard let record, !record.isDeleted else { return 0 }
         return layout.fields.indices.count {
-            (layout.fields[$0].kind != .set || !record.showsElements(of: layout.fields[$0].storedName))
-                && layout.fields[$0].hides(record[layout.fields[$0].storedName])
+            let name: ArraySlice<UInt8> = layout.fields[$0].storedName
+            // The value of a set or a counter takes long to compute, and mostly has the right type.
+            let hasRightType: Bool =
+                switch layout.fields[$0].kind {
+                case .plain: false
+                case .counter: record.showsInteger(of: name)
+                case .set: record.showsElements(of: name)
+                }
+            return !hasRightType && layout.fields[$0].hides(record[name])
         }
     }
 
