@@ -26,6 +26,7 @@ struct WallClockTests {
         "Store/StoreConfiguration.swift": "The default is for a store without a node.",
         "Store/Repair/EditTimes.swift": "Triggers run in other programs. The node corrects their times.",
         "Store/Files/FileLock.swift": "A crash is noted before the file tells the time.",
+        "Store/Offline/DamagedPages.swift": "The command restore runs without a node.",
         "Node/Warnings/Node+Warnings.swift": "It compares the times of these crashes.",
         "Server/HTTPDate.swift": "No decision rests on the header Date.",
         "App/Logging/LogLine.swift": "Log lines have to match those of other programs on the machine.",
