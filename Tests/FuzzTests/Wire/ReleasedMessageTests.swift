@@ -16,8 +16,11 @@ struct ReleasedMessageTests {
 
     /// The enums whose cases are kinds of messages, with the starts of their declarations.
     static let enums: [(name: String, file: String, declaration: String)] = [
-        ("WalkMessage", "Replication/Walk/WalkMessage", "package enum WalkMessage:"),
-        ("FieldValue.Content", "Replication/Collections/FieldValue", "    package enum Content:"),
+        (
+            "ReconciliationMessage", "Replication/Reconciliation/ReconciliationMessage",
+            "package enum ReconciliationMessage:"
+        ),
+        ("FieldValue.Content", "ReplicatedData/Collections/FieldValue", "    package enum Content:"),
         ("MembershipMessage", "Membership/MembershipMessage", "package enum MembershipMessage:"),
         ("KeyMessage", "Cluster/Keys/KeyMessage", "enum KeyMessage:"),
         ("KeyRequest", "Cluster/Keys/KeyMessage", "enum KeyRequest:"),
