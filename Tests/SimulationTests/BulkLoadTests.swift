@@ -95,9 +95,9 @@ struct BulkLoadTests {
         #expect(world.reach(within: .seconds(10)) { $0.isSynced(2) && $0.areEqual } && world.violations == [])
     }
 
-    @Test("a node that has opened empty ends no load")
-    func emptyDonor() {
-        let world = world(.memory)
+    @Test("a node that has opened empty ends no load", arguments: 1...10)
+    func emptyDonor(seed: UInt64) {
+        let world = world(.memory, seed: seed)
         world.start(2)
         world.awaitLoad(of: 100)
         for index in 0..<3 { world.kill(index) }

@@ -262,7 +262,7 @@ struct Lifecycle: Sendable {
     /// with a half-loaded one, so that one must not wait for a synced donor.
     mutating func noteHeartbeat(of node: NodeID, _ ledger: Ledger, _ table: PeerTable) {
         guard firstSync != nil else { return }
-        if table[report: node].isSynced || start.hasRestOfLoad(at: node, ledger, table) {
+        if table[report: node].isSynced || start.hasRestOfLoad(at: node, lacksRoster: false, ledger, table) {
             firstSync?.donorRecovered(node)
         }
     }
@@ -287,7 +287,8 @@ struct Lifecycle: Sendable {
         guard var sync = firstSync else { return Progress(hasSyncedDonor: hasSyncedDonor, next: .judgeProof) }
         guard sync.isAsking(end.peer) else { return Progress() }
         defer { firstSync = sync }
-        let hasRest: Bool = isDonorSynced || start.hasRestOfLoad(at: end.peer, ledger, table)
+        let hasRest: Bool =
+            isDonorSynced || start.hasRestOfLoad(at: end.peer, lacksRoster: outcome.lacksRoster, ledger, table)
         if outcome.isWhole, hasRest { start.noteWholeLoad() }
         let isOver: Bool = sync.reconciliationFinished(outcome, isDonorSynced: isDonorSynced, at: now)
         // A blank donor may have all rows later.

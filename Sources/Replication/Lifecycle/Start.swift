@@ -64,10 +64,11 @@ struct Start: Sendable {
     }
 
     /// Whether this node is half-loaded, and an unsynced donor has all the rest. That is so for the first donor, and for
-    /// one that misses no node. Any other may have opened without data.
-    func hasRestOfLoad(at donor: NodeID, _ ledger: Ledger, _ table: PeerTable) -> Bool {
+    /// one that misses no node. Any other may have opened without data. `lacksRoster`: the donor has said in its reconciliation
+    /// that it may not know all nodes. Its heartbeats miss nobody between taking over an identity and storing the roster.
+    func hasRestOfLoad(at donor: NodeID, lacksRoster: Bool, _ ledger: Ledger, _ table: PeerTable) -> Bool {
         guard case .partial(let firstDonor) = load, !table[report: donor].isBlank else { return false }
-        return donor == firstDonor || (table[report: donor].isHeard && !ledger.missesNodes(donor))
+        return donor == firstDonor || (table[report: donor].isHeard && !ledger.missesNodes(donor) && !lacksRoster)
     }
 
     /// `isMember` is `false` if the file itself shows a restore or an eviction. Such a file may hold values that the cluster
