@@ -14,6 +14,10 @@ node:
   # Name of this node, unique in the cluster: 1 to 128 printable ASCII characters. Default: the host name.
   name:
 
+  # With cluster.hub: the name of this node's site, such as a shop. The nodes of one site send each other their changes
+  # at once. Default: the node is alone at its site.
+  site:
+
   # How this node talks to the others. A bind_addr, or a list of seeds below, makes the node part of a cluster. An empty
   # list does too: "seeds: []". Without either the node stands alone.
   transport:
@@ -172,6 +176,11 @@ cluster:
   # they are set, wan makes collection_interval 60, sync_timeout 120, and join_timeout 2 for a node with data. A member
   # with data then takes writes within 5 s of its start, and catches up meanwhile.
   profile: lan
+
+  # The node.name of the hub, the same on all nodes and on the hub itself. A node then exchanges heartbeats and changes
+  # only with the hub and its own site, and the hub passes changes on within 5 s. While the hub is away, or a member
+  # names none or another, all nodes talk directly. Default: there is no hub.
+  hub:
 
   # local: the node has the collections and views of its own files. shared: it has those only until the first apply, and
   # then follows the declarations that apply stores in the cluster.

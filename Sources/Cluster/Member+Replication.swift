@@ -23,6 +23,10 @@ extension Member {
         guard let nodeID, channels.has(.replication), let versions = replicationVersions else { return nil }
         var peer: ReplicationPeer = ReplicationPeer(nodeID: nodeID, address: address, versions: versions)
         peer.idleHeartbeatInterval = tags.values[MemberTags.Key.idle].flatMap { UInt16($0) }.map { .seconds($0) }
+        peer.place = tags.values[MemberTags.Key.hub].map { hub in
+            let isAttached: Bool = tags.values[MemberTags.Key.attached] == MemberTags.attachment(true)
+            return StarPlace(of: name, hub: hub, site: tags.values[MemberTags.Key.site], isAttached: isAttached)
+        }
         return peer
     }
 }
@@ -36,10 +40,16 @@ extension MemberTags {
         MemberTags([Key.channels: "mr", Key.replication: VersionChoice.tag(of: versions)])
     }
 
-    /// These tags, and the time that a node with this configuration allows between heartbeats.
-    package func withIdleTime(of configuration: ReplicationConfiguration) -> MemberTags {
+    /// The value of the tag `attached`. Both have one length, so that a change always fits.
+    static func attachment(_ isAttached: Bool) -> String { isAttached ? "1" : "0" }
+
+    /// These tags, and what peers must know of a node with this configuration: its time between heartbeats, and its place.
+    package func announcing(_ configuration: ReplicationConfiguration) -> MemberTags {
         var tags: MemberTags = self
         tags.values[Key.idle] = configuration.idleHeartbeatInterval.map { "\($0.components.seconds)" }
+        tags.values[Key.hub] = configuration.place?.hub
+        tags.values[Key.site] = configuration.place?.site
+        tags.values[Key.attached] = configuration.place.map { _ in Self.attachment(false) }
         return tags
     }
 }

@@ -7,6 +7,8 @@ internal import Transport
 struct MemberFeed: Sendable {
     private var changes = PeerChanges()
     private var saving = MemberSaving()
+    /// See `Star.newsAddressees`.
+    private(set) var newsAddressees: [PeerAddress] = []
 
     var nextDeadline: EngineInstant? {
         guard let change = changes.deadline, let save = saving.deadline else {
@@ -40,9 +42,9 @@ struct MemberFeed: Sendable {
         replication.setVersions(of: membership.members.compactMap(\.replicationPeer))
     }
 
-    /// Tells replication and the transport their peers. Returns the effects of replication.
+    /// Tells replication and the transport their peers, and membership whom to watch. Returns the effects of replication.
     mutating func tellPeers(
-        _ membership: MembershipEngine, _ replication: inout ReplicationEngine, at now: EngineInstant,
+        _ membership: inout MembershipEngine, _ replication: inout ReplicationEngine, at now: EngineInstant,
         _ out: inout [NodeCore.Effect]
     ) -> [ReplicationEffect] {
         tellMembers(membership, &replication, at: now)
@@ -51,10 +53,15 @@ struct MemberFeed: Sendable {
             living.current.compactMap(\.replicationPeer), isInRush: membership.isInRush, at: now)
         // A member that does not replicate with this node gets none of its changes.
         let replicating: Set<PeerAddress> = Set(replication.peers.map(\.address))
+        let star: Star = replication.star
         let peers: [Peer] = living.map { member in
-            Peer(
+            var peer = Peer(
                 address: member.address, channels: replicating.contains(member.address) ? member.channels : .membership)
+            peer.isStandby = star.standby.contains(member.address)
+            return peer
         }
+        membership.setDuty(star.isAttached ? .allBut(star.distant) : star.hasSpokes ? .all : .shared, at: now)
+        newsAddressees = replication.newsAddressees
         out.append(.setPeers(peers))
         saving.noteChange()
         return effects

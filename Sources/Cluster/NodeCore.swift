@@ -276,6 +276,8 @@ package struct NodeCore: Sendable {
             tellSurroundings(moment, &out)
         }
         members.tellLinks(&membership, &replication, at: moment.time, &out)
+        let batch: [ReplicationEngine.Effect] = replication.mergeOverdueBatch(at: moment.time)
+        if !batch.isEmpty { takeIn(batch, moment, &out) }
         carryOut(replication.advance(to: moment.time), moment, &out)
         carryOut(exchanges.replication.expire(&replication, moment, &out), moment, &out)
         judgeClock(moment, &out)
@@ -338,7 +340,15 @@ package struct NodeCore: Sendable {
 
     private mutating func changePeers(_ moment: Moment, _ out: inout [Effect]) {
         founding.noteChange(peerCount: membership.clusterSize - 1, at: moment.time)
-        carryOut(members.tellPeers(membership, &replication, at: moment.time, &out), moment, &out)
+        carryOut(members.tellPeers(&membership, &replication, at: moment.time, &out), moment, &out)
+    }
+
+    /// This node relies on the hub from now on, or no longer.
+    private mutating func announce(isAttached: Bool, _ moment: Moment, _ out: inout [Effect]) {
+        changePeers(moment, &out)
+        let value: String = MemberTags.attachment(isAttached)
+        carryOut(membership.setTag(MemberTags.Key.attached, to: value, at: moment.time), moment, &out)
+        carryOut(membership.swapLists(at: moment.time), moment, &out)
     }
 
     private mutating func tellSurroundings(_ moment: Moment, _ out: inout [Effect]) {
@@ -366,8 +376,9 @@ package struct NodeCore: Sendable {
             case .send(let message, let peer):
                 out.append(.send(MemberlistCodec.encode(message), on: .membership, to: peer))
             case .broadcast(let message, let name):
-                out.append(
-                    .broadcast(MemberlistCodec.encode(message), on: .membership, BroadcastOptions(replacing: name)))
+                let bytes: [UInt8] = MemberlistCodec.encode(message)
+                out.append(.broadcast(bytes, on: .membership, BroadcastOptions(replacing: name)))
+                for peer in members.newsAddressees { out.append(.send(bytes, on: .membership, to: peer)) }
             case .pushPull(let peer, let isJoin):
                 let effects = exchanges.membership.pushPull(
                     with: peer, isJoin: isJoin, &membership, at: moment.time, &out)
@@ -420,6 +431,8 @@ package struct NodeCore: Sendable {
             case .broadcast(let message, let options): out.append(.broadcast(message, on: .replication, options))
             case .heartbeat(let heartbeat, let version):
                 out.append(clock.broadcast(heartbeat, version: version, at: moment))
+            case .addressedHeartbeat(let heartbeat, let version, let peers):
+                out += clock.send(heartbeat, version: version, to: peers, at: moment)
             case .clockRead(let heartbeat):
                 clock.note(heartbeat, at: moment.time)
                 judgeClock(moment, isNews: replication.peers.count <= ClusterSize.maxPromptPeers, &out)
@@ -442,6 +455,7 @@ package struct NodeCore: Sendable {
                     founding.hasten(at: moment.time)
                     foundCluster(moment, &out)
                 }
+                if case .attachmentChanged(let isAttached) = event { announce(isAttached: isAttached, moment, &out) }
                 if case .reconciliationFinished = event { founding.awaitsRoster = false }
                 if case .handedOver = event { carryOut(membership.leave(at: moment.time), moment, &out) }
             }

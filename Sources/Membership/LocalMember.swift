@@ -56,8 +56,8 @@ package struct LocalMember: Hashable, Sendable {
     mutating func move(to place: Self) -> Bool {
         let (oldAddress, oldMeta) = (address, meta)
         var new = place.tags
-        // The versions may have changed since the start.
-        new.values[MemberTags.Key.replication] = tags.values[MemberTags.Key.replication]
+        // These may have changed since the start.
+        for key in [MemberTags.Key.replication, MemberTags.Key.attached] { new.values[key] = tags.values[key] }
         guard let sealed = try? Self.sealed(new, nodeID, cluster) else { return false }
         (address, otherAddresses) = (place.address, place.otherAddresses)
         (tags, meta) = sealed

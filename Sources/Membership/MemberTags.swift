@@ -30,6 +30,12 @@ package struct MemberTags: Hashable, Sendable {
         package static let declaration = "declaration"
         /// The seconds that it allows between the heartbeats of an idle peer. Missing if it needs every heartbeat.
         package static let idle: String = "idle"
+        /// The name of its hub. Missing if it names none.
+        package static let hub: String = "hub"
+        /// The name of its site. Missing without a hub, and if it is alone at its site.
+        package static let site: String = "site"
+        /// With a hub: `1` while it relies on the hub, or else `0`.
+        package static let attached: String = "attached"
         /// The kinds of its warnings, with commas between them, or `none`. Missing up to release 0.7.0.
         package static let warnings: String = "warnings"
     }

@@ -10,8 +10,31 @@ extension MembershipEngine {
     /// Time between the starts of successive probes.
     package var probePace: Duration {
         let interval = configuration.probeInterval
-        guard table.liveCount > 1, table.liveCount <= table.fixedOrderLimit else { return interval }
-        return min(interval, configuration.smallClusterCycle / table.liveCount)
+        let count: Int = table.liveCount - duty.delegatedCount
+        guard count > 1, count <= table.fixedOrderLimit || duty == .all else { return interval }
+        return min(interval, configuration.smallClusterCycle / count)
+    }
+
+    /// Sets the members that this node watches.
+    package mutating func setDuty(_ new: WatchDuty, at now: EngineInstant) {
+        duty = new
+        joiner.setResting(new.isDelegating, at: clock.ownTime(at: now))
+    }
+
+    /// Swaps lists with a member that this node watches. The news of a changed duty may be lost while connections change.
+    package mutating func swapLists(at now: EngineInstant) -> [Effect] {
+        enter(now)
+        if !isLeaving { pushPullWithWatched() }
+        return takeEffects()
+    }
+
+    private mutating func nextToProbe() -> Int? {
+        // A shuffle may put the watched members first in one round, and last in the next.
+        for _ in 0..<(2 * table.liveCount) {
+            guard let slot = table.nextToProbe(using: &generator) else { return nil }
+            if duty.includes(table[slot]) { return slot }
+        }
+        return nil
     }
 
     /// `duration` stretched by local health. Small clusters do not stretch it: several crashes at once would look like
@@ -23,7 +46,7 @@ extension MembershipEngine {
     mutating func probeTick() {
         guard !isLeaving else { return }
         clock.add(.probe, in: stretched(probePace))
-        guard rush.takeProbe(at: clock.time), let slot = table.nextToProbe(using: &generator) else { return }
+        guard rush.takeProbe(at: clock.time), let slot = nextToProbe() else { return }
         let record = table[slot]
         let timeout = configuration.probeTimeout
         let deadline = clock.time + max(stretched(timeout), rush.timeout(timeout, at: clock.time))

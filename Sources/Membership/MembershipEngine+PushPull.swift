@@ -142,9 +142,16 @@ extension MembershipEngine {
         } else {
             clock.add(.pushPull(settling: settling), in: regular)
         }
-        if let slot = table.randomLive(1, using: &generator, where: { $0.status == .alive }).first {
-            perform(.pushPull(with: table[slot].address, isJoin: false))
-        }
+        pushPullWithWatched()
+    }
+
+    mutating func pushPullWithWatched() {
+        let slot: Int? =
+            duty.isDelegating
+            ? table[.live].filter { table[$0].status == .alive && duty.includes(table[$0]) }.randomElement(
+                using: &generator)
+            : table.randomLive(1, using: &generator, where: { $0.status == .alive }).first
+        if let slot { perform(.pushPull(with: table[slot].address, isJoin: false)) }
     }
 
     private func refusal(of remote: PushPull, by sender: PushPullNode?) -> MergeRefusal? {

@@ -96,6 +96,7 @@ package struct MembershipEngine: Sendable {
     var vivaldi: Vivaldi
     var dialOuts: DialOutWatch = DialOutWatch()
     var linkWatch = LinkWatch()
+    var duty: WatchDuty = .shared
     /// The effects of the present input.
     private var effects: [Effect] = []
     private var answers = RateWindow(every: .seconds(1))

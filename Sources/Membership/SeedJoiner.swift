@@ -40,6 +40,8 @@ package struct SeedJoiner: Sendable {
     /// Most addresses that are kept for one host name.
     private static let maxAddressesKept = 256
     private static let maxCallers = 8
+    /// Longest wait between tries while a hub looks for the missing members.
+    private static let restingBackOff: Duration = .seconds(600)
 
     private let configuration: JoinConfiguration
     private var local: LocalMember
@@ -48,6 +50,7 @@ package struct SeedJoiner: Sendable {
     /// When the next rate-limited try may begin.
     private var nextRetry = EngineInstant.zero
     private var clusterSize = 1
+    private var isResting: Bool = false
     /// When the next try begins, or one under way is given up.
     private var nextTry: EngineInstant?
 
@@ -103,6 +106,16 @@ package struct SeedJoiner: Sendable {
 
     /// Sets the number of living members, including this node. All of them try the same failed member.
     mutating func setClusterSize(_ count: Int) { clusterSize = count }
+
+    /// Makes the tries rare while a hub looks for the missing members, or frequent again.
+    mutating func setResting(_ isResting: Bool, at now: EngineInstant) {
+        guard isResting != self.isResting else { return }
+        self.isResting = isResting
+        for index in targets.indices where !targets[index].isUnderWay {
+            targets[index].nextTry = min(targets[index].nextTry, now + longestBackOff(targets[index], at: now))
+        }
+        refreshDeadline()
+    }
 
     /// Begins to try a member that failed.
     mutating func memberFailed(_ name: String, _ address: PeerAddress, at now: EngineInstant) {
@@ -367,6 +380,7 @@ package struct SeedJoiner: Sendable {
 
     private func longestBackOff(_ target: JoinTarget, at now: EngineInstant) -> Duration {
         if isAwaitedAtStart(target) { return configuration.maxStartBackOff }
+        if isResting { return Self.restingBackOff }
         let usual: Duration
         switch target.name {
         case .seed: usual = configuration.maxSeedBackOff

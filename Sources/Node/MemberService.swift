@@ -202,7 +202,9 @@ final class MemberService: Sendable {
     }
 
     private var profiled: ReplicationConfiguration {
-        ReplicationConfiguration(cluster.profile, maxStaleness: cluster.maxStaleness)
+        var configuration = ReplicationConfiguration(cluster.profile, maxStaleness: cluster.maxStaleness)
+        configuration.place = cluster.hub.map { StarPlace(of: settings.name, hub: $0, site: cluster.site) }
+        return configuration
     }
 
     private func makeDriver(at watch: AnnouncedAddressWatch) throws -> NodeDriver {
@@ -239,7 +241,7 @@ final class MemberService: Sendable {
 
     /// The warnings get the room that the other tags leave. Without any, other members take them for unknown.
     private func localMember(at watch: AnnouncedAddressWatch, _ announcement: Announcement) throws -> LocalMember {
-        var tags = MemberTags.node.withIdleTime(of: profiled)
+        var tags = MemberTags.node.announcing(profiled)
         tags.values.merge(announcement.tags) { $1 }
         tags.values[MemberTags.Key.transport] = cluster.transport.kind
         func member(warning value: String?) throws(LocalMemberError) -> LocalMember {

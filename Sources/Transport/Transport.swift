@@ -104,6 +104,9 @@ public struct Peer: Hashable, Sendable {
     public var address: PeerAddress
     /// The channels that the peer understands; it gets no messages of others.
     public var channels: Channels
+    /// Whether broadcasts may leave the peer out, since the node uses `send` for all that the peer needs. A plugin should keep no
+    /// unused connection to it. A plugin that ignores this only sends more.
+    public var isStandby: Bool = false
 
     /// A peer that understands all channels by default.
     public init(address: PeerAddress, channels: Channels = .all) {

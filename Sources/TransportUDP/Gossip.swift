@@ -51,6 +51,8 @@ package struct Gossip: Sendable {
     var peers = PerChannel<[PeerAddress]>(repeating: [])
     /// The number of peers on any channel. All of them are in `destinations`.
     var peerAddressCount = 0
+    /// The standby peers. They get the gossip of membership, which needs no connection and repairs losses, but no other broadcast.
+    private var standby: Set<PeerAddress> = []
     var waitingParts: PerChannel<WaitingParts>
     var queues: PerChannel<BroadcastQueue>
     /// The destinations with waiting messages, in turn.
@@ -134,7 +136,8 @@ extension Gossip {
     /// Replaces the list of peers. Messages that already wait for a removed peer are still sent.
     package mutating func setPeers(_ list: [Peer]) {
         var told: [PeerAddress: Channels] = Dictionary(minimumCapacity: list.count)
-        for peer in list { told[peer.address, default: []].formUnion(peer.channels) }
+        for peer in list { told[peer.address, default: []].formUnion(peer.isStandby ? .membership : peer.channels) }
+        standby = Set(list.lazy.filter(\.isStandby).map(\.address))
         if told.count > configuration.maxPeers {
             let kept = Set(told.keys.sorted().prefix(configuration.maxPeers))
             told = told.filter { kept.contains($0.key) }
@@ -165,7 +168,7 @@ extension Gossip {
     /// message is dropped.
     package mutating func send(_ message: [UInt8], on channel: Channel, to peer: PeerAddress) {
         guard let part = part(message, on: channel, kind: .unicast) else { return }
-        if let channels = destinations[peer]?.channels, !channels.has(channel) {
+        if let channels = destinations[peer]?.channels, !channels.has(channel), !standby.contains(peer) {
             drops[.unsupported, default: 0] += 1
             return
         }
@@ -203,7 +206,9 @@ extension Gossip {
         }
         // The message is queued for repetition when the last of these packets is made, so that none of them carries it
         // twice.
-        let isRepeated = options.isRepeated && targets.count < transmitLimit(peerCount: peerCount)
+        // Replication retransmits what a peer has missed, so only its epidemics need repetitions.
+        let needsRepetition: Bool = options.isRepeated && (channel == .membership || !reachesEveryone)
+        let isRepeated: Bool = needsRepetition && targets.count < transmitLimit(peerCount: peerCount)
         enqueue(part, on: channel, key: options.replacing, isRepeated: isRepeated, to: targets)
     }
 

@@ -51,8 +51,11 @@ final class Mesh {
 
     // MARK: Peers
 
-    /// Connects new peers, and disconnects the peers that have left the list.
-    func setPeers(_ list: [Peer]) {
+    /// Connects new peers, and disconnects the peers that have left the list. A standby peer is like any other address: it has
+    /// no subscription, and a link only while messages use it.
+    func setPeers(_ all: [Peer]) {
+        let list: [Peer] = all.filter { !$0.isStandby }
+        let standby: Set<PeerAddress> = Set(all.lazy.filter(\.isStandby).map(\.address))
         let wasTooLarge = shared.peers.count >= Self.maxNodes
         let wasMany = shared.peers.count > ClusterSize.maxDirectPeers
         let (gone, newcomers) = shared.peers.replace(with: list)
@@ -61,7 +64,7 @@ final class Mesh {
         }
         for address in gone {
             subscriber.leave(address)
-            dialler.release(address)
+            if !standby.contains(address) { dialler.release(address) }
         }
         for address in newcomers {
             if let hello = dialler.hello(of: address) { _ = shared.peers.note(hello, of: address) }

@@ -42,6 +42,7 @@ HOSTS: list[str] = [f"127.0.0.{number}" for number in range(1, 4)]
 PROVOKED_ELSEWHERE: dict[str, str] = {
     "other_key": "this file",
     "link": "test_links.py",
+    "hub": "test_hub.py",
     "unconfirmed_time": "test_clocks.py",
     "waiting_edits": "test_no_room.py",
     "dial_out_only": "AddressTests.swift",

@@ -65,7 +65,7 @@ struct TestedEngine {
             + engine.setSurroundings(surroundings, at: now)
     }
 
-    mutating func heartbeat(at now: EngineInstant) -> Effect { engine.heartbeat(at: now) }
+    mutating func heartbeat(at now: EngineInstant) -> Effect { engine.heartbeat(at: now)[0] }
 
     mutating func peerConnected(at now: EngineInstant) { engine.peerConnected(at: now) }
 

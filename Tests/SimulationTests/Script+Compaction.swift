@@ -80,9 +80,10 @@ extension Script {
     }
 
     static let copyHold = Script(
-        .copyHold, nodes: 3, store: .sqlite, "an element stays while its node waits for a copy"
+        .copyHold, nodes: 3, store: .sqlite, "an element stays while a copy stands in for its node"
     ) {
         world in
+        world.removedSeeds = [2]
         world.found(0..<2)
         world.write(.create(text: "x"), key: "things/one", on: 1)
         world.run(seconds: 1)
@@ -91,12 +92,14 @@ extension Script {
         world.cut([1])
         world.edit("unseen", isAdded: true, on: 1)
         world.run(seconds: 15)
-        world.kill(1)
-        world.mend([1])
         world.start(2)
         world.require("an open copy") { $0.isServing(2) }
-        world.start(1)
-        for number in 0..<70 { world.edit("\(number)", isAdded: false, on: 2) }
+        world.edit("later", isAdded: false, on: 2)
+        // The copy hears of its original, which node 0 still does not reach.
+        world.network.mend(1, 2, at: world.now)
+        world.network.mend(2, 1, at: world.now)
+        world.require("a copy that stands back") { !$0.isServing(2) }
+        for number in 0..<70 { world.edit("\(number)", isAdded: false, on: 0) }
         world.run(seconds: 30)
         world.kill(2)
         world.mend([1])

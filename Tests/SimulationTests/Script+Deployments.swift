@@ -31,11 +31,9 @@ extension Script {
             return world.nodes.allSatisfy { $0.replica.visible("todo") == nil }
         },
         Script(.wholeLoad, nodes: 3, "a node with a part of the data stays closed until a donor is back") { world in
-            world.fillTwo(10)
-            for number in 0..<1_000 {
-                world.write(.create(text: String(repeating: "x", count: 1_000)), key: "long-\(number)", on: 0)
-                world.run(seconds: 0.001)
-            }
+            // With large pages, all rows would be on their way before the first is stored.
+            world.hasSmallPages = true
+            world.fillTwo(3_000)
             world.run(seconds: 3)
             world.start(2)
             _ = world.reach(within: .seconds(5), every: .microseconds(50)) { $0.nodes[2].replica.summary.count > 0 }

@@ -127,6 +127,17 @@ struct Study: Sendable, CustomStringConvertible {
             }
             return Double(world.stats.packets - before)
         },
+        Study(mechanism: .batchCommits, cost: "commits of five nodes for a batch of 40 sales", nodes: 5) { world in
+            world.foundStar()
+            _ = world.sells(on: 3, within: .seconds(5))
+            for number in 0..<40 {
+                world.write(.create(text: String(repeating: "x", count: 500)), key: "large-\(number)", on: 3)
+                world.run(seconds: 0.05)
+            }
+            let before = world.stats.commits
+            world.run(seconds: 5)
+            return Double(world.stats.commits - before)
+        },
         Study(mechanism: .fragments, cost: "milliseconds until 20 writes of 4 kB have arrived", nodes: 3) { world in
             world.found(0..<3)
             let start = world.now

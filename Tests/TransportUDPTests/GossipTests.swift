@@ -22,7 +22,7 @@ struct GossipTests {
         #expect(gossip.nextDeadline == nil)
     }
 
-    @Test("Waiting and sent messages count once for each peer, without type bytes, and again when repeated")
+    @Test("Waiting and sent messages count once for each peer, without type bytes")
     func counting() {
         var gossip = gossip(peers: 3)
         gossip.send([8, 1], on: .membership, to: peer(0))
@@ -34,8 +34,10 @@ struct GossipTests {
         #expect(
             gossip.sent.membership == .init(messages: 1, bytes: 2)
                 && gossip.sent.replication == .init(messages: 3, bytes: 9))
-        let repeated = drain(&gossip, at: instant(200))
-        #expect(repeated.count == 1 && gossip.sent.replication == .init(messages: 4, bytes: 12))
+        gossip.broadcast([8, 1], on: .membership, options: BroadcastOptions())
+        _ = drain(&gossip)
+        // A repetition counts again.
+        #expect(drain(&gossip, at: instant(200)).count == 1 && gossip.sent.membership == .init(messages: 5, bytes: 10))
     }
 
     @Test("Messages that were dropped or replaced no longer count as waiting")
@@ -90,10 +92,10 @@ struct GossipTests {
         }
     }
 
-    @Test("With up to 30 peers a broadcast goes to each once, marked as sent to everyone", arguments: [1, 3, 30])
+    @Test("With up to 30 peers a change goes to each once, marked as sent to everyone", arguments: [1, 3, 30])
     func direct(count: Int) {
         var gossip = gossip(peers: count)
-        gossip.broadcast([9], on: .replication, options: BroadcastOptions(isRepeated: false))
+        gossip.broadcast([9], on: .replication, options: BroadcastOptions())
         let packets = drain(&gossip)
         #expect(packets.map(\.destination) == (0..<count).map(peer))
         #expect(packets.allSatisfy { $0.content == [0xd2, 9] })
@@ -130,7 +132,8 @@ struct GossipTests {
     func transmitLimit() {
         for (count, limit) in [(1, 4), (2, 4), (8, 4), (30, 8), (100, 12)] {
             var gossip = gossip(peers: count)
-            gossip.broadcast([9], on: .replication, options: BroadcastOptions())
+            let channel: Channel = count <= 30 ? .membership : .replication
+            gossip.broadcast([8, 9], on: channel, options: BroadcastOptions())
             var sent = drain(&gossip).count
             var now = 0
             while let deadline = gossip.nextDeadline {
@@ -143,7 +146,7 @@ struct GossipTests {
             #expect(sent >= max(limit, count <= 30 ? count : 0), "\(count) peers")
             // The last round may exceed the limit, because it goes to several peers.
             #expect(sent <= max(limit + 2, count <= 30 ? count : 0), "\(count) peers")
-            #expect(gossip.queuedCount(on: .replication) == 0)
+            #expect(gossip.queuedCount(on: channel) == 0)
         }
     }
 
@@ -188,8 +191,23 @@ struct GossipTests {
         gossip.send([2], on: .replication, to: peer(1))
         gossip.send([8], on: .membership, to: peer(1))
         #expect(Set(drain(&gossip).map(\.content)) == [[0xd2, 1], [8]])
-        #expect(drain(&gossip, at: instant(200)) == [.init(destination: peer(0), content: [0xd2, 1])])
         #expect(gossip.takeDrops() == [.unsupported: 1])
+    }
+
+    @Test("A standby peer gets the gossip of membership and what is sent to it, but no broadcast of changes")
+    func standby() {
+        var gossip = Gossip(seed: 1)
+        var standby = Peer(address: peer(0))
+        standby.isStandby = true
+        gossip.setPeers([standby])
+        gossip.broadcast([1], on: .replication, options: BroadcastOptions())
+        gossip.send([2], on: .replication, to: peer(0))
+        #expect(drain(&gossip).map(\.content) == [[0xd0, 2]])
+        gossip.broadcast([8], on: .membership, options: BroadcastOptions(isRepeated: false))
+        #expect(drain(&gossip).map(\.content) == [[8]])
+        gossip.setPeers([Peer(address: peer(0))])
+        gossip.broadcast([1], on: .replication, options: BroadcastOptions())
+        #expect(drain(&gossip).map(\.content) == [[0xd2, 1]])
     }
 
     @Test("The same seed and inputs give the same packets")

@@ -108,6 +108,11 @@ final class DeclarationReload: Sendable {
         {
             node.logger.warning("cluster.declarations or cluster.profile has changed; that needs a restart")
         }
+        if settings.cluster?.hub != node.configuration.cluster?.hub
+            || settings.cluster?.site != node.configuration.cluster?.site
+        {
+            node.logger.warning("cluster.hub or node.site has changed; that needs a restart")
+        }
         let own = Declarations(settings)
         if isShared {
             self.own.update { $0.note(inFiles: own.digest) }

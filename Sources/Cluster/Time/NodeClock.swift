@@ -29,16 +29,29 @@ struct NodeClock: Sendable {
 
     /// The broadcast of a heartbeat, with this node's reading and its claims about the time.
     func broadcast(_ heartbeat: ReplicationMessage.Heartbeat, version: UInt8, at moment: Moment) -> NodeCore.Effect {
-        var heartbeat: ReplicationMessage.Heartbeat = heartbeat
-        // The reading 0 stands for none.
-        heartbeat.wallMilliseconds = UInt64(max(MachineClock.clamped(moment.clockMilliseconds), 1))
-        heartbeat.others = timekeeper.claims(moment.clockMilliseconds, at: moment.time) + heartbeat.others
+        let heartbeat: ReplicationMessage.Heartbeat = timed(heartbeat, at: moment)
         let message: [UInt8] = ReplicationMessage.encode(heartbeat, version: version)
         var options = BroadcastOptions(replacing: "heartbeat", isRepeated: false)
         if message.first == WireVersion.deltas {
             options.forListeners = ReplicationMessage.encode(heartbeat, version: WireVersion.lives)
         }
         return .broadcast(message, on: .replication, options)
+    }
+
+    /// The same for each of these peers alone.
+    func send(_ heartbeat: ReplicationMessage.Heartbeat, version: UInt8, to peers: [PeerAddress], at moment: Moment)
+        -> [NodeCore.Effect]
+    {
+        let message: [UInt8] = ReplicationMessage.encode(timed(heartbeat, at: moment), version: version)
+        return peers.map { .send(message, on: .replication, to: $0) }
+    }
+
+    private func timed(_ heartbeat: ReplicationMessage.Heartbeat, at moment: Moment) -> ReplicationMessage.Heartbeat {
+        var heartbeat: ReplicationMessage.Heartbeat = heartbeat
+        // The reading 0 stands for none.
+        heartbeat.wallMilliseconds = UInt64(max(MachineClock.clamped(moment.clockMilliseconds), 1))
+        heartbeat.others = timekeeper.claims(moment.clockMilliseconds, at: moment.time) + heartbeat.others
+        return heartbeat
     }
 
     /// A peer's heartbeat has just come.

@@ -18,6 +18,8 @@ package struct SimulateCommand: AsyncParsableCommand {
               The same with a mechanism switched off: some checker must notice.
           auto-cluster-sync simulate plan --nodes 10,100,1000
               How fast writes spread, what traffic costs and how soon deaths are noticed, by size of cluster.
+          auto-cluster-sync simulate star --shops 12,100
+              What the links of an office and its shops carry.
           auto-cluster-sync simulate pauses --nodes 100 --minutes 60
               A quarter of the nodes stands still for 5 s now and then: who is declared failed?
           auto-cluster-sync simulate mutations
@@ -33,7 +35,8 @@ package struct SimulateCommand: AsyncParsableCommand {
         discussion: examples,
         subcommands: [
             SimulateRunCommand.self, SimulatePlanCommand.self, SimulatePausesCommand.self, SimulateChurnCommand.self,
-            SimulateShopsCommand.self, SimulateMutationsCommand.self, SimulateTransportsCommand.self,
+            SimulateShopsCommand.self, SimulateStarCommand.self, SimulateMutationsCommand.self,
+            SimulateTransportsCommand.self,
         ],
         defaultSubcommand: SimulateRunCommand.self, helpNames: CommandLineNames.help)
 

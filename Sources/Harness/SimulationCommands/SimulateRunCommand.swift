@@ -32,6 +32,7 @@ struct SimulateRunCommand: AsyncParsableCommand {
             valueName: "mechanism")
     ) var without: [String] = []
     @Flag(help: "Give all nodes the profile wan.") var wan: Bool = false
+    @Flag(help: "Make the first node the hub of all. The next two share a site.") var hub: Bool = false
     @Flag(help: "Print every seed, not only those that fail.") var verbose = false
     @Flag(help: "With one seed: print whatever happens in it.") var watch = false
 
@@ -93,6 +94,7 @@ struct SimulateRunCommand: AsyncParsableCommand {
         plan.chaosTime = .milliseconds(Int64(minutes * 60_000))
         plan.writesPerSecond = writes
         if wan { plan.useWideAreaProfile() }
+        plan.options.hasHub = hub
         plan.options.without = try SimulateCommand.mechanisms(without)
         return plan
     }
@@ -142,7 +144,7 @@ struct SimulateRunCommand: AsyncParsableCommand {
 
     private func replayArguments(seed: UInt64) -> String {
         var words = ["--nodes \(nodes)", "--seed \(seed)", "--minutes \(minutes)", "--faults \(faults)"]
-        words += rate.map { "--rate \($0)" } + (wan ? ["--wan"] : [])
+        words += rate.map { "--rate \($0)" } + (wan ? ["--wan"] : []) + (hub ? ["--hub"] : [])
         words +=
             ["--transport \(transport)", "--store \(store)", "--writes \(writes)"] + without.map { "--without \($0)" }
         return words.joined(separator: " ")
@@ -152,13 +154,14 @@ struct SimulateRunCommand: AsyncParsableCommand {
         let healed = result.healedAfter.map { "\($0.inSeconds.short) s" } ?? "never"
         let trace = String(result.fingerprint, radix: 16)
         let stats = result.stats
-        let counts: [(count: Int, noun: String)] = [
+        var counts: [(count: Int, noun: String)] = [
             (result.violations.count, "violations"), (result.acknowledgedCount, "acknowledged"),
             (result.exemptions.values.reduce(0, +), "exempt"), (stats.faults, "faults"), (stats.crashes, "crashes"),
             (stats.packets, "packets"), (stats.walks, "walks"), (stats.rounds, "rounds"), (stats.entries, "entries"),
             (stats.rescued, "rescued"), (stats.disputes, "disputes"), (stats.rebuiltDeltas, "deltas"),
             (stats.mismatchedDeltas, "mismatches"),
         ]
+        if stats.attachments > 0 { counts.append((stats.attachments, "attachments")) }
         let list = counts.map { "\($0.count) \($0.noun)" }.joined(separator: ", ")
         let padding = String(repeating: "0", count: 16 - trace.count)
         return "seed \(result.seed): \(list), healed after \(healed), \(spread(result))trace \(padding)\(trace)"

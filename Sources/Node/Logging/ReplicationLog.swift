@@ -42,6 +42,8 @@ struct ReplicationLog {
                 )
             }
         case .becameSynced: logger.info("Node is synced")
+        case .attachmentChanged(isAttached: true): logger.info("Node reaches other sites through the hub")
+        case .attachmentChanged(isAttached: false): logger.info("Node talks to all members directly again")
         case .reconciliationFinished(let peer, let outcome):
             if outcome.rescuedCount > 0 {
                 logger.log(

@@ -40,6 +40,7 @@ struct PeerWarnings: Sendable {
         }
         noteLinks(of: core.membership)
         if isLocal { all += Self.warnings(ofLongLinks: core.membership.longLinks) }
+        if let hub = core.replication.star.own?.hub, core.isReady { noteHub(hub, living, of: core) }
         noteDown(absent.filter { [.down, .cutOff, .unmet].contains(core.replication.absence(of: $0)) })
         notePeers(living, of: core, at: moment)
         note(core.replication.stalls(wallMilliseconds: core.replication.confirmedMilliseconds))
@@ -89,6 +90,23 @@ struct PeerWarnings: Sendable {
         all += faults.filter { !refusing.contains($0) }.compactMap { $0.advice(for: membership.local) }.map {
             Warning(.link, $0)
         }
+    }
+
+    /// A hub that is merely down has the warning of any member.
+    private mutating func noteHub(_ hub: String, _ living: [Member], of core: NodeCore) {
+        let effect: String = "so all nodes talk directly"
+        let names: [String] = living.map(\.name) + core.replication.otherReplicaNames + [core.membership.local.name]
+        guard names.contains(hub) else {
+            all.append(
+                Warning(
+                    .hub, "cluster.hub names \(hub), which is no member, \(effect): give it the node.name of the hub"))
+            return
+        }
+        let others: [Member] = living.filter { $0.nodeID != nil && $0.tags.values[MemberTags.Key.hub] != hub }
+        guard let list = Warning.list(others.map(\.name)) else { return }
+        all.append(
+            Warning(.hub, "The setting cluster.hub: \(hub) is missing on \(list), \(effect): add it there, and restart")
+        )
     }
 
     private mutating func noteDown(_ names: [String]) {

@@ -31,6 +31,7 @@ package enum WarningKind: String, Sendable, CaseIterable {
     case dialOutOnly = "dial_out_only"
     case link
     case longLink = "long_link"
+    case hub
     case memberDown = "member_down"
     case memberClock = "member_clock"
     case lag
@@ -70,7 +71,7 @@ package enum WarningKind: String, Sendable, CaseIterable {
         case .waitingEdits: "has yet to take over and replicate writes by SQL"
         case .historyCutShort: "keeps less history than declared, because of history_size"
         case .retention: "makes the cluster forget deletes earlier than by default"
-        case .cutOff, .otherKey, .unreachable, .dialOutOnly, .link, .longLink, .memberDown, .memberClock, .lag,
+        case .cutOff, .otherKey, .unreachable, .dialOutOnly, .link, .longLink, .hub, .memberDown, .memberClock, .lag,
             .noMajority, .sweep, .tombstones, .otherDeclarations, .lostDeclarations, .mistyped, .undeclared, .crowded:
             nil
         }

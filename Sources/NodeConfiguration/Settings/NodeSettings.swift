@@ -41,6 +41,10 @@ package struct NodeSettings: Sendable {
         package var seeds: [HostAndPort] = []
         /// Chooses the timers that have no setting of their own.
         package var profile: NetworkProfile = .lan
+        /// The name of the node that passes changes on between sites; `nil`: all nodes talk directly.
+        package var hub: String?
+        /// This node's site. It counts only with a hub.
+        package var site: String?
         /// See `JoinConfiguration.restartTimeout`.
         package var restartTimeout: Duration?
         /// If no other node answers, this one begins the cluster instead of waiting for the others.

@@ -52,6 +52,11 @@ package struct SettingsTable: Sendable {
             "node.name", flag: "node-name", .nodeName,
             "Name of this node, unique in the cluster: 1 to 128 printable ASCII characters. Default: the host name."
         ) { $0.nodeName = $1 },
+        Setting(
+            "node.site", .nodeName,
+            "With cluster.hub: the name of this node's site, such as a shop. The nodes of one site send each other their changes "
+                + "at once. Default: the node is alone at its site."
+        ) { $0.cluster.site = $1 },
     ]
 
     private static func transport(_ transports: TransportRegistry) -> [Setting] {
@@ -145,6 +150,12 @@ package struct SettingsTable: Sendable {
                     + "are set, wan makes collection_interval 60, sync_timeout 120, and join_timeout 2 for a node with data. A member "
                     + "with data then takes writes within 5 s of its start, and catches up meanwhile."
             ) { $0.cluster.profile = $1 },
+            Setting(
+                "cluster.hub", .nodeName,
+                "The node.name of the hub, the same on all nodes and on the hub itself. A node then exchanges heartbeats and changes "
+                    + "only with the hub and its own site, and the hub passes changes on within 5 s. While the hub is away, or a "
+                    + "member names none or another, all nodes talk directly. Default: there is no hub."
+            ) { $0.cluster.hub = $1 },
             Setting(
                 "cluster.declarations", .declarations, default: "local",
                 "local: the node has the collections and views of its own files. shared: it has those only until the first apply, and "

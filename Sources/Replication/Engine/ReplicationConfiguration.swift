@@ -17,6 +17,10 @@ package struct ReplicationConfiguration: Hashable, Sendable {
     /// Multiplies the times after which the silence of a peer, or another root, counts. It must not be less than
     /// `idleHeartbeatInterval` in seconds.
     package var silenceFactor: Int = 1
+    /// This node's place in a cluster with a hub; `nil`: it names none. Its member tags must tell the same place.
+    package var place: StarPlace?
+    /// The longest time between two batches of a hub. Users are promised 5 s from one site to another.
+    package var maxBatchInterval: Duration = .seconds(4)
     /// Delay of an extra heartbeat after the last change. It tells the head of the stream, so that the loss of the last
     /// message of a burst shows before the next regular heartbeat.
     package var tailHeartbeatDelay: Duration = .milliseconds(150)
@@ -103,6 +107,7 @@ package struct ReplicationConfiguration: Hashable, Sendable {
         case floorDoubt, witnesses, copyWatch, toldHeads, firstPeer, emptyStart, bulkLoad, resume, loneLoad
         case tokenWait, tokenWalks, catchUp, confirmations, sweep, sweepProof, clockHold, comparedUntil
         case knownCluster, wholeLoad, earlierStarts, commonVersion, fragments, confirmingWalks, relayedConfirmations
+        case hubForwarding, hubDoubts, hubFallback, hubBypass, batchCommits
     }
 
     func uses(_ rule: Switch) -> Bool { !disabled.contains(rule) }

@@ -6,6 +6,8 @@ package enum ReplicationEffect: Hashable, Sendable {
     case broadcast([UInt8], BroadcastOptions)
     /// Broadcast this heartbeat in this version, with the reading of the wall clock added.
     case heartbeat(ReplicationMessage.Heartbeat, version: UInt8)
+    /// The same for each of these peers alone.
+    case addressedHeartbeat(ReplicationMessage.Heartbeat, version: UInt8, to: [PeerAddress])
     /// A peer's heartbeat has just shown the reading of its clock.
     case clockRead(ReplicationMessage.Heartbeat)
     /// Send to one peer, best effort.

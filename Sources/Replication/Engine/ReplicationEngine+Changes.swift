@@ -12,7 +12,7 @@ extension ReplicationEngine {
     package mutating func committed(_ rows: [EncodedRow], at now: EngineInstant) -> [Effect] {
         guard !rows.isEmpty else { return [] }
         let messages: [ChangesForms] = own.number(rows, maxBatchBytes: own.sender.maxBatchBytes(table))
-        let effects: [Effect] = messages.flatMap { broadcast($0, skipping: []) }
+        let effects: [Effect] = messages.flatMap { broadcast($0, skipping: [], isOwn: true) }
         stats.sentRows += rows.count
         // A receipt belongs to the write beside it.
         ledger.unshared.noteCommit(rowCount: max(1, rows.count { !Receipt.isKey($0.key) }), head: own.head, at: now)
@@ -28,13 +28,14 @@ extension ReplicationEngine {
         own.heartbeats.hasten(to: now + configuration.tailHeartbeatDelay)
     }
 
-    private mutating func broadcast(_ forms: ChangesForms, skipping: [PeerAddress]) -> [Effect] {
+    private mutating func broadcast(_ forms: ChangesForms, skipping: [PeerAddress], isOwn: Bool) -> [Effect] {
         let mayShorten: Bool = forms.deltas != nil && sendsDeltas
         return own.sender.broadcast(
-            forms, skipping: skipping, mayShorten: mayShorten, table, &stats, using: &generator)
+            forms, skipping: skipping, isOwn: isOwn, mayShorten: mayShorten, table, &stats, using: &generator)
     }
 
-    private var sendsDeltas: Bool { isCommon(WireVersion.deltas) && configuration.uses(.deltas) }
+    @inline(__always)  // A call would copy the whole engine.
+    var sendsDeltas: Bool { isCommon(WireVersion.deltas) && configuration.uses(.deltas) }
 
     // MARK: Arrivals
 
@@ -64,8 +65,8 @@ extension ReplicationEngine {
         do throws(ReplicationMessage.Failure) {
             guard case .changes(let changes) = try ReplicationMessage.decode(push.changes[...], speaking: versions)
             else { throw .malformed }
-            let relayed: ChangesForms? = push.reachedEveryone ? nil : ChangesForms(changes, whole: push.changes)
-            take(changes, relayed: relayed, from: sender, at: now)
+            let delivery: Arrival.Delivery = .broadcast(reachedEveryone: push.reachedEveryone)
+            take(changes, as: ChangesForms(changes, whole: push.changes), delivery, from: sender, at: now)
         } catch { return (note(error, from: sender), ReconciliationError(error)) }
         return (streams.beginMerge(), nil)
     }
@@ -82,14 +83,17 @@ extension ReplicationEngine {
         _ message: ReplicationMessage, in arrival: Arrival, isFresh: Bool, at now: EngineInstant
     ) -> [Effect] {
         switch message {
-        case .heartbeat(let heartbeat): return receive(heartbeat, isFresh: isFresh, at: now)
+        case .heartbeat(let heartbeat):
+            return keepBehindBatch(heartbeat, isFresh: isFresh, at: now)
+                ?? receive(heartbeat, isFresh: isFresh, arrivedAt: now, at: now)
         case .pull(let pull): return own.answer(pull, from: arrival.sender, table, &stats, at: now)
         case .question(let question): return waits.answer(question, storedHeads(at: now), table)
         case .answer(let answer): return receive(answer, from: arrival.sender, at: now)
         case .changes(let changes) where awaitsDonor: discard(changes, at: now)
         case .changes(let changes):
-            let relayed: ChangesForms? = arrival.needsRelay ? ChangesForms(changes, whole: arrival.message) : nil
-            take(changes, relayed: relayed, from: arrival.sender, at: now)
+            take(
+                changes, as: ChangesForms(changes, whole: arrival.message), arrival.delivery, from: arrival.sender,
+                at: now)
         case .deltas(let deltas) where awaitsDonor: discard(deltas.changes, at: now)
         case .deltas(let deltas): if admit(deltas.changes) { stats.duplicateMessages += 1 }
         case .fragment: break
@@ -122,23 +126,29 @@ extension ReplicationEngine {
         return isAdmitted
     }
 
-    /// Adds the rows of a message to the next merge. `relayed`: the message as it came, if its sender did not reach everyone.
+    /// Adds the rows of a message to the next merge. `forms`: the message as it came, in case this node passes it on.
     private mutating func take(
-        _ changes: ReplicationMessage.Changes, relayed: ChangesForms?, from sender: PeerAddress?, at now: EngineInstant
+        _ changes: ReplicationMessage.Changes, as forms: @autoclosure () -> ChangesForms, _ delivery: Arrival.Delivery,
+        from sender: PeerAddress?, at now: EngineInstant
     ) {
         let origin: NodeID = changes.stream.origin
+        let needsRelay: Bool = delivery == .broadcast(reachedEveryone: false)
         guard admit(changes) else { return }
         var isNew: Bool = origin != table.id
         // Streams of strangers would push those of members out, and a message of an earlier start is rare and late. Both
         // are merged whether they are duplicates or not, which does no harm.
         if table.has(origin), !streams.followed.isOfEarlierStart(changes.stream) {
             follow(changes.stream, from: changes.sequence - 1)
-            isNew = streams.noteArrival(of: changes, isEpidemic: relayed != nil, at: now)
+            isNew = streams.noteArrival(of: changes, isEpidemic: needsRelay, at: now)
             reviewGap(of: origin, at: now)
         }
         guard isNew else { return stats.duplicateMessages += 1 }
         stats.receivedRows += changes.rows.count
-        streams.enqueue(changes, relay: relayed.map { ($0, [sender, table[origin]?.address].compactMap(\.self)) })
+        let hub: ReplicationPeer? = table.star.isAttached ? table.star.hub : nil
+        streams.enqueue(
+            changes, relay: needsRelay ? (forms(), [sender, table[origin]?.address].compactMap(\.self)) : nil,
+            forwarded: forwards(from: origin, isBroadcast: delivery != .unicast) ? forms() : nil,
+            isOfBatch: hub.map { $0.address == sender && $0.nodeID != origin } ?? false, at: now)
     }
 
     /// Treats a change like one that was lost on the way, and that a heartbeat has told of. `false`: its stream is not
@@ -177,10 +187,9 @@ extension ReplicationEngine {
                 effects += park(item, message.changes, failedKeys: message.failedKeys(in: rows), at: now)
                 continue
             }
-            let relayed: ChangesForms? =
-                item.arrival.needsRelay
-                ? ChangesForms(changes, whole: changes.encoded(), deltas: item.arrival.message) : nil
-            take(changes, relayed: relayed, from: item.arrival.sender, at: now)
+            take(
+                changes, as: ChangesForms(changes, whole: changes.encoded(), deltas: item.arrival.message),
+                item.arrival.delivery, from: item.arrival.sender, at: now)
         }
         return effects + (streams.merges.nextRows.isEmpty ? streams.nextStep(at: now) : streams.beginMerge())
     }
@@ -208,18 +217,24 @@ extension ReplicationEngine {
         var effects: [Effect] = []
         for message in messages where message.rows.upperBound <= outcome.isNews.count {
             let newsCount: Int = outcome.isNews[message.rows].count { $0 }
-            if hasRefused, newsCount < message.rows.count { noteLost(message, at: now) }
+            if hasRefused, newsCount < message.rows.count {
+                noteLost(message, at: now)
+            } else if let forms = message.forwarded, table.star.hasSpokes {
+                let entry = HubOutbox.Entry(origin: message.stream.origin, forms: forms)
+                forwarding.outbox.append(entry, interval: table.batchInterval, at: now)
+            }
             stats.mergedRows += newsCount
             streams.noteMerged(message)
             guard newsCount > 0, let relay = message.relay else { continue }
             stats.relayedMessages += 1
-            effects += broadcast(relay.message, skipping: relay.skipping)
+            effects += broadcast(relay.message, skipping: relay.skipping, isOwn: false)
         }
         if outcome.aheadCount > 0, let furthest = outcome.furthestAhead {
             stats.aheadRows += outcome.aheadCount
             effects.append(.emit(.clockAhead(count: outcome.aheadCount, furthest: furthest)))
         }
-        return effects
+        guard table.star.isComplete else { return effects }
+        return effects + receiveWaitingHeartbeat(at: now) + advanceOutbox(at: now)
     }
 
     /// The store could not merge and has changed nothing. A reconciliation has to bring the rows again.
@@ -271,8 +286,4 @@ extension ReplicationEngine {
         }
         return effects
     }
-}
-
-extension Arrival {
-    fileprivate var needsRelay: Bool { delivery == .broadcast(reachedEveryone: false) }
 }

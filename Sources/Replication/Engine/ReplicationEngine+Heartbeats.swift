@@ -10,8 +10,8 @@ extension ReplicationEngine {
         own.heartbeats.hasten(to: now + configuration.connectHeartbeatDelay)
     }
 
-    /// A heartbeat for all peers.
-    mutating func heartbeat(at now: EngineInstant) -> Effect {
+    /// A heartbeat for all peers that this node talks to. Those that are attached to it get theirs with the next batch.
+    mutating func heartbeat(at now: EngineInstant) -> [Effect] {
         compareWithSilent(at: now)
         return broadcast(describeSelf(at: now), at: now)
     }
@@ -19,9 +19,10 @@ extension ReplicationEngine {
     /// The heartbeat that is due, unless `HeartbeatTimer` leaves it out.
     mutating func regularHeartbeat(at now: EngineInstant) -> [Effect] {
         compareWithSilent(at: now)
+        compareWithHub(at: now)
         let new: ReplicationMessage.Heartbeat = describeSelf(at: now)
         guard lifecycle.isOpen, let unequal = own.heartbeats.leaveOut(new, ledger, table, at: now) else {
-            return [broadcast(new, at: now)]
+            return broadcast(new, at: now)
         }
         return unequal.map { heartbeat(for: $0, at: now) }
     }
@@ -35,9 +36,18 @@ extension ReplicationEngine {
         return first.nodeID < table.id && configuration.uses(.firstPeer) ? [heartbeat(for: first, at: now)] : []
     }
 
-    private mutating func broadcast(_ heartbeat: ReplicationMessage.Heartbeat, at now: EngineInstant) -> Effect {
+    private mutating func broadcast(_ heartbeat: ReplicationMessage.Heartbeat, at now: EngineInstant) -> [Effect] {
         own.heartbeats.noteBroadcast(heartbeat, configuration, at: now)
-        return .heartbeat(heartbeat, version: table.versions.spoken)
+        let version: UInt8 = table.versions.spoken
+        if table.star.isAttached, let hub = table.star.hub {
+            forwarding.noteTold(heartbeat.summary)
+            if heartbeat.summary == table[report: hub.nodeID].summary { forwarding.agreedAt = now }
+        }
+        let addressees: [PeerAddress] = table.star.addressees
+        guard !addressees.isEmpty else { return [.heartbeat(heartbeat, version: version)] }
+        return [
+            .heartbeat(heartbeat, version: version), .addressedHeartbeat(heartbeat, version: version, to: addressees),
+        ]
     }
 
     /// A heartbeat for one peer. It carries no clock reading.
@@ -46,12 +56,21 @@ extension ReplicationEngine {
     }
 
     private mutating func describeSelf(at now: EngineInstant) -> ReplicationMessage.Heartbeat {
-        let others: [ReplicationMessage.StreamHead] = streams.headsToTell(of: nil, ledger, using: &generator, at: now)
-        return ReplicationMessage.Heartbeat(
+        var others: [ReplicationMessage.StreamHead] = streams.headsToTell(of: nil, ledger, using: &generator, at: now)
+        // The hub tells the heads of other sites.
+        if table.star.isAttached { others.removeAll { table.star.isDistant($0.stream.origin) } }
+        if table.star.isHub { others = Array(others.prefix(HubOutbox.maxHeads)) }
+        return describeSelf(telling: others, at: now)
+    }
+
+    func describeSelf(telling others: [ReplicationMessage.StreamHead], at now: EngineInstant)
+        -> ReplicationMessage.Heartbeat
+    {
+        ReplicationMessage.Heartbeat(
             stream: own.id, head: own.head, summary: store.summary, isReady: lifecycle.isActive, isSynced: isSynced,
             isBlank: lifecycle.isBlank, missesNodes: !lifecycle.isProved && ledger.misses(.unreached),
             versionClaim: table.versionClaim(store, ledger), witness: isWitness(at: now) ? table.membersSum : nil,
-            cluster: own.cluster.unfounded, others: others, mark: store.gc.mark)
+            cluster: own.cluster.unfounded, others: others, mark: store.gc.mark, report: hubReport(at: now))
     }
 
     func isWitness(at now: EngineInstant) -> Bool { isSynced && table.hearsAll(ledger, streams.followed, at: now) }
@@ -68,38 +87,45 @@ extension ReplicationEngine {
     // MARK: Receiving
 
     /// `isFresh`: the heartbeat has not waited behind a merge, or through a pause. Otherwise it says nothing about the
-    /// peer's present data or clock.
-    mutating func receive(_ heartbeat: ReplicationMessage.Heartbeat, isFresh: Bool, at now: EngineInstant) -> [Effect] {
+    /// peer's present data or clock. `arrivedAt`: see `Forwarding.waiting`.
+    mutating func receive(
+        _ heartbeat: ReplicationMessage.Heartbeat, isFresh: Bool, arrivedAt: EngineInstant, at now: EngineInstant
+    ) -> [Effect] {
         let node: NodeID = heartbeat.stream.origin
         // Only heartbeats of members count. Those of other nodes would fill the memory.
         guard let peer = table[node] else { return [] }
         let isEqual: Bool = heartbeat.summary == store.summary
+        // An attached peer has the root of the last batch, while this node may have gone on.
+        let isHere: Bool = isEqual || (peer.place?.role == .attached && forwarding.hasHad(heartbeat.summary))
         table.noteSign(at: now)
         ledger.unshared.note(heartbeat, isEqual: isEqual, own: own.id, at: now)
         var effects: [Effect] = agreeOnCluster(with: peer, heartbeat, at: now)
-        let hasUncomparedStarts: Bool = waits.noteStart(heartbeat.stream, isEqual: isEqual)
+        let hasUncomparedStarts: Bool = waits.noteStart(heartbeat.stream, isEqual: isHere)
         let mayCompare: Bool = heartbeat.isReady && !table.isLarge
         if hasUncomparedStarts, mayCompare { enqueue(.comparison, with: node, at: now) }
-        guard followStream(of: heartbeat, isEqual: isEqual, at: now) else { return effects }
+        guard followStream(of: heartbeat, isEqual: isHere, at: now) else { return effects }
         if isFresh, heartbeat.wallMilliseconds > 0 { effects.append(.clockRead(heartbeat)) }
-        noteToldHeads(of: heartbeat, isEqual: isEqual, at: now)
+        noteToldHeads(of: heartbeat, isEqual: isHere, at: now)
 
         let before: PeerReport = table[report: node]
         greet(after: before, heartbeat, at: now)
         let isUpToDate: Bool = streams[node]?.window.head == heartbeat.head && streams.merges.isEmpty
-        table.note(heartbeat, own: store.summary, isUpToDate: isUpToDate, at: now)
+        table.note(heartbeat, own: isHere ? heartbeat.summary : store.summary, isUpToDate: isUpToDate, at: now)
         ledger.note(.missesNodes(heartbeat.missesNodes), from: node)
-        let covers: Bool = isFresh && isEqual
-        if covers { effects += noteCoverage(by: heartbeat, at: now) }
+        let covers: Bool = isFresh && isHere
+        if covers { effects += noteCoverage(by: heartbeat, until: arrivedAt, at: now) }
+        if node == table.star.hub?.nodeID { effects += followHub(heartbeat, isEqual: isEqual, at: now) }
         if let until = table.vouchedUntil(by: node, ledger) {
             for other in peers where other.nodeID != node { ledger.note(.witness(until: until), from: other.nodeID) }
         }
-        if table.hasDifferedForLong(node, at: now) { enqueue(.comparison, with: node, at: now) }
+        // A hub vouches only for peers that it has covered.
+        let needsCoverage: Bool = table.star.isHub && heartbeat.isReady && ledger.coveredUntil(node) == nil
+        if needsCoverage || table.hasDifferedForLong(peer, at: now) { enqueue(.comparison, with: node, at: now) }
         lifecycle.noteHeartbeat(of: node, ledger, table)
 
         effects += lookAgain(at: node, at: now)
         let coversSyncedPeer: Bool = covers && heartbeat.isSynced
-        if coversSyncedPeer, lifecycle.isOpen { effects += proveBySyncedPeer(since: now) }
+        if coversSyncedPeer, lifecycle.isOpen { effects += proveBySyncedPeer(since: arrivedAt) }
         effects += judgeProof()
         let hasOpened: Bool = heartbeat.isReady && !before.isReady
         if hasOpened, !table.isLarge { effects += advanceComparisons(at: now) }
@@ -151,13 +177,17 @@ extension ReplicationEngine {
         if !before.isHeard, table.greetsPeers { hastenHeartbeat(at: now) }
         // A peer that stops looks for one that has its root.
         let isStopping: Bool = before.isReady && !heartbeat.isReady
-        if isStopping, table.idleInterval != nil { own.heartbeats.hasten(to: now) }
+        guard isStopping, table.idleInterval != nil else { return }
+        own.heartbeats.hasten(to: now)
+        forwarding.outbox.hasten(at: now)
     }
 
     /// An equal root hash has shown that all data of the sender is here.
-    private mutating func noteCoverage(by heartbeat: ReplicationMessage.Heartbeat, at now: EngineInstant) -> [Effect] {
+    private mutating func noteCoverage(
+        by heartbeat: ReplicationMessage.Heartbeat, until: EngineInstant, at now: EngineInstant
+    ) -> [Effect] {
         let node: NodeID = heartbeat.stream.origin
-        ledger.note(.coverage(until: now), from: node)
+        ledger.note(.coverage(until: until), from: node)
         table.noteCovered(node)
         guard lifecycle.isOpen else { return [] }
         return ConfirmationRelay.confirm(heartbeat.others, through: node, own: own.id, table, at: now)

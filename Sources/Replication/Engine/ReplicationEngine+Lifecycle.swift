@@ -68,7 +68,7 @@ extension ReplicationEngine {
         // Gaps may have opened while no reconciliation could begin.
         for peer in peers { reviewGap(of: peer.nodeID, at: now) }
         // The heartbeat tells the peers at once that this node can be a donor.
-        return [.emit(.becameReady(isSynced: isSynced)), heartbeat(at: now)] + tellFirstPeer(at: now)
+        return [.emit(.becameReady(isSynced: isSynced))] + heartbeat(at: now) + tellFirstPeer(at: now)
     }
 
     // MARK: The proof
@@ -77,6 +77,7 @@ extension ReplicationEngine {
     package mutating func voidProof(at now: EngineInstant) {
         if lifecycle.isProved { lifecycle.loseProof() }
         ledger.voidEvidence(at: now)
+        forwarding.forgetRoots()
         waits.noteLoss(areOwnWritesLost: false, at: now)
     }
 
@@ -153,7 +154,8 @@ extension ReplicationEngine {
         let saved: SavedComparisons = ledger.saved(under: store.gc.roster)
         let saving: [Effect] = saved == store.gc.comparisons ? [] : [.collect(.amend(Roster(), comparisons: saved))]
         // First, this heartbeat tells the other nodes that this one is no longer open or synced.
-        return [heartbeat(at: now)] + saving + advanceHandOver(at: now)
+        forwarding.outbox.hasten(at: now)
+        return heartbeat(at: now) + advanceOutbox(at: now) + saving + advanceHandOver(at: now)
     }
 
     mutating func advanceHandOver(at now: EngineInstant) -> [Effect] {

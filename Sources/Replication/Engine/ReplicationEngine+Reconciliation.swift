@@ -121,6 +121,7 @@ extension ReplicationEngine {
     /// The store has given up living rows, so nothing that this node has held or compared counts.
     mutating func noteGivenUp(at now: EngineInstant) {
         ledger.voidComparisons(at: now)
+        forwarding.forgetRoots()
         guard lifecycle.isOpen else { return }
         waits.noteLoss(areOwnWritesLost: true, at: now)
         streams.noteAllLost()
@@ -160,9 +161,9 @@ extension ReplicationEngine {
     }
 
     /// The heads that a donor tells: its own, and those of its peers. With more than `maxHeads` peers, only a starting node
-    /// gets all of them. The others get those of streams that have moved lately.
+    /// gets all of them, and any node from its hub. The others get those of streams that have moved lately.
     mutating func storedHeads(for node: NodeID, at now: EngineInstant) -> [ReplicationMessage.StreamHead] {
-        let getsAll: Bool = table.count <= configuration.maxHeads || !table[report: node].isReady
+        let getsAll: Bool = table.count <= configuration.maxHeads || !table[report: node].isReady || table.star.isHub
         let origins: [NodeID]? = getsAll ? peers.map(\.nodeID) : nil
         return [ownHead] + streams.headsToTell(of: origins, ledger, using: &generator, at: now)
     }

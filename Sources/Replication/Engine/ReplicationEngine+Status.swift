@@ -50,7 +50,10 @@ extension ReplicationEngine {
     /// This node has all writes of all replicas that are at least this old; `nil`: that is not known.
     package func ageOfCompleteData(at now: EngineInstant) -> Duration? {
         guard isSynced, !ledger.misses(.absentReplica) else { return nil }
-        let covered: [EngineInstant] = peers.compactMap { ledger.coveredUntil($0.nodeID) }
+        let covered: [EngineInstant] = peers.compactMap { peer in
+            table.star.isDistant(peer.nodeID)
+                ? ledger[peer.nodeID]?.stay?.witnessedUntil : ledger.coveredUntil(peer.nodeID)
+        }
         guard covered.count == table.count else { return nil }
         // A heartbeat tells the data that its sender had a moment before.
         let age: Duration = now - (covered.min() ?? now) + .seconds(1)
@@ -125,9 +128,9 @@ extension ReplicationEngine {
     /// Whether a heartbeat of this node has come.
     package func isHeard(_ node: NodeID) -> Bool { table[report: node].isHeard }
 
-    /// How long ago the last heartbeat of this peer came; `nil`: none has come.
+    /// How long ago the last heartbeat of this peer came, or the hub's word for it; `nil`: none has come.
     package func heartbeatAge(of node: NodeID, at now: EngineInstant) -> Duration? {
-        isHeard(node) ? table[report: node].silence(at: now) : nil
+        isHeard(node) || table.star.isDistant(node) ? table[report: node].silence(at: now) : nil
     }
 
     /// The peers whose heartbeats have been missing for long. There are none in a large cluster, where that is usual.

@@ -12,6 +12,7 @@ extension ReplicationEngine {
     package mutating func begin(_ wait: Wait, id: UInt64, at now: EngineInstant) -> [Effect] {
         guard waits.add(wait, id: id, at: now) else { return [.waitEnded(id, Wait.End(.crowded))] }
         if wait == .caughtUp { store.edits.want(at: now) }
+        if table.star.isAttached, case .token(let token) = wait { pullFromDistant(for: token, at: now) }
         return []
     }
 
@@ -30,6 +31,10 @@ extension ReplicationEngine {
         guard waits.hasRequests else { return effects }
         let isSynced: Bool = lifecycle.isSynced(table)
         let demand: Waits.Demand = waits.advance(stored, store, ledger, table, isSynced: isSynced, &effects)
+        if demand.distantHead > 0 {
+            effects += sendToDistant(upTo: demand.distantHead)
+            effects += waits.askDistant(for: demand, own: own.id, ledger, table)
+        }
         effects += catchUp(with: waits.uncompared(ledger), at: now)
         if !demand.heads.isEmpty, configuration.uses(.tokenWalks) {
             effects += reconcile(.token, with: waits.holders(of: demand.heads, stored, table), at: now)

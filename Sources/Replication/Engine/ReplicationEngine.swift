@@ -30,6 +30,8 @@ package struct ReplicationEngine: Sendable {
     var own: OwnStream
     /// The changes of other nodes.
     var streams: Streams
+    /// The batches between a hub and the attached nodes.
+    var forwarding = Forwarding()
     /// The reconciliations that this node leads.
     var reconciliations = ReconciliationScheduler()
     /// The roster, tombstones and expired records.
@@ -61,6 +63,7 @@ package struct ReplicationEngine: Sendable {
         if let deadline = streams.nextDeadline { earliest = min(earliest, deadline) }
         if let deadline = waits.nextDeadline { earliest = min(earliest, deadline) }
         if let deadline = reconciliations.wakeTime { earliest = min(earliest, deadline) }
+        if table.star.hasSpokes { earliest = min(earliest, forwarding.outbox.due) }
         return earliest
     }
 
@@ -73,6 +76,7 @@ package struct ReplicationEngine: Sendable {
         var effects: [Effect] = []
         reconciliations.awake()
         if now >= own.heartbeats.due {
+            effects += receiveWaitingHeartbeat(at: now) + reviewAttachment(at: now)
             effects += lookForObstacles(at: now)
             effects += regularHeartbeat(at: now) + tellFirstPeer(at: now)
             effects += advanceGC(at: now) + askCopy(at: now) + advanceComparisons(at: now)
@@ -80,7 +84,7 @@ package struct ReplicationEngine: Sendable {
         }
         effects += advanceFirstSync(at: now) + judgeProof()
         effects += advanceGaps(at: now) + advanceQueue(at: now) + askTellers(at: now)
-        return effects + advanceHandOver(at: now)
+        return effects + advanceOutbox(at: now) + advanceHandOver(at: now)
     }
 
     private mutating func reportProgress(at now: EngineInstant) -> [Effect] {
@@ -158,7 +162,9 @@ package struct ReplicationEngine: Sendable {
     package mutating func setPeers(_ newPeers: [ReplicationPeer], isInRush: Bool = false, at now: EngineInstant)
         -> [Effect]
     {
+        let wasAttached: Bool = table.star.isAttached
         let change: PeerTable.Change = table.replace(with: newPeers, isInRush: isInRush, at: now)
+        if !table.star.hasSpokes { forwarding.outbox = HubOutbox() }
         ledger.relist(under: store.gc.roster, table, at: now)
         streams.handle(change)
         reconciliations.handle(change)
@@ -166,10 +172,11 @@ package struct ReplicationEngine: Sendable {
         for copy in change.copies where copy.nodeID == table.id { lifecycle.suspectCopy(at: copy.address) }
         var effects: [Effect] = change.copies.map { .emit(.sameNode($0)) }
         effects += change.leftOut.map { .emit(.versionLeftOut($0)) }
+        effects += noteAttachment(after: wasAttached, at: now)
         if !change.gone.isEmpty { effects += lookForObstacles(at: now) }
         for node in change.newcomers { reviewGap(of: node, at: now) }
         // A new peer learns this node's head and root at once, not with the next regular heartbeat.
-        if !change.newcomers.isEmpty, table.greetsPeers { effects.append(heartbeat(at: now)) }
+        if !change.newcomers.isEmpty, table.greetsPeers { effects += heartbeat(at: now) }
         return effects + advanceFirstSync(at: now)
     }
 

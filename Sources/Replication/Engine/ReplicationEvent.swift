@@ -11,6 +11,8 @@ package enum ReplicationEvent: Hashable, Sendable {
     case becameReady(isSynced: Bool)
     /// Comparisons have proved that an open node has the cluster's data.
     case becameSynced
+    /// The node reaches other sites through the hub from now on, or directly again. The members have to learn of it.
+    case attachmentChanged(isAttached: Bool)
     /// A reconciliation that this node led has ended well.
     case reconciliationFinished(ReplicationPeer, ReconciliationOutcome)
     /// A reconciliation that this node led could not begin, or broke off.

@@ -29,13 +29,25 @@ struct PeerReport: Hashable, Sendable {
     private var lastHead: UInt64?
     private var contradictions = 0
 
+    init(lastSign: EngineInstant? = nil) { self.lastSign = lastSign }
+
     /// 0 before the first heartbeat.
     var rowCount: UInt64 { summary?.count ?? 0 }
 
     /// The node has become a peer.
     mutating func began(at now: EngineInstant) { lastSign = now }
 
-    /// How long ago the last heartbeat came.
+    /// The hub has heard the peer since this instant.
+    mutating func noteVouched(since instant: EngineInstant) { lastSign = max(lastSign ?? instant, instant) }
+
+    /// The peer sends no heartbeats here, so its last one says nothing any more. An attached node is open, and has its proof.
+    mutating func noteDistant() {
+        self = PeerReport(lastSign: lastSign)
+        isReady = true
+        isSynced = true
+    }
+
+    /// How long ago the last heartbeat came, or the hub's word.
     func silence(at now: EngineInstant) -> Duration { lastSign.map { now - $0 } ?? .zero }
 
     /// `isUpToDate`: every change that the peer has sent is here and merged.

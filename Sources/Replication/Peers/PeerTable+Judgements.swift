@@ -6,31 +6,38 @@ extension PeerTable {
     /// The longest time between heartbeats that all nodes allow; `nil`: one of them needs every heartbeat. So does a member
     /// without the tag `idle`, and a large cluster, where each heartbeat reaches only a few peers.
     var idleInterval: Duration? {
-        guard var shortest = configuration.idleHeartbeatInterval, !isLarge else { return nil }
+        guard var shortest = configuration.idleHeartbeatInterval, !isEpidemic else { return nil }
         for peer in peers { shortest = min(shortest, peer.idleHeartbeatInterval ?? .zero) }
         return shortest > configuration.heartbeatInterval ? shortest : nil
     }
 
+    /// The time between two batches of a hub. Each has a heartbeat, so none may wait longer than a heartbeat would.
+    var batchInterval: Duration { min(configuration.maxBatchInterval, idleInterval ?? configuration.heartbeatInterval) }
+
     /// Whether this peer has been silent for so long that its data may differ without notice.
     func isSilent(_ node: NodeID, at now: EngineInstant) -> Bool {
-        !isLarge && self[report: node].silence(at: now) > configuration.usualDifference
+        !isEpidemic && self[report: node].silence(at: now) > configuration.usualDifference
     }
 
     /// Whether it has been silent for half that time. A reconciliation that begins now ends before the silence counts.
     func isQuiet(_ node: NodeID, at now: EngineInstant) -> Bool {
-        !isLarge && self[report: node].silence(at: now) > configuration.usualDifference / 2
+        !isEpidemic && self[report: node].silence(at: now) > configuration.usualDifference / 2
     }
 
-    /// Whether two heartbeats of this peer are missing. In a large cluster that is usual.
+    /// Whether two heartbeats of this peer are missing. In a large cluster that is usual, and a distant peer sends none.
     func isOverdue(_ node: NodeID, at now: EngineInstant) -> Bool {
-        self[report: node].silence(at: now) > configuration.heartbeatInterval * (2 * configuration.silenceFactor)
+        guard !star.isDistant(node) else { return isQuiet(node, at: now) }
+        return self[report: node].silence(at: now) > configuration.heartbeatInterval * (2 * configuration.silenceFactor)
     }
 
     /// Whether the peer's root has differed for so long that this node starts a reconciliation. The node with the lower id
     /// goes first, and the other one only if that does not help.
-    func hasDifferedForLong(_ node: NodeID, at now: EngineInstant) -> Bool {
-        guard let since = self[report: node].differsSince else { return false }
-        return now - since >= configuration.heartbeatInterval * (id < node ? 0.9 : 2.9)
+    ///
+    /// An attached node compares itself with the hub at each batch. Its other peers give it time for that.
+    func hasDifferedForLong(_ peer: ReplicationPeer, at now: EngineInstant) -> Bool {
+        guard let since = self[report: peer.nodeID].differsSince else { return false }
+        let patience: Duration = star.isBatchApart(from: peer) ? configuration.usualDifference / 4 : .zero
+        return now - since >= patience + configuration.heartbeatInterval * (id < peer.nodeID ? 0.9 : 2.9)
     }
 
     /// Whether a peer is fetching all of its data now, or much of it. A reconciliation that this node led would send it the
@@ -48,23 +55,24 @@ extension PeerTable {
     }
 
     /// These peers in random order, but the synced ones first, and those without a heartbeat last. Among the synced ones,
-    /// those come last whose heartbeat is overdue, since they may be cut off.
+    /// those come last whose heartbeat is overdue, since they may be cut off, and those of other sites.
     func ranked(_ peers: [ReplicationPeer], using generator: inout SeededGenerator, at now: EngineInstant)
         -> [ReplicationPeer]
     {
         func rank(_ peer: ReplicationPeer) -> Int {
             let report: PeerReport = self[report: peer.nodeID]
             guard report.isSynced else { return report.isHeard ? 2 : 3 }
-            return !isLarge && isOverdue(peer.nodeID, at: now) ? 1 : 0
+            return star.isDistant(peer.nodeID) || (!isEpidemic && isOverdue(peer.nodeID, at: now)) ? 1 : 0
         }
         return peers.shuffled(using: &generator).sorted { rank($0) < rank($1) }
     }
 
-    /// How many peers have this `GCState.mark`. In a large cluster only recent heartbeats count.
+    /// How many peers have this `GCState.mark`. In a large cluster only recent heartbeats count, and distant peers send none.
     func votes(on mark: UInt32?, at now: EngineInstant) -> Votes {
-        let voters: [PeerReport] = reports.filter { report in
+        let near: [PeerReport] = peers.filter { !star.isDistant($0.nodeID) }.map { self[report: $0.nodeID] }
+        let voters: [PeerReport] = near.filter { report in
             let isRecent: Bool = report.isHeard && report.silence(at: now) <= configuration.headsInterval
-            return !report.isBlank && (!isLarge || isRecent)
+            return !report.isBlank && (!isEpidemic || isRecent)
         }
         return Votes(agreeing: voters.count { $0.mark == mark }, count: voters.count)
     }

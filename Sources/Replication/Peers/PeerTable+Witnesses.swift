@@ -8,11 +8,14 @@ internal import Transport
 ///
 /// The word of another witness does not make a node one. Otherwise two nodes could assure each other of a third that
 /// neither hears. A witness tells which members it hears, and only a node with the same members takes its word. A large
-/// cluster has no witnesses.
+/// cluster has no witnesses, but it may have a hub: see `HubReport`.
 extension PeerTable {
     /// How far the data of a witness may be behind that of its peers: the age of the last heartbeat, that of the one
     /// before, and the time on the way.
     var witnessDelay: Duration { .seconds(5 * configuration.silenceFactor) }
+
+    /// A witness has heard each peer within this time.
+    var freshness: Duration { idleInterval.map { $0 * 2 } ?? .seconds(2) }
 
     /// The lower half of the exclusive or of the ids of this node and all of its peers.
     var membersSum: UInt32 { UInt32(truncatingIfNeeded: peers.reduce(id.rawValue) { $0 ^ $1.nodeID.rawValue }) }
@@ -20,12 +23,17 @@ extension PeerTable {
     /// Whether this node is a witness, provided that it is synced.
     func hearsAll(_ ledger: Ledger, _ streams: FollowedStreams, at now: EngineInstant) -> Bool {
         guard !isLarge, configuration.uses(.witnesses) else { return false }
+        return unheard(ledger, streams, at: now).isEmpty
+    }
+
+    /// The peers that this node cannot vouch for, sorted.
+    func unheard(_ ledger: Ledger, _ streams: FollowedStreams, at now: EngineInstant) -> [NodeID] {
         let idleInterval: Duration? = idleInterval
-        let freshness: Duration = idleInterval.map { $0 * 2 } ?? .seconds(2)
+        let freshness: Duration = freshness
         // A peer with the profile `lan` relies on its own bound.
         let usualDifference: Duration =
             configuration.usualDifference / (idleInterval == nil ? configuration.silenceFactor : 1)
-        return peers.allSatisfy { peer in
+        return peers.compactMap { peer in
             let report: PeerReport = self[report: peer.nodeID]
             let isHeard: Bool = report.isHeard && report.silence(at: now) <= freshness
             let hasOldGap: Bool = streams[peer.nodeID]?.gapSince.map { now - $0 > freshness } ?? false
@@ -33,7 +41,7 @@ extension PeerTable {
             let isBehind: Bool = hasOldGap || hasOldDifference || self[watch: peer.nodeID].isFailing
             // Rows that a peer had before it joined do not come by its stream, but by a reconciliation, which may take long.
             let wasCovered: Bool = ledger.coveredUntil(peer.nodeID) != nil
-            return isHeard && wasCovered && !isBehind
+            return isHeard && wasCovered && !isBehind ? nil : peer.nodeID
         }
     }
 
@@ -44,6 +52,11 @@ extension PeerTable {
         guard let members = report.witness, members == membersSum else { return nil }
         guard let covered = ledger.coveredUntil(witness), let since = report.witnessSince else { return nil }
         return covered >= since ? covered + (Duration.zero - witnessDelay) : nil
+    }
+
+    /// The same by the report that the hub has just made.
+    func vouchedUntilByHub(_ ledger: Ledger) -> EngineInstant? {
+        star.hub.flatMap { ledger.coveredUntil($0.nodeID) }.map { $0 + (Duration.zero - witnessDelay) }
     }
 
     /// A witness to reconcile with, if a peer is silent and no witness has been covered lately.

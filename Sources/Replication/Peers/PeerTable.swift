@@ -44,6 +44,7 @@ struct PeerTable: Sendable {
     /// Sorted by node id, each id once. All of them speak `versions.spoken`.
     private(set) var peers: [ReplicationPeer] = []
     var versions: PeerVersions
+    private(set) var star: Star
     private var states: [NodeID: State] = [:]
     private var contact = Contact()
     private var ownRoots = RecentRoots()
@@ -54,14 +55,17 @@ struct PeerTable: Sendable {
         _configuration = Shared(wrappedValue: configuration)
         self.id = id
         versions = PeerVersions(own: configuration.versions)
+        star = Star(configuration.place)
     }
 
     // MARK: The peers
 
     var count: Int { peers.count }
     var isEmpty: Bool { peers.isEmpty }
-    /// Whether a heartbeat goes to only some of the peers. Silence of one peer then says nothing.
+    /// Whether a broadcast goes to only some of the peers, and work with each of them is expensive.
     var isLarge: Bool { count > ClusterSize.maxDirectPeers }
+    /// Whether this node depends on such broadcasts. Silence of one peer then says nothing.
+    var isEpidemic: Bool { isLarge && !star.isHub && !star.isAttached }
     /// Whether each new peer causes an extra heartbeat. That heartbeat goes to all peers, so a node on its way into a large
     /// cluster would send hundreds.
     var greetsPeers: Bool { !isLarge && !contact.isInRush }
@@ -117,8 +121,35 @@ struct PeerTable: Sendable {
         }
         for node in change.newcomers { update(node) { $0.report.began(at: now) } }
         if !change.gone.isEmpty { countObstructed() }
+        star.arrange(peers)
+        forgetDistant()
         return change
     }
+
+    /// See `Star.review`. The hub has three idle heartbeats, and at least 5 s.
+    mutating func reviewStar(mayAttach: Bool, at now: EngineInstant) {
+        let usual: Duration = max(.seconds(5), (idleInterval ?? .zero) * 3)
+        let patience: Duration = configuration.uses(.hubFallback) ? usual : .seconds(86_400)
+        let wasAttached: Bool = star.isAttached
+        star.review(mayAttach: mayAttach, patience: patience, peers, at: now)
+        if !wasAttached { forgetDistant() }
+    }
+
+    /// The hub has vouched for all other peers but the `doubted`. Returns them. Their silence counts from the hub's
+    /// last contact with them.
+    mutating func noteVouched(by hub: NodeID, except doubted: [NodeID], at now: EngineInstant) -> [NodeID] {
+        star.noteVouched(at: now)
+        guard star.isAttached, let own = star.own else { return [] }
+        let vouched: [ReplicationPeer] = peers.filter { $0.nodeID != hub && !doubted.contains($0.nodeID) }
+        let since: EngineInstant = now + (Duration.zero - freshness)
+        for peer in vouched where !own.sharesSite(with: peer.place) {
+            update(peer.nodeID) { $0.report.noteVouched(since: since) }
+        }
+        forgetDistant()
+        return vouched.map(\.nodeID)
+    }
+
+    private mutating func forgetDistant() { for node in star.distant { update(node) { $0.report.noteDistant() } } }
 
     /// Changes the state of a peer. For other nodes it does nothing, and returns `nil`.
     @discardableResult
@@ -175,8 +206,10 @@ struct PeerTable: Sendable {
     mutating func handle(_ end: ReconciliationEnd, at now: EngineInstant) {
         // In a large cluster peers are busy now and then, which is no obstacle.
         guard end.error != .refused(.busy) || !isLarge else { return }
+        let isHub: Bool = star.isHub
         update(end.peer) { state in
             state.watch.note(end.result, at: now)
+            if isHub, end.outcome?.isComplete == true { state.report.noteInStep() }
             guard end.led != nil, let outcome = end.outcome else { return }
             if outcome.isWhole { state.report.noteInStep() }
             state.watch.keepsRows = outcome.keptCount > 0

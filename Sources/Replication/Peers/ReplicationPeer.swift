@@ -11,6 +11,8 @@ package struct ReplicationPeer: Hashable, Sendable {
     package var versions: ClosedRange<UInt8>
     /// Its `ReplicationConfiguration.idleHeartbeatInterval`.
     package var idleHeartbeatInterval: Duration?
+    /// `nil`: it names no hub.
+    package var place: StarPlace?
 
     /// Whether it runs a release before 0.4.0.
     package var isOutdated: Bool { versions.upperBound < WireVersion.supported.lowerBound }

@@ -8,7 +8,7 @@ package struct PeerReplicationStatus: Hashable, Sendable {
     /// For how long this node has lacked data of the peer, by the peer's heartbeats and the numbers of its messages;
     /// zero: nothing is missing; `nil`: no heartbeat yet.
     package var lag: Duration?
-    /// The root in its last heartbeat; `nil`: no heartbeat yet.
+    /// The root in its last heartbeat; `nil`: no heartbeat yet, or the hub stands in for them.
     package var summary: TreeSummary?
     /// Why its data does not arrive; `nil`: nothing is in the way.
     package var obstacle: Obstacle?
@@ -31,7 +31,7 @@ extension PeerReplicationStatus {
     init(of node: NodeID, _ ledger: Ledger, _ table: PeerTable, _ streams: FollowedStreams, at now: EngineInstant) {
         let lag: Duration = Self.lag(of: node, ledger, table, streams, at: now)
         self.init(
-            nodeID: node, lag: table[report: node].isHeard || lag > .zero ? lag : nil,
+            nodeID: node, lag: table[report: node].isHeard || table.star.isDistant(node) || lag > .zero ? lag : nil,
             summary: table[report: node].summary, obstacle: table[watch: node].obstacle,
             keepsRows: table[watch: node].keepsRows)
     }

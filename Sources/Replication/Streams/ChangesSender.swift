@@ -14,13 +14,15 @@ struct ChangesSender: Sendable {
         return max(maxMessageBytes, sendsFragments(table) ? Fragment.capacity(maxBytes: maxMessageBytes) : 0)
     }
 
-    /// Sends a message to all peers but those in `skipping`. `mayShorten`: all of them understand deltas.
+    /// Sends a message to all peers that this node talks to, but those in `skipping`. `isOwn`: this node has written it, and does
+    /// not merely relay it. `mayShorten`: all peers understand deltas.
     func broadcast(
-        _ forms: ChangesForms, skipping: [PeerAddress], mayShorten: Bool, _ table: PeerTable,
+        _ forms: ChangesForms, skipping: [PeerAddress], isOwn: Bool, mayShorten: Bool, _ table: PeerTable,
         _ stats: inout ReplicationStats, using generator: inout SeededGenerator
     ) -> [ReplicationEffect] {
         // A node that joins later begins with a reconciliation.
         guard !table.isEmpty else { return [] }
+        let addressees: [PeerAddress] = table.star.changesAddressees(isOwn: isOwn, skipping: skipping)
         var short: [[UInt8]]?
         if let deltas = forms.deltas, mayShorten { short = pieces(of: deltas, table) }
         if let pieces = short ?? pieces(of: forms.whole, table) {
@@ -30,18 +32,49 @@ struct ChangesSender: Sendable {
             if pieces.count == 1 {
                 options.forListeners = forms.forListeners(besideDeltas: short != nil, maxBytes: maxMessageBytes)
             }
-            return pieces.map { .broadcast($0, options) }
+            var effects: [ReplicationEffect] = pieces.map { .broadcast($0, options) }
+            for peer in addressees { effects += pieces.map { .send($0, to: peer) } }
+            return effects
         }
-        var targets: [PeerAddress] = table.peers.map(\.address).filter { !skipping.contains($0) }
+        let excluded: Set<PeerAddress> = table.star.standby.union(skipping + addressees)
+        var targets: [PeerAddress] = table.peers.map(\.address).filter { !excluded.contains($0) }
         // In a large cluster a push goes to some peers, and they relay it.
         let reachesEveryone: Bool = targets.count <= ClusterSize.maxDirectPeers
         if !reachesEveryone {
             targets.shuffle(using: &generator)
             targets = Array(targets.prefix(Self.fanOut(targets.count)))
         }
+        targets += addressees
         guard !targets.isEmpty else { return [] }
         stats.pushedMessages += 1
         return [push(forms.whole, reachesEveryone: reachesEveryone, to: targets)]
+    }
+
+    /// Sends a hub's batch to the attached peers. Each is spared the changes of its own site, which it has got directly.
+    func forward(_ entries: [HubOutbox.Entry], mayShorten: Bool, _ table: PeerTable) -> [ReplicationEffect] {
+        let messages: [(entry: HubOutbox.Entry, place: StarPlace?, pieces: [[UInt8]]?)] = entries.map { entry in
+            let short: [[UInt8]]? = mayShorten ? entry.forms.deltas.flatMap { pieces(of: $0, table) } : nil
+            return (entry, table[entry.origin]?.place, short ?? pieces(of: entry.forms.whole, table))
+        }
+        var effects: [ReplicationEffect] = []
+        var pushes: [[PeerAddress]] = Array(repeating: [], count: messages.count)
+        // Messages share packets if those for one peer follow each other.
+        for spoke in table.star.spokes {
+            for (index, message) in messages.enumerated() {
+                guard message.entry.origin != spoke.nodeID, message.place?.sharesSite(with: spoke.place) != true else {
+                    continue
+                }
+                guard let pieces = message.pieces else {
+                    pushes[index].append(spoke.address)
+                    continue
+                }
+                for piece in pieces { effects.append(.send(piece, to: spoke.address)) }
+            }
+        }
+        for (entry, targets) in zip(entries, pushes) where !targets.isEmpty {
+            effects.append(push(entry.forms.whole, reachesEveryone: true, to: targets))
+        }
+        return effects
     }
 
     /// Sends a whole message to one peer.
@@ -50,7 +83,9 @@ struct ChangesSender: Sendable {
     }
 
     /// In a large cluster each fragment would go to other peers, and few would get all.
-    private func sendsFragments(_ table: PeerTable) -> Bool { !table.isLarge && table.configuration.uses(.fragments) }
+    private func sendsFragments(_ table: PeerTable) -> Bool {
+        !table.isEpidemic && table.configuration.uses(.fragments)
+    }
 
     /// A changes message as messages of the transport; `nil`: it needs an exchange.
     private func pieces(of message: [UInt8], _ table: PeerTable) -> [[UInt8]]? {

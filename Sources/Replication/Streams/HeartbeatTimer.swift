@@ -14,6 +14,8 @@ internal import Transport
 ///
 /// So a node that misses both the change and its heartbeat learns of it from the next heartbeat of any peer, within 10 s. A
 /// broken link ends the quiet after 20 s, when its ends stop being witnesses.
+///
+/// A node that is attached to a hub is quiet in the same way. It compares its root with the hub's, so it answers no other.
 struct HeartbeatTimer: Sendable {
     private(set) var due: EngineInstant = .zero
     /// The last heartbeat that went out; `nil`: the next one is urgent.
@@ -39,6 +41,14 @@ struct HeartbeatTimer: Sendable {
     ) -> [ReplicationPeer]? {
         guard let idleInterval = table.idleInterval, var last else { return nil }
         guard now - last.at < idleInterval else { return nil }
+        if table.star.isAttached, let hub = table.star.hub {
+            last.heartbeat.summary = new.summary
+            last.heartbeat.others = new.others
+            let isStuck: Bool = ledger.unshared.isStuck(at: now, after: table.batchInterval)
+            guard last.heartbeat == new, table[report: hub.nodeID].mark == new.mark, !isStuck else { return nil }
+            due = now + table.configuration.heartbeatInterval
+            return []
+        }
         let reports: [PeerReport] = table.reports
         let allHearAll: Bool = new.witness != nil && reports.allSatisfy { $0.witness == new.witness }
         let isMesh: Bool = allHearAll && table.configuration.uses(.quietReceivers)

@@ -61,6 +61,12 @@ struct OwnStream: Sendable {
     /// Forgets the messages that may have a collected row. A peer without this watermark would pull and show that row.
     mutating func forget(under watermark: Watermark) { recent.remove(upTo: watermark.time) }
 
+    /// Sends these peers the messages with these numbers unasked, as far as they are kept.
+    func resend(_ numbers: ClosedRange<UInt64>, to peers: [PeerAddress], _ table: PeerTable) -> [ReplicationEffect] {
+        let messages: [[UInt8]] = numbers.compactMap { recent[$0] }.filter { !$0.isEmpty }
+        return peers.flatMap { peer in messages.flatMap { sender.send($0, to: peer, table) } }
+    }
+
     /// Sends a peer the messages that it asks for, always whole, as far as they are kept and the budget allows.
     mutating func answer(
         _ pull: ReplicationMessage.Pull, from peer: PeerAddress, _ table: PeerTable, _ stats: inout ReplicationStats,

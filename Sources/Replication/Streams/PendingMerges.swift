@@ -13,6 +13,8 @@ struct PendingMerges: Sendable {
         /// Where its rows are in the merge.
         let rows: Range<Int>
         let relay: Relay?
+        /// The message for the next batch, on a hub.
+        let forwarded: ChangesForms?
         /// See `DeltaInbox.awaits`.
         let isAwaited: Bool
     }
@@ -42,12 +44,16 @@ struct PendingMerges: Sendable {
     }
 
     /// A message does not tell where its batches end. So its rows are joined, and the store ends no transaction between them.
-    mutating func append(_ changes: ReplicationMessage.Changes, relay: Relay?, isAwaited: Bool) {
+    mutating func append(
+        _ changes: ReplicationMessage.Changes, relay: Relay?, forwarded: ChangesForms?, isAwaited: Bool
+    ) {
         let range: Range<Int> = nextRows.count..<(nextRows.count + changes.rows.count)
         if nextRows.isEmpty { nextRows = changes.rows } else { nextRows += changes.rows }
         nextRows.joinRows(from: range.lowerBound)
         nextMessages.append(
-            Message(stream: changes.stream, sequence: changes.sequence, rows: range, relay: relay, isAwaited: isAwaited)
+            Message(
+                stream: changes.stream, sequence: changes.sequence, rows: range, relay: relay, forwarded: forwarded,
+                isAwaited: isAwaited)
         )
     }
 

@@ -15,6 +15,10 @@ struct Streams: Sendable {
         case reconcile
     }
 
+    /// How long the rows of a hub's batch wait for the rest of it, and how many do.
+    private static let batchPatience: Duration = .milliseconds(250)
+    private static let maxBatchRows: Int = 4_096
+
     @Shared private var configuration: ReplicationConfiguration
     private var reassembly = Reassembly()
     private(set) var deltas = DeltaInbox()
@@ -23,6 +27,8 @@ struct Streams: Sendable {
     /// When to look at the gap in a peer's stream. Few peers have one, even in a large cluster.
     private var gapTimers: [NodeID: EngineInstant] = [:]
     private(set) var tellers = Tellers()
+    /// Until when the next merge waits. A commit writes some pages for each table, whatever it holds, so a batch should be one.
+    private var batchDeadline: EngineInstant?
 
     init(_ configuration: ReplicationConfiguration) {
         _configuration = Shared(wrappedValue: configuration)
@@ -31,7 +37,7 @@ struct Streams: Sendable {
 
     subscript(origin: NodeID) -> FollowedStream? { followed[origin] }
 
-    var nextDeadline: EngineInstant? { gapTimers.values.min() }
+    var nextDeadline: EngineInstant? { EngineInstant.earlier(gapTimers.values.min(), batchDeadline) }
 
     func occupancy(_ table: PeerTable) -> [Occupancy] {
         [
@@ -97,20 +103,41 @@ struct Streams: Sendable {
         return arrival.isNew
     }
 
-    /// Adds the rows of a message to the next merge.
-    mutating func enqueue(_ changes: ReplicationMessage.Changes, relay: PendingMerges.Relay?) {
-        merges.append(changes, relay: relay, isAwaited: deltas.awaits(changes.rows))
+    /// Adds the rows of a message to the next merge. `isOfBatch`: the hub has forwarded it. Any other message waits for nothing.
+    mutating func enqueue(
+        _ changes: ReplicationMessage.Changes, relay: PendingMerges.Relay?, forwarded: ChangesForms?, isOfBatch: Bool,
+        at now: EngineInstant
+    ) {
+        if !isOfBatch || merges.nextRows.count >= Self.maxBatchRows {
+            batchDeadline = nil
+        } else if merges.nextRows.isEmpty, configuration.uses(.batchCommits) {
+            batchDeadline = now + Self.batchPatience
+        }
+        merges.append(changes, relay: relay, forwarded: forwarded, isAwaited: deltas.awaits(changes.rows))
+    }
+
+    /// The hub's heartbeat has ended its batch.
+    mutating func endBatch() { batchDeadline = nil }
+
+    /// Ends a batch that has waited in vain, and returns whether it has.
+    mutating func endOverdueBatch(at now: EngineInstant) -> Bool {
+        guard let deadline = batchDeadline, deadline <= now else { return false }
+        endBatch()
+        return true
     }
 
     /// The store's next step for the last batch of arrivals: it rebuilds deltas first, and then merges.
     mutating func nextStep(at now: EngineInstant) -> [ReplicationEffect] {
         guard !deltas.isEmpty, let request = deltas.beginRebuilding(beside: merges.nextRows, followed, at: now) else {
-            return beginMerge()
+            return batchDeadline == nil ? beginMerge() : []
         }
         return [.rebuild(request)]
     }
 
-    mutating func beginMerge() -> [ReplicationEffect] { merges.begin().map { [.merge($0.token, $0.rows)] } ?? [] }
+    mutating func beginMerge() -> [ReplicationEffect] {
+        endBatch()
+        return merges.begin().map { [.merge($0.token, $0.rows)] } ?? []
+    }
 
     /// The messages of a merge that has ended, well or not.
     mutating func endMerge(_ token: MergeToken) -> [PendingMerges.Message] { merges.end(token) }
@@ -301,9 +328,13 @@ struct Streams: Sendable {
         guard !outcome.hasPeerSkipped else { return [] }
         let isOtherDatabase: Bool = led.isAccepted && end.answeringStart == nil
         if !isOtherDatabase { followed.update(end.peer) { $0.noteRepaired(led.baseline.stream) } }
-        guard outcome.isWhole else { return [] }
+        return outcome.isWhole ? noteCovered(upTo: led.heads, table) : []
+    }
+
+    /// All rows of a peer that has stored these heads are here. Returns the origins whose gaps may have closed.
+    mutating func noteCovered(upTo heads: [ReplicationMessage.StreamHead], _ table: PeerTable) -> [NodeID] {
         let covered: [ReplicationMessage.StreamHead] =
-            led.heads.filter { followed[$0.stream.origin]?.start == $0.stream.start }
+            heads.filter { followed[$0.stream.origin]?.start == $0.stream.start }
         for told in covered { followed.update(told.stream.origin) { $0.noteCovered(upTo: told.head) } }
         return covered.map(\.stream.origin).filter(table.has)
     }

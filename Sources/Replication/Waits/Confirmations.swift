@@ -21,6 +21,8 @@ struct Confirmations: Sendable {
     private(set) var heads: [UInt64] = []
     /// The number of this node's stream in the last question.
     private var askedHead: UInt64 = 0
+    /// The same for the replicas of other sites.
+    private var distantAskedHead: UInt64 = 0
     private var debts: [NodeID: Debt] = [:]
 
     var hasDebts: Bool { !debts.isEmpty }
@@ -50,21 +52,33 @@ struct Confirmations: Sendable {
         for node in replicas { heads.append(confirmed[node] ?? relayed[node] ?? 0) }
     }
 
-    /// Asks all replicas anew when the last question is half used up.
+    /// Asks all replicas but the distant ones anew when the last question is half used up.
     mutating func renewQuestion(_ own: ReplicationMessage.StreamHead, _ ledger: Ledger, _ table: PeerTable)
         -> [ReplicationEffect]?
     {
         guard own.head + Self.lookahead / 2 > askedHead else { return nil }
         askedHead = own.head + Self.lookahead
-        return ReplicationEffect.questions(
-            [.init(stream: own.stream, head: askedHead)], own.stream, ledger.replicaIDs, table)
+        let near: [NodeID] = ledger.replicaIDs.filter { !table.star.isDistant($0) }
+        return ReplicationEffect.questions([.init(stream: own.stream, head: askedHead)], own.stream, near, table)
     }
 
     /// Repeats the last question to the replicas that have not confirmed `head`.
     func repeatQuestion(upTo head: UInt64, _ own: StreamID, _ ledger: Ledger, _ table: PeerTable) -> [ReplicationEffect]
     {
-        let late: [NodeID] = ledger.replicaIDs.filter { confirmed[$0] ?? 0 < head }
+        let late: [NodeID] = ledger.replicaIDs.filter { confirmed[$0] ?? 0 < head && !table.star.isDistant($0) }
         return ReplicationEffect.questions([.init(stream: own, head: askedHead)], own, late, table)
+    }
+
+    /// Asks the replicas of other sites about this very number. With a look ahead, each would confirm the hub's next batches in vain.
+    mutating func askDistant(
+        upTo head: UInt64, isRepetition: Bool, _ own: StreamID, _ ledger: Ledger, _ table: PeerTable
+    )
+        -> [ReplicationEffect]
+    {
+        guard head > distantAskedHead || isRepetition else { return [] }
+        distantAskedHead = head
+        let late: [NodeID] = ledger.replicaIDs.filter { confirmed[$0] ?? 0 < head && table.star.isDistant($0) }
+        return ReplicationEffect.questions([.init(stream: own, head: head)], own, late, table)
     }
 
     // MARK: As a replica

@@ -21,13 +21,16 @@ struct Waits: Sendable {
         var awaited: [NodeID: EngineInstant] = [:]
         /// Whether it is time to ask for `heads`, for the first time or again.
         var asks: Bool = false
+        /// The last of this node's numbers that the replicas of other sites have to confirm; 0: the hub and its own site will do.
+        var distantHead: UInt64 = 0
         fileprivate var unconfirmed: UInt64 = 0
         fileprivate var wantsConfirmations: Bool = false
     }
 
     /// Questions and answers may get lost.
     static let askInterval: Duration = .milliseconds(100)
-    /// How long broadcasts and pulls get to bring a peer's write, before a token leads to a reconciliation.
+    /// How long broadcasts and pulls get to bring a peer's write, before a token leads to a reconciliation. The hub and
+    /// a writer's own site get as long to confirm a write, before the other sites are asked.
     private static let streamPatience: Duration = .milliseconds(500)
 
     @Shared private var configuration: ReplicationConfiguration
@@ -115,7 +118,8 @@ struct Waits: Sendable {
                     endOfToken(token, entry, stored, table, &demand) {
                         ledger.isFormer($0, store, isSynced: isSynced)
                     }
-                case .replicas(let concerns, let head): endOfWrite(concerns, upTo: head, entry, ledger, now, &demand)
+                case .replicas(let concerns, let head):
+                    endOfWrite(concerns, upTo: head, entry, ledger, table, now, &demand)
                 case .caughtUp, .caughtUpWithPeers: endOfCatchUp(entry, store, ledger, table, at: now)
                 case .latest: preconditionFailure("a wait for the latest is in no round")
                 }
@@ -142,6 +146,13 @@ struct Waits: Sendable {
         return demand
     }
 
+    /// See `Confirmations.askDistant`.
+    mutating func askDistant(for demand: Demand, own: StreamID, _ ledger: Ledger, _ table: PeerTable)
+        -> [ReplicationEffect]
+    {
+        confirmations.askDistant(upTo: demand.distantHead, isRepetition: demand.asks, own, ledger, table)
+    }
+
     /// Whether this look at the waits is the one at which questions are repeated.
     private func isRepetition(at now: EngineInstant) -> Bool { nextAsk.map { $0 <= now } ?? false }
 
@@ -164,7 +175,8 @@ struct Waits: Sendable {
     }
 
     private func endOfWrite(
-        _ concerns: [WriteConcern], upTo head: UInt64, _ entry: Entry, _ ledger: Ledger, _ now: EngineInstant,
+        _ concerns: [WriteConcern], upTo head: UInt64, _ entry: Entry, _ ledger: Ledger, _ table: PeerTable,
+        _ now: EngineInstant,
         _ demand: inout Demand
     ) -> Wait.End? {
         let heads: [UInt64] = confirmations.heads
@@ -181,6 +193,13 @@ struct Waits: Sendable {
         }
         demand.wantsConfirmations = true
         demand.unconfirmed = max(demand.unconfirmed, head)
+        if table.star.isAttached {
+            let nearCount: Int = 1 + table.count - table.star.distant.count
+            let areNearEnough: Bool = concerns.allSatisfy { $0.isMet(by: nearCount, of: replicaCount) }
+            if !areNearEnough || now - entry.began >= Self.streamPatience {
+                demand.distantHead = max(demand.distantHead, head)
+            }
+        }
         guard isRepetition(at: now) else { return nil }
         for (node, stored) in zip(ledger.replicaIDs, heads) where stored < head && demand.awaited[node] == nil {
             demand.awaited[node] = entry.began

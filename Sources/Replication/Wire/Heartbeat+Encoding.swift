@@ -11,7 +11,7 @@ internal import Transport
 ///     cluster         with bit 4: see `ClusterIdentity`
 ///     mark u32        with bit 5; otherwise the mark is 0
 ///     claim           in version 5: the common version u8, the sum of its replicas u64; see `SeenVersions.Claim`
-///     to the end      heads of others: origin u64, start, head. The core puts a `ClockClaim` first.
+///     to the end      heads of others: origin u64, start, head. The core puts a `ClockClaim` first, and a `HubReport` is last.
 extension ReplicationMessage.Heartbeat {
     func append(to bytes: inout [UInt8], version: UInt8) {
         func append(_ numbers: UInt64...) { for number in numbers { bytes.append(varint: number) } }
@@ -28,7 +28,7 @@ extension ReplicationMessage.Heartbeat {
             bytes.append(versionClaim.version)
             bytes.append(bigEndian: versionClaim.replicaSum)
         }
-        for other in others {
+        for other in report.map({ others + $0.heads }) ?? others {
             bytes.append(bigEndian: other.stream.origin.rawValue)
             append(other.stream.start, other.head)
         }
@@ -52,6 +52,7 @@ extension ReplicationMessage.Heartbeat {
             versionClaim = SeenVersions.Claim(version: try reader.integer(), replicaSum: try reader.integer())
         }
         while !reader.isAtEnd { others.append(try streamHead()) }
+        report = HubReport(takingFrom: &others)
     }
 }
 

@@ -72,6 +72,8 @@ package enum ReplicationMessage: Hashable, Sendable {
         package var others: [StreamHead] = []
         /// See `GCState.mark`.
         package var mark: UInt32 = 0
+        /// Only a hub makes one.
+        package var report: HubReport?
     }
 
     /// The last number of a stream that a node knows of.

@@ -82,7 +82,10 @@ extension WireSample {
                 return heartbeat.others.first.flatMap(ClockClaim.init)
             }
         }
-        return beats + [message("heartbeat-whole", .heartbeat(whole))] + clocks
+        var ofHub = whole
+        ofHub.report = HubReport(membersSum: 0xfeed_f00d, doubted: [nodeB])
+        return beats + [message("heartbeat-whole", .heartbeat(whole)), message("heartbeat-hub", .heartbeat(ofHub))]
+            + clocks
     }
 
     /// One fragment, and all fragments of a message in a row. All but the last have `maxBytes`.

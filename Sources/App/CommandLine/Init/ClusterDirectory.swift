@@ -71,7 +71,9 @@ struct ClusterDirectory {
                 let seeds: [HostAndPort] =
                     tunnels.map { Placement.seeds($0.seeds(of: host, in: list)) }
                     ?? cluster.seeds + Placement.seeds(newHosts).filter { !cluster.seeds.contains($0) }
-                let placement = Placement(host: host, tunnelAddress: tunnels?[host]?.address, seeds: seeds)
+                let placement = Placement(
+                    host: host, tunnelAddress: tunnels?[host]?.address, seeds: seeds,
+                    site: cluster.hub == nil ? nil : tunnels.map { siteName(of: host, $0) })
                 var files: [String: [UInt8]] = try files(of: model, settings, for: placement)
                 files[Tunnel.fileName] = tunnels?[host].map { Array($0.text.utf8) }
                 files[HostFolder.firstDatabase] = first
@@ -89,6 +91,35 @@ struct ClusterDirectory {
             return Addition(
                 newHosts: newHosts, changedHosts: changed, wasOutdated: wasOutdated, model: model, hasHub: old != nil,
                 settings: written[0])
+        }
+    }
+
+    /// The lines that the configurations of a cluster with a hub lack, by host. Releases up to 0.7.0 wrote neither setting.
+    func missingHubSettings() throws -> [(host: String, lines: [String])] {
+        guard let tunnels = try readTunnels() else { return [] }
+        return tunnels.all.compactMap { tunnel in
+            let host: String = tunnel.host
+            guard value(of: "hub", in: host) == nil else { return nil }
+            let needsSite: Bool =
+                !tunnel.isHub && tunnels.site(of: host).count > 1 && value(of: "site", in: host) == nil
+            let site: [String] = needsSite ? ["node.site: \(siteName(of: host, tunnels))"] : []
+            return (host, ["cluster.hub: \(tunnels.hub.host)"] + site)
+        }
+    }
+
+    /// The name that a host of this site has for it, or else the name of its first host.
+    private func siteName(of host: String, _ tunnels: Tunnels) -> String {
+        let site: [String] = tunnels.site(of: host)
+        return site.lazy.compactMap { value(of: "site", in: $0) }.first ?? site.first ?? host
+    }
+
+    /// A setting that stands directly below its section. See `ports(of:)` for why this reads lines.
+    private func value(of key: String, in host: String) -> String? {
+        let lines: [String] =
+            (try? folder(host).read(HostFolder.configuration).text)?.components(separatedBy: "\n") ?? []
+        let prefix: String = "  \(key):"
+        return lines.first { $0.hasPrefix(prefix) }.map {
+            $0.dropFirst(prefix.count).components(separatedBy: " #")[0].trimmingCharacters(in: [" ", "\"", "'"])
         }
     }
 

@@ -80,16 +80,18 @@ struct ClusterFiles {
     private func placement(of host: String, _ tunnels: Tunnels?) -> Placement {
         Placement(
             host: host, tunnelAddress: tunnels?[host]?.address,
-            seeds: Placement.seeds(tunnels?.seeds(of: host, in: hosts) ?? hosts.all))
+            seeds: Placement.seeds(tunnels?.seeds(of: host, in: hosts) ?? hosts.all),
+            site: tunnels == nil ? nil : hosts.sites.first { $0.contains(host) }?.first)
     }
 
     /// `nil` is the node that stands alone.
     private func configuration(_ placement: Placement?, key: String) -> String {
         var lines: [String] = [
             "# The files that the node reads lie beside this one. docs/configuration.md explains every setting.",
-            "collections_file: collections.yaml", "node:", placement?.nameLine ?? "  name: \"\(name)\"", "  transport:",
-            "    kind: \(transport.kind)",
+            "collections_file: collections.yaml", "node:", placement?.nameLine ?? "  name: \"\(name)\"",
         ]
+        if let site = placement?.siteLine { lines.append(site) }
+        lines += ["  transport:", "    kind: \(transport.kind)"]
         if let placement { lines += placement.addressLines + (publishes ? [placement.publishLine] : []) }
         lines += [
             "  http:", placement?.httpLine ?? "    host: \"127.0.0.1\"", "    port: \(port)", "    tokens_file: tokens",
@@ -117,7 +119,7 @@ struct ClusterFiles {
                 "cluster:", "  name: \"\(name)\"", placement.seedsLine, "  encrypt_key: \"\(key)\"",
                 "  declarations: shared # After the first 'auto-cluster-sync apply', collections.yaml no longer counts.",
             ]
-            if hosts.hub != nil { lines.append("  profile: wan") }
+            if let hub = hosts.hub { lines += ["  profile: wan", "  hub: \"\(hub)\""] }
         }
         return lines.joined(separator: "\n") + "\n"
     }

@@ -19,7 +19,7 @@ struct InitCommand: ParsableCommand {
         started or copied to a host. The directory's own 'install' runs that of each host.
 
         With --hub, the hosts connect through WireGuard, so only the hub needs a public address. Each host then has \
-        tokens of its own.
+        tokens of its own, and exchanges changes only with the hub and its own site.
 
         In the directory of a cluster, it adds hosts. They get the settings of an old one. In the old folders it replaces \
         only first.db, wg0.conf and the scripts. Without options, it brings these up to this release.
@@ -120,9 +120,10 @@ struct InitCommand: ParsableCommand {
         }
         if hostList.all.isEmpty {
             let names: [String] = HostList(hub: nil, hosts: renewed).all
-            return cluster.steps(afterUpdate: try cluster.update(renewing: names), renewing: names)
+            return try cluster.steps(afterUpdate: cluster.update(renewing: names), renewing: names)
+                + cluster.hubAdvice()
         }
-        return cluster.steps(after: try cluster.add(hostList), of: hostList)
+        return try cluster.steps(after: cluster.add(hostList), of: hostList) + cluster.hubAdvice()
     }
 
     /// Returns the steps that remain.

@@ -11,6 +11,8 @@ struct Placement {
     /// With a hub, the host's address in the tunnel.
     let tunnelAddress: String?
     let seeds: [HostAndPort]
+    /// With a hub, the name of the host's site. The hub has none.
+    let site: String?
 
     /// Many hosts resolve their own name to a loopback address. So a node neither binds nor announces a name.
     var httpHost: String { HostList.isLoopback(host) ? host : "::" }
@@ -21,6 +23,8 @@ struct Placement {
     static func seeds(_ hosts: [String]) -> [HostAndPort] { hosts.map { HostAndPort(host: $0, port: clusterPort) } }
 
     var nameLine: String { "  name: \"\(host)\"" }
+
+    var siteLine: String? { site.map { "  site: \"\($0)\"" } }
 
     var seedsLine: String { "  seeds: [\(seeds.map { "\"\($0)\"" }.joined(separator: ", "))]" }
 
@@ -41,7 +45,8 @@ struct Placement {
             let key: String = String(line.prefix { $0 != ":" })
             if line.first?.isLetter == true { section = key }
             switch (section, key) {
-            case ("node", "  name"): return [nameLine]
+            case ("node", "  name"): return [nameLine] + (siteLine.map { [$0] } ?? [])
+            case ("node", "  site") where site != nil: return []
             case ("node", "    bind_addr"): return addressLines
             case ("node", "    advertise_addr"), ("node", "    publish_advertise_addr"): return []
             case ("node", "    publish_addr"): return [publishLine]

@@ -56,6 +56,9 @@ struct Tunnels {
         }
     }
 
+    /// The hosts at the site of this one, which is not the hub.
+    func site(of host: String) -> [String] { sites.filter { $0.host == host || $0.hasPeer(named: host) }.map(\.host) }
+
     /// The addresses of the seeds. A site needs only those that it reaches without a third host.
     func seeds(of host: String, in list: HostList) -> [String] {
         let site: [String]? = list.sites.first { $0.contains(host) }

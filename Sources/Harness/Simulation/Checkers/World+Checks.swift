@@ -143,21 +143,28 @@ extension World {
     private static let lowLoss = 0.01
     private static let highestLoss = 0.05
 
+    /// What a hub's batches add to these times. With them, a write takes the promised 5 s at most.
+    var batchDelay: Duration {
+        !options.hasHub ? .zero : options.replication.idleHeartbeatInterval == nil ? .seconds(1) : .seconds(4)
+    }
+
     func checkSpread() {
         let faults = options.faults
         // A damaged packet is lost, and a very late one is as good as lost for a while.
         let loss = max(faults.loss, max(faults.corruption, faults.tailRate))
         guard let times = spread?.allTimes, let slowest = times.last, loss <= Self.highestLoss else { return }
         let limit = loss <= Self.lowLoss ? Self.longestSpread : Self.longestSpreadUnderLoss
-        if slowest > limit { violate(.lateWrite, "the slowest write took \(slowest.inSeconds.short) s") }
+        if slowest > limit + batchDelay { violate(.lateWrite, "the slowest write took \(slowest.inSeconds.short) s") }
         let median = times[times.count / 2]
-        if median > (loss <= Self.lowLoss ? Self.medianSpread : Self.usualSpread) {
+        if median > (loss <= Self.lowLoss ? Self.medianSpread : Self.usualSpread) + batchDelay {
             violate(.lateWrite, "half of them took \(median.inSeconds.short) s or more")
         }
         // In a large cluster more nodes can miss a write. Where few writes follow, the nodes notice a loss late.
         guard nodes.count <= Self.usualNodes, times.count >= Self.usualWrites else { return }
         let usual = times[times.count * 9 / 10]
-        if usual > Self.usualSpread { violate(.lateWrite, "one in ten took \(usual.inSeconds.short) s or more") }
+        if usual > Self.usualSpread + batchDelay {
+            violate(.lateWrite, "one in ten took \(usual.inSeconds.short) s or more")
+        }
     }
 
     // MARK: Farewells

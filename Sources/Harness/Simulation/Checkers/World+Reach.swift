@@ -6,6 +6,8 @@ internal import Transport
 /// A write soon reaches even a node that its writer cannot reach, as long as a third node reaches both.
 extension World {
     private static let soon: Duration = .seconds(2)
+    /// With a hub, nodes have a minute to talk directly again. With the profile `lan` they need far less.
+    private var soonWithHub: Duration { .seconds(options.replication.idleHeartbeatInterval == nil ? 12 : 60) }
     /// A mended path may take this long until it is used again.
     private static let settling: Duration = .seconds(3)
 
@@ -16,7 +18,8 @@ extension World {
         let since = ago(Self.settling)
         guard now - .zero > Self.settling else { return }
         let peers = nodes.indices.map(peerIndices)
-        perform(in: Self.soon) { world in
+        let soon: Duration = options.hasHub ? soonWithHub : Self.soon
+        perform(in: soon) { world in
             for reader in world.nodes where reader.index != writer {
                 let hasWay = world.nodes.indices.contains { middle in
                     world.isWay(writer, middle, reader.index, peers, since: since)
@@ -24,7 +27,11 @@ extension World {
                 guard hasWay else { continue }
                 for row in rows
                 where reader.replica.rows[row.key.text]?.includes(row) != true {
-                    world.violate(.lateWrite, "\(reader.name) has not got \(row.key) of node-\(writer) in \(Self.soon)")
+                    // The longer time is enough for a delete, and for the collection of its tombstone.
+                    if world.options.hasHub, world.graveyard.hasEnded(row.key.text, row.header.presenceStamp) {
+                        continue
+                    }
+                    world.violate(.lateWrite, "\(reader.name) has not got \(row.key) of node-\(writer) in \(soon)")
                 }
             }
         }

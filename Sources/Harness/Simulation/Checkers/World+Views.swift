@@ -81,7 +81,11 @@ extension World {
     func isPeer(_ other: SimulatedNode, of process: SimulatedProcess) -> Bool {
         let versions = other.process?.core.replication.versions ?? other.versions
         let peer = ReplicationPeer(nodeID: other.nodeID, address: other.address, versions: versions)
-        return process.withCore { $0.replication.peers.contains(peer) }
+        return process.withCore { $0.replication.peers }.contains { listed in
+            var listed: ReplicationPeer = listed
+            listed.place = nil
+            return listed == peer
+        }
     }
 
     private func lag(of other: SimulatedNode, at process: SimulatedProcess) -> Duration? {

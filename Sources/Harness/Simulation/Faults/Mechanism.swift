@@ -82,6 +82,16 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case leadingRow
     /// With the profile `wan`, a node sends no heartbeat for changes that it has merely received, if all nodes hear all.
     case quietReceivers
+    /// A hub forwards the changes of attached nodes.
+    case hubForwarding
+    /// A hub names the peers that it does not vouch for.
+    case hubDoubts
+    /// Nodes talk directly again when their hub no longer vouches for them.
+    case hubFallback
+    /// Tokens and write concern wait for no batch of a hub.
+    case hubBypass
+    /// An attached node stores a batch of its hub in one commit.
+    case batchCommits
     /// A node probes less and waits longer while it meets the members of a large cluster.
     case joinRush
     /// A node does not start while another one has its name or its id.

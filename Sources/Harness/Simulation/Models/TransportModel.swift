@@ -102,8 +102,8 @@ struct StreamModel: TransportModel {
         }
     }
 
-    mutating func setPeers(_ peers: [Peer]) {
-        self.peers = peers
+    mutating func setPeers(_ all: [Peer]) {
+        peers = all.filter { !$0.isStandby }
         guard let place, peers.count > ClusterSize.maxDirectPeers else { return overlay = nil }
         overlay = Overlay(own: place, peers: peers.map { ($0.address, Self.place(of: $0.address)) })
     }

@@ -41,6 +41,7 @@ extension ReplicationEvent {
         case .syncProgressed(let progress): "has \(progress.rowCount) of \(progress.totalCount) rows"
         case .becameReady(let isSynced): isSynced ? "open, synced" : "open, not synced"
         case .becameSynced: "synced"
+        case .attachmentChanged(let isAttached): isAttached ? "attached" : "detached"
         case .reconciliationFinished(let peer, let outcome):
             "walk with \(peer.nodeID): \(outcome.mergedCount) merged, \(outcome.sentCount) sent, \(outcome.keptCount) kept, ahead \(outcome.aheadCount)"
         case .reconciliationFailed(let peer, let error): "walk with \(peer.nodeID) failed: \(error)"

@@ -16,6 +16,12 @@ final class SimulatedNode {
     var versions = WireVersion.supported
     /// The profile of its next start; `nil`: the settings of the world.
     var profile: NetworkProfile?
+    /// The hub and the site that its next start names. An old release knows neither.
+    var hub: String?
+    var site: String?
+    var link = LinkLoad()
+    /// Those of all its databases.
+    var commitCount: Int = 0
     /// When an old release was last replaced here.
     var upgradedAt: EngineInstant?
     /// What the present process declares.

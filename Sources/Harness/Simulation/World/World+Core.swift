@@ -221,6 +221,7 @@ extension World {
         say("\(nodes[index].name): \(event.summary)")
         switch event {
         case .reconciliationFinished: stats.walks += 1
+        case .attachmentChanged(isAttached: true): stats.attachments += 1
         case .becameSynced: checkEmptiness(of: nodes[index])
         case .retirementEnded(.done):
             checkHandOver(of: nodes[index])

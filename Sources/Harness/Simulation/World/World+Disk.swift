@@ -115,6 +115,7 @@ extension World {
         }
         node.disk.isCommitting = false
         stats.commits += 1
+        node.commitCount += 1
         node.replica.knowledge.commonVersion = commonVersion(on: node)
         node.replica.knowledge.compaction = compaction(on: node)
         let results = node.replica.commitTransaction(at: reading(node))

@@ -103,6 +103,7 @@ extension World {
     private func transmit(_ message: [UInt8], _ number: Int, from side: Int) {
         guard let exchange = exchanges[number], !exchange.isCut else { return }
         stats.exchangeBytes += message.count
+        for side in exchange.sides { nodes[side.node].link.add(bytes: message.count) }
         trace.note(3, UInt64(number), UInt64(side), now.nanoseconds)
         trace.note(message)
         let arrival = nextArrival(number, 1 - side)

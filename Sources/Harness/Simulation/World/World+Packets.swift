@@ -10,6 +10,8 @@ extension World {
         else { return }
         stats.packets += 1
         stats.packetBytes += packet.content.count
+        nodes[from].link.add(bytes: packet.content.count)
+        nodes[to].link.add(bytes: packet.content.count)
         trace.note(UInt64(from), UInt64(to), now.nanoseconds)
         trace.note(packet.content)
         if network.isHalfOpen(from, to), options.transport == .udp || packet.isPublished { return }
@@ -108,7 +110,7 @@ extension World {
     func connectPeers(of index: Int, _ peers: [Peer]) {
         guard options.transport == .zmq else { return }
         let subscribes = !isLarge(index)
-        for peer in peers {
+        for peer in peers where !peer.isStandby {
             guard let peer = SimulatedNode.index(peer.address), peer < nodes.count else { continue }
             if subscribes, !network.connections[network.place(peer, index)].isSubscribed {
                 network.connections[network.place(peer, index)].isSubscribed = true

@@ -101,12 +101,17 @@ extension World {
         let tag = ClusterTag(name: node.clusterName, id: cluster.id, stage: cluster.stage)
         return try? LocalMember(
             name: node.name, nodeID: node.nodeID, address: node.address,
-            tags: .node(speaking: node.versions).withIdleTime(of: replicationConfiguration(of: node)),
+            tags: .node(speaking: node.versions).announcing(replicationConfiguration(of: node)),
             cluster: options.tellsClusters ? tag : nil)
     }
 
     private func replicationConfiguration(of node: SimulatedNode) -> ReplicationConfiguration {
-        node.profile.map { ReplicationConfiguration($0) } ?? options.replication
+        var configuration: ReplicationConfiguration =
+            node.profile.map { ReplicationConfiguration($0) } ?? options.replication
+        if let hub = node.hub, node.versions.upperBound == WireVersion.supported.upperBound {
+            configuration.place = StarPlace(of: node.name, hub: hub, site: node.site)
+        }
+        return configuration
     }
 
     private func makeProcess(_ node: SimulatedNode, _ start: UInt64) -> SimulatedProcess? {

@@ -28,6 +28,8 @@ package struct WorldOptions: Sendable {
     package var setUpCost = Duration.zero
     /// Whether a large ZeroMQ cluster uses the plugin's overlay. Otherwise every node subscribes to every other one.
     package var hasOverlay = true
+    /// Whether all nodes name the first one as their hub. The next two then share a site.
+    package var hasHub: Bool = false
     /// Whether commits are recorded and checked.
     var hasCheckers = true
 
@@ -137,7 +139,7 @@ package final class World {
     /// See `Faults.keptDeletes`.
     var tombstoneRetention: Duration?
     /// See `Faults.smallPages`.
-    private(set) var hasSmallPages: Bool = false
+    var hasSmallPages: Bool = false
     /// See `Faults.smallLimits`.
     var limits: RecordLimits = .standard
 
@@ -161,6 +163,10 @@ package final class World {
             let drift = options.faults.drift
             node.clock.drift = drift > 0 ? Int.random(in: -drift...drift, using: &generator) : 0
             nodes.append(node)
+        }
+        for node in nodes where options.hasHub {
+            node.hub = nodes[0].name
+            node.site = (1...2).contains(node.index) ? "north" : nil
         }
         hasHostName = chance(options.faults.hostNames)
         for node in nodes { node.isMember = isSeed(node.index) }

@@ -52,6 +52,8 @@ package struct WorldStats: Hashable, Sendable {
     package var disputes = 0
     /// How often the keyring of a node changed.
     package var keyChanges = 0
+    /// How often a node has attached itself to its hub.
+    package var attachments: Int = 0
     /// Faults that struck.
     package var faults = 0
 }
