@@ -12,11 +12,13 @@ from .records import sale
 from .results import Row
 from .shops import SHOPS, Shops
 
-LINK_ROWS: list[str] = ["link", "idle"]
+LINK_ROWS: list[str] = ["link", "card", "idle"]
 TABLE: str = "a day on a shop's link"
 # Each shop sells once in a period.
 PERIOD_SECONDS: int = 10
 DAY_SECONDS: int = 86_400
+# In the row `card` this shop sells nothing.
+RECEIVING_SHOP: int = SHOPS[0]
 
 
 @dataclass(frozen=True)
@@ -26,6 +28,8 @@ class Use:
     line_bytes: float
     packet_count: float
     cpu_seconds: float
+    # Of the receiving shop alone.
+    written_bytes: float
 
 
 class Day:
@@ -45,10 +49,12 @@ class Day:
             for system in self._systems:
                 meter = Meter([system.sites[shop] for shop in system.real_shops])
                 self._meters[system.name] = stack.enter_context(contextlib.closing(meter))
-            selling = self._measure("selling", self._phases) if "link" in chosen else []
-            return selling + (self._measure("idle", []) if "idle" in chosen else [])
+            rows = self._link_rows("selling", self._phases) if "link" in chosen else []
+            rows += [self._card_row()] if "card" in chosen else []
+            return rows + (self._link_rows("idle", []) if "idle" in chosen else [])
 
-    def _measure(self, state: str, phases: Sequence[tuple[float, int]]) -> list[Row]:
+    def _measure(self, state: str, phases: Sequence[tuple[float, int]]) -> tuple[dict[str, Use], dict[str, Use]]:
+        """The uses before and after the window."""
         print(f"measuring {TABLE}, {state}", file=sys.stderr)
         start = time.monotonic()
         uses = [self._uses()]
@@ -65,9 +71,19 @@ class Day:
             print(f"  {stage}, bytes in {PERIOD_SECONDS} s: {figures}", file=sys.stderr)
         for system in self._systems:
             system.await_sales(self._sale_count)
-        return self._rows(state, uses[self._warm_up_seconds // PERIOD_SECONDS], uses[-1])
+        return uses[self._warm_up_seconds // PERIOD_SECONDS], uses[-1]
 
-    def _rows(self, state: str, before: dict[str, Use], after: dict[str, Use]) -> list[Row]:
+    def _card_row(self) -> Row:
+        phases = [(phase, shop) for phase, shop in self._phases if shop != RECEIVING_SHOP]
+        before, after = self._measure("receiving", phases)
+        sale_count = len(phases) * self._window_seconds / PERIOD_SECONDS
+        row = Row("written by a till for another shop's sale", "kB", TABLE)
+        for name, last in after.items():
+            row.add(name, (last.written_bytes - before[name].written_bytes) / sale_count / 1e3)
+        return row
+
+    def _link_rows(self, state: str, phases: Sequence[tuple[float, int]]) -> list[Row]:
+        before, after = self._measure(state, phases)
         traffic = Row(f"{state}, both directions", "MB a day", TABLE)
         packets = Row(f"{state}, packets", "thousands a day", TABLE)
         cpu = Row(f"{state}, CPU time of the shop", "s a day", TABLE)
@@ -96,7 +112,8 @@ class Day:
             line_bytes = sum(system.line_bytes(size) * count for size, count in sizes[system.name].items())
             cpu_seconds = sum(system.servers[shop].cpu_seconds() for shop in shops)
             uses[system.name] = Use(
-                line_bytes / len(shops), sizes[system.name].total() / len(shops), cpu_seconds / len(shops))
+                line_bytes / len(shops), sizes[system.name].total() / len(shops), cpu_seconds / len(shops),
+                system.servers[RECEIVING_SHOP].written_bytes())
         return uses
 
 

@@ -18,7 +18,7 @@ HTTP_PORT: int = 8080
 WIREGUARD_BYTES: int = 60
 # The default of wg-quick.
 WIREGUARD_MTU: int = 1420
-# The names, seeds and key are as `init --hosts` writes them.
+# The names and the key are as `init --hub` writes them.
 CONFIGURATION: str = """\
 log_level: error
 node:
@@ -29,7 +29,7 @@ node:
 cluster:
   name: shop
   profile: wan
-  seeds: {seeds}
+{hub}  seeds: {seeds}
   encrypt_key: "{key}"
 collections:
   sales:
@@ -81,16 +81,19 @@ class OurShops(Shops):
     mtu: int = WIREGUARD_MTU
     path: str = "/api/sales"
 
-    def __init__(self, program: str, directory: Path, transport: str) -> None:
+    def __init__(self, program: str, directory: Path, transport: str, has_hub: bool) -> None:
         super().__init__(program, directory)
         self._transport: str = transport
+        self._has_hub: bool = has_hub
 
     def start(self) -> None:
         key = new_key()
         seeds = [f"{site.address}:7946" for site in self.sites]
+        hub = f'  hub: "{self.sites[OFFICE].address}"\n' if self._has_hub else ""
         for node, site in enumerate(self.sites):
             (self._node_directory(node) / "node.yaml").write_text(CONFIGURATION.format(
-                address=site.address, transport=self._transport, host=HOST, port=HTTP_PORT, seeds=seeds, key=key))
+                address=site.address, transport=self._transport, host=HOST, port=HTTP_PORT, seeds=seeds, key=key,
+                hub=hub))
             with site.entered():
                 self._launch(node, ["-config", "node.yaml"])
         for site, client in zip(self.sites, self._clients, strict=True):
