@@ -153,7 +153,8 @@ class Tab:
             const element = {element(selector)};
             if (!element?.checkVisibility()) return;
             element.scrollIntoView({{ block: "nearest" }});
-            const box = element.getBoundingClientRect();
+            // The middle of a link that wraps may lie between its lines.
+            const box = element.getClientRects()[0] ?? element.getBoundingClientRect();
             return {{ x: box.x + box.width / 2, y: box.y + box.height / 2 }};
         }})()"""))
         if not place:
