@@ -218,7 +218,7 @@ struct ReplicationExchanges: Sendable {
         guard case .reconciling(var side, let other, let role)? = talks[id]?.talk else { return [] }
         if case .leading = role {
             engine.reconciliationProgressed(with: other, at: moment.time)
-            if case .collect(.done(let removed)) = answer { engine.noteRemoved(removed, after: other, at: moment.time) }
+            if case .collect(let answer) = answer { engine.noteRemoved(answer.removed, after: other, at: moment.time) }
         }
         let turn = try side.answered(answer, of: moment.cluster)
         return follow(turn, id, side, with: other, role, &engine, moment, &out)

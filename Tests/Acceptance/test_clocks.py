@@ -467,3 +467,38 @@ def test_a_new_identity_keeps_the_saved_time(shop: Shop, command: str) -> None:
     assert json.loads(run(executable(), "check", till.database, "--json"))["saved_time"]
     till.boot(EPOCH)
     assert till.has_time(tolerance=MINUTE * 2)
+
+
+@pytest.mark.parametrize("transport", cases(("udp",), ("zmq",)))
+def test_a_spare_card_in_1970_keeps_its_sales_and_brings_no_delete_back(shop: Shop, transport: str) -> None:
+    office, till = nodes = shop(2, transport)
+    for node in nodes:
+        node.stop()
+        node.settings["node"]["database"]["collection_interval"] = 1
+    # The image is from within an outage, and its original delivers that sale.
+    till.boot(0)
+    till.ask("PUT", "/api/products/delivered", {})
+    till.stop()
+    image = till.database.read_bytes()
+    for node in nodes:
+        node.boot(DAY)
+    settle(nodes)
+    till.ask("PUT", "/api/products/later", {})
+    for name in ["delivered", "later"]:
+        till.client.expect(204, f"DELETE /api/products/{name}")
+    # The delete counts as late for the office, which has been off.
+    for node in nodes:
+        node.set_clock(DAY + HOUR)
+    eventually("the deletes are collected", lambda: all(node.rows("acs_tombstones") == 0 for node in nodes))
+    for node in nodes:
+        node.stop()
+    till.database.write_bytes(image)
+    for start in ["first", "second"]:
+        till.boot(EPOCH)
+        till.ask("PUT", f"/api/products/{start}", {})
+        till.kill()
+    office.start_ready()
+    till.boot(EPOCH)
+    settle(nodes)
+    assert sorted(office.client.get("/api/products").ids) == ["first", "second"]
+    assert till.info()["collection"]["rescued"] == 1

@@ -97,6 +97,38 @@ def test_an_office_that_is_off_at_night_sweeps(sites):
     eventually("the session is swept", lambda: query(sites.office.database, "SELECT count(*) FROM sessions") == [0])
 
 
+@pytest.mark.extended
+def test_tombstones_go_although_the_shops_never_run_together(sites):
+    def tombstones(node: Node) -> int:
+        return query(node.database, "SELECT count(*) FROM acs_tombstones")[0]
+
+    def led_round(shop: Node) -> None:
+        """The office restarts before each visit. Only time shows that its round has reached the shop."""
+        sites.office.kill()
+        sites.office.start_ready()
+        with sites.turn(shop):
+            time.sleep(3)
+
+    for node in [sites.office, *sites.shops]:
+        node.settings["node"]["database"] |= {"tombstone_retention": "1s", "collection_interval": 1}
+    with sites.turn(sites.shops[0]) as till:
+        # That is more than one proposal can list.
+        for first in range(0, 1_500, 100):
+            urls = [f"/api/products/old-{number}" for number in range(first, first + 100)]
+            creates = [{"method": "PUT", "url": url, "body": {}} for url in urls]
+            till.expect(200, "POST /api/_batch", {"requests": creates})
+            till.expect(200, "POST /api/_batch", {"requests": [{"method": "DELETE", "url": url} for url in urls]})
+
+    def are_gone() -> bool:
+        for shop in sites.shops:
+            led_round(shop)
+        return not any(map(tombstones, [sites.office, *sites.shops]))
+
+    eventually("the tombstones are gone", are_gone)
+    assert Client(sites.office).get("/api/products").ids == ["tea"]
+    assert sites.office.ask("GET", "/api/products/tea")["sold"] == sites.sold
+
+
 @pytest.mark.exhaustive
 def test_the_shares_of_daily_starts_do_not_pile_up(sites):
     sites.pass_day()

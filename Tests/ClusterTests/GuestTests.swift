@@ -102,29 +102,110 @@ struct GuestTests {
             $0.admit(Roster.Replica(nodeID: NodeID($1), name: String(repeating: "n", count: 128)))
         }
         #expect(state.roster.isFull)
-        #expect(ReconciliationMessage.gc(state).encoded().count + 4 * 16 * VersionVector.maxCount < 1 << 20)
+        #expect(
+            ReconciliationMessage.gc(state).encoded().count + 4 * 16 * VersionVector.maxCount + (132 << 10) < 1 << 20)
     }
 
-    @Test("a proposal lapses when its replica has given up rows since")
-    mutating func lapsedProposal() throws {
-        guard case .selected(let selection) = donor.collect(.select(age: .zero), at: later) else {
-            throw ReconciliationError.store
-        }
-        let proposal = try #require(selection.proposal(after: donor.fence.state, by: donor.nodeID))
+    /// The round has visited the guest, and has ended.
+    private mutating func endRound() throws -> Proposal {
+        let opened = donor.openRound(at: later)
+        let proposal = try #require(opened)
         _ = try WalkPair.run(&donor, &guest, plan: ReconciliationPlan(purpose: .propose(proposal)))
-        _ = donor.collect(.collect(proposal, selection.ticket), at: later)
+        _ = donor.collect(.close(pageSize: Round.usualPageSize), at: later)
+        return proposal
+    }
+
+    @Test("a proposal lapses when its replica has lost rows since")
+    mutating func lapsedProposal() throws {
+        let proposal = try endRound()
         var changed = guest
-        _ = changed.collect(.forget([]), at: later)
-        #expect(changed.collect(.meet(donor.fence.state), at: later) == .outdated)
+        changed.fence.noteReload(buried: VersionVector())
+        #expect(changed.collect(.meet(donor.fence.state), at: later) == .done(removed: []))
+        #expect(!changed.fence.pendingWatermark.isEmpty)
         #expect(guest.collect(.meet(donor.fence.state), at: later) == .done(removed: proposal.tombstones.map(\.header)))
+    }
+
+    @Test("a replica that has restarted since its visit gives up the tombstones, and no living row")
+    mutating func restartAfterVisit() throws {
+        _ = try endRound()
+        let stamp = Stamp(time: .init(milliseconds: 1), origin: donor.nodeID)
+        guest.merge([Row.created(key: "of an outsider", text: "x", atMilliseconds: 1, stamp: stamp)])
+        _ = guest.restart(later, shareWriter: 1)
+        let outcome = try WalkPair.run(&guest, &donor).initiator
+        #expect(outcome.sparedCount == 1 && !outcome.isBehind && !outcome.isHandedOver)
+        _ = try WalkPair.run(&guest, &donor)
+        #expect(donor.sortedRows.map(\.key.text) == ["kept", "of an outsider"] && guest.summary == donor.summary)
+    }
+
+    @Test("a round leaves a tombstone that has come after its beginning, also under a number that was free again")
+    mutating func lateTombstone() throws {
+        let late = try #require(donor.rows["kept"]).row.deleted(
+            at: Stamp(time: .init(milliseconds: 1_000, counter: 1), origin: donor.nodeID))
+        _ = donor.openRound(at: later)
+        _ = donor.create("deleted", text: "again", at: later)
+        donor.merge([late])
+        _ = donor.collect(.close(pageSize: Round.usualPageSize), at: later)
+        #expect(donor.rows["kept"]?.header.isDeleted == true)
+    }
+
+    @Test("a round and the offline creates survive their encoding")
+    mutating func storedProgress() throws {
+        var roster = Roster()
+        roster.admit(Roster.Replica(nodeID: guest.nodeID, name: "guest"))
+        _ = donor.collect(.amend(roster), at: later)
+        _ = donor.create("offline", text: "x", at: later)
+        _ = donor.openRound(at: later)
+        _ = donor.collect(.noteVisits([guest.nodeID]), at: later)
+        let state = donor.fence.state
+        var read = GCState()
+        for part in GCState.Part.allCases.reversed() { try read.decode(part, from: state.stored(part)) }
+        read = Fence(read).state
+        #expect(read.round?.visited == [guest.nodeID] && read.round == state.round && read.digest == state.digest)
+        #expect(read.awaitsMeeting && read.offlineCreates == state.offlineCreates)
+    }
+
+    @Test("an old image keeps the creates of its earlier starts, whoever leads first", arguments: [false, true])
+    mutating func oldImage(leadsFirst: Bool) throws {
+        var roster = Roster()
+        for node in [donor, guest] { roster.admit(Roster.Replica(nodeID: node.nodeID, name: "\(node.nodeID)")) }
+        _ = guest.collect(.amend(roster), at: now)
+        _ = guest.collect(.notePeers(arePresent: true), at: now)
+        var image = guest
+        _ = guest.create("forgotten", text: "x", at: reading(900_000))
+        _ = guest.delete("forgotten", at: reading(900_000))
+        _ = try WalkPair.run(&guest, &donor)
+        donor.collectAll()
+        for key: ByteString in ["first", "second"] {
+            _ = image.restart(now, shareWriter: 1)
+            _ = image.create(key, text: "x", at: now)
+            image.commit()
+        }
+        if !leadsFirst { _ = try WalkPair.run(&donor, &image) }
+        for _ in 0..<2 { _ = try WalkPair.run(&image, &donor) }
+        #expect(donor.sortedRows.map(\.key.text) == ["first", "kept", "second"] && image.summary == donor.summary)
+        #expect(!image.fence.state.awaitsMeeting && image.fence.state.digest == donor.fence.state.digest)
+    }
+
+    @Test("a start that later ones have pushed out of the list counts as known")
+    func fullListOfStarts() {
+        var starts = OfflineStarts()
+        let times = (1...OfflineStarts.maxCount + 1).map { HybridTime(milliseconds: 10 * Int64($0)) }
+        starts.add(times, of: NodeID(1))
+        #expect(starts.mayKnow(times[0], of: NodeID(1)) && !starts.mayKnow(times[1].successor, of: NodeID(1)))
+        #expect(!starts.mayKnow(times[0], of: NodeID(2)))
+        for node in 2...UInt64(OfflineStarts.maxNodeCount + 1) {
+            starts.add(times.map { HybridTime(milliseconds: $0.milliseconds + 1_000) }, of: NodeID(node))
+        }
+        #expect(starts.mayKnow(times[1], of: NodeID(1)))
+        var state = GCState()
+        state.offlineStarts = starts
+        #expect(ReconciliationMessage.gc(state).encoded().count < 132 << 10)
     }
 
     @Test("creates still follow a proposed floor after a lower proposal")
     mutating func lowerProposal() throws {
-        guard case .selected(let selection) = donor.collect(.select(age: .zero), at: later) else {
-            throw ReconciliationError.store
-        }
-        let high = try #require(selection.proposal(after: donor.fence.state, by: donor.nodeID))
+        let opened = donor.openRound(at: later)
+        let high = try #require(opened)
         for proposal in [high, Proposal(watermark: Watermark(), tombstones: [])] {
             _ = guest.collect(.prepare(proposal, guest.fence.ticket), at: later)
         }

@@ -67,7 +67,8 @@ struct LedgerTests {
         list([1], at: 0)
         compare(1, at: 1)
         list([1, 2], replaced: 2, at: 2)
-        #expect(unproved == [1] && lacking(.comparison(since: second(2))) == [1] && lacking(.step(1)) == [1, 2])
+        #expect(unproved == [1] && lacking(.comparison(since: second(2))) == [1])
+        #expect(lacking(.visit(round: 1)) == [1, 2])
     }
 
     @Test("damage voids all comparisons, also one under way")

@@ -12,9 +12,14 @@ struct RetentionTests {
 
         init(_ row: EncodedRow) { self.row = row }
 
-        func tombstones(of kind: RowKey.Kind, upTo time: HybridTime, _ take: (EncodedRow) -> Bool) {
+        func lastArrival(of kind: RowKey.Kind) -> Int64 { 1_000_000 }
+
+        func tombstones(
+            of kind: RowKey.Kind, upTo time: HybridTime, arrivals: ClosedRange<Int64>,
+            _ take: (EncodedRow, Int64) -> Bool
+        ) {
             guard kind == row.key.kind else { return }
-            repeat { readCount += 1 } while take(row) && readCount < 1_000_000
+            repeat { readCount += 1 } while take(row, Int64(readCount)) && readCount < 1_000_000
         }
 
         func remove(_ key: RowKey, where condition: (EncodedRow) -> Bool) -> RowHeader? {
@@ -113,10 +118,10 @@ struct RetentionTests {
     func search() {
         var rows = Copies(tombstone)
         var fence = Fence()
-        _ = fence.carryOut(.select(age: .seconds(60)), on: &rows, at: wall)
-        #expect(rows.readCount == Selection.maxYoungCount && !fence.state.hasOverdueTombstones)
+        _ = fence.carryOut(.open(Round.Plan(leader: NodeID(1), age: .seconds(60))), on: &rows, at: wall)
+        #expect(rows.readCount == TombstoneSearch.maxYoungCount && !fence.state.hasOverdueTombstones)
         _ = fence.carryOut(.survey(age: .seconds(1)), on: &rows, at: wall)
-        #expect(rows.readCount == Selection.maxYoungCount + 1 && fence.state.hasOverdueTombstones)
+        #expect(rows.readCount == TombstoneSearch.maxYoungCount + 1 && fence.state.hasOverdueTombstones)
     }
 
     @Test("a nearly full disk selects young tombstones, before the node with the lowest id", arguments: [false, true])
@@ -132,7 +137,8 @@ struct RetentionTests {
             [Roster.Replica(nodeID: NodeID(1), name: "first")], peers: [NodeID(1)], hasVisits: false, at: .zero
         ) { _ in .absent }
         let step = collector.advance(
-            ledger, fence.state, age: .seconds(3_600), isReconciling: false, at: .zero + .seconds(9))
+            Round.Plan(leader: NodeID(2), age: .seconds(3_600)), mayLead: true, fence.state, ledger,
+            PeerTable(id: NodeID(2), .init()), at: .zero + .seconds(9))
         #expect({ if case .ask = step { true } else { false } }() == isNearlyFull)
     }
 

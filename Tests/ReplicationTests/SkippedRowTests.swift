@@ -7,7 +7,10 @@ import Transport
 @Suite("A walk that has left a row out proves nothing")
 struct SkippedRowTests {
     private struct NoRows: FencedRows {
-        func tombstones(of kind: RowKey.Kind, upTo time: HybridTime, _ take: (EncodedRow) -> Bool) {}
+        func tombstones(
+            of kind: RowKey.Kind, upTo: HybridTime, arrivals: ClosedRange<Int64>, _: (EncodedRow, Int64) -> Bool
+        ) {}
+        func lastArrival(of kind: RowKey.Kind) -> Int64 { 0 }
         func remove(_ key: RowKey, where condition: (EncodedRow) -> Bool) -> RowHeader? { nil }
     }
 

@@ -78,7 +78,7 @@ struct WalkSchedulerTests {
     mutating func deadline() {
         #expect(begin(.round, [2], at: 0) == [2])
         fail(2, at: 0)
-        #expect(begin(.round, [2], at: 100, until: 1_999) == [])
+        #expect(begin(.round, [2], at: 100, until: 249) == [])
         #expect(scheduler.wakeTime == nil)
     }
 

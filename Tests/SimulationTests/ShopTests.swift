@@ -18,6 +18,8 @@ struct ShopTests {
         #expect(last.writeCount > 1_000)
         // Without sweeps there are about 90 expired sessions and 900 shares, and the set only grows.
         #expect(last.expiredCount < 45)
+        // A round takes longer on days on which a link is down. Without rounds, there are over 1,000 tombstones by then.
+        #expect(study.report.nights.suffix(14).contains { $0.overdueCount < 10 } && last.tombstoneCount < 600)
         let elements: [Int] = study.report.nights.map { $0.elementCount }
         #expect(elements != elements.sorted())
         #expect(last.shareCount < 120 + 33 * 7)

@@ -11,11 +11,11 @@ struct SimulateShopsCommand: AsyncParsableCommand {
         discussion: """
             Data (without tombstones), records and entries are the office's. The bytes sent are those of all sites, a day. \
             The status is 1 if a write is refused, lost or counted twice, if a deleted or expired value returns, if the \
-            office ends a day without being synced, or if the data grows by more than a fifth after day 100. The few \
+            office ends a day without being synced, or if data or tombstones grow by over a fifth after day 100. The few \
             hundred bytes that each replaced disk leaves in the counters and the set are judged apart from that.
             """, helpNames: CommandLineNames.help)
 
-    @Option(help: "Days of 30 virtual seconds.") var days: Int = 1_000
+    @Option(help: "Days of 70 virtual seconds.") var days: Int = 1_000
     @Option(help: "The seed from which everything follows.") var seed: UInt64 = 1
     @Option(help: SimulateCommand.transportHelp) var transport: String = SimulateCommand.transports[0]
     @Option(help: "The nodes' databases: memory or sqlite.") var store: String = StoreKind.memory.rawValue
@@ -40,6 +40,11 @@ struct SimulateShopsCommand: AsyncParsableCommand {
             print("\nData for each living record: \(Int(growth * 100 + 0.5)) % of that on day \(ShopReport.baseDay).")
             print("Without what replaced disks have left: \(Int(rest * 100 + 0.5)) %.")
         }
+        if let growth = report.tombstoneGrowth {
+            print(
+                "Tombstones and receipts of the last 100 days: \(Int(growth * 100 + 0.5)) % of those of days 101 to 200."
+            )
+        }
         for miss in report.misses { print("MISSED: \(miss)") }
         guard report.misses.isEmpty else { throw ExitCode(1) }
     }
@@ -47,7 +52,7 @@ struct SimulateShopsCommand: AsyncParsableCommand {
     private func table(of nights: [ShopReport.Night]) -> String {
         var table = MarkdownTable([
             "day", "data, B", "replaced disks", "left by them, B", "living", "expired", "conflicts", "tombstones",
-            "elements",
+            "overdue", "receipts", "elements",
             "shares", "sent, kB", "writes", "refused", "days not synced", "rescued",
         ])
         var last: (day: Int, sentBytes: Int) = (-1, 0)
@@ -56,7 +61,8 @@ struct SimulateShopsCommand: AsyncParsableCommand {
             let figures: [Int] = [
                 day, night.dataBytes, night.formerCount, night.formerBytes, night.livingCount, night.expiredCount,
                 night.conflictCount,
-                night.tombstoneCount, night.elementCount, night.shareCount, kilobytes, night.writeCount,
+                night.tombstoneCount, night.overdueCount, night.receiptCount, night.elementCount, night.shareCount,
+                kilobytes, night.writeCount,
                 night.refusalCount, night.unsyncedDayCount, night.rescuedCount,
             ]
             table.add(figures.map { "\($0)" })

@@ -150,7 +150,7 @@ struct PeerWarnings: Sendable {
         guard let list = Warning.list(members) else { return }
         let effect: String =
             holdups.contains { $0.cause == .down }
-            ? ". Deleted and expired records keep their disk space until all members run at the same time" : ""
+            ? ". Deleted and expired records keep their disk space until each member has been back" : ""
         all.append(Warning(.tombstones, "The garbage collection of tombstones waits for \(list)\(effect)"))
     }
 }

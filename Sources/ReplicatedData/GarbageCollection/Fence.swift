@@ -4,8 +4,14 @@ package import Transport
 package protocol FencedRows {
     associatedtype Failure: Error
 
-    /// Hands over tombstones without a stamp after `time`, the earliest stored first, until `take` returns `false`.
-    func tombstones(of kind: RowKey.Kind, upTo time: HybridTime, _ take: (EncodedRow) -> Bool) throws(Failure)
+    /// Hands over tombstones without a stamp after `time`, with their numbers of arrival and in that order, until `take`
+    /// returns `false`. A changed tombstone has arrived anew.
+    func tombstones(
+        of kind: RowKey.Kind, upTo time: HybridTime, arrivals: ClosedRange<Int64>, _ take: (EncodedRow, Int64) -> Bool
+    ) throws(Failure)
+
+    /// The greatest number of arrival; 0: there is no tombstone.
+    func lastArrival(of kind: RowKey.Kind) throws(Failure) -> Int64
 
     /// Removes and returns the row with this key if it meets the condition. A todo goes to the rescued ones, and so
     /// does a record that has not expired.
@@ -54,7 +60,10 @@ package struct Fence: Sendable {
     package private(set) var ticket = Ticket()
     /// The join of this replica's watermark and the watermarks that it has met since its start.
     private var awaited: Watermark
-    private var prepared: (proposal: Proposal, ticket: Ticket)?
+    /// The tombstones of `state.prepared`, if its proposal has come to this process, and has listed them.
+    private var listed: [EncodedRow] = []
+    /// The count of arrivals when this replica gave up tombstones of its prepared round ahead of the watermark.
+    private var preparedUntil: Int?
     private var collected: CollectedKeys
 
     /// The part of `state.buried` that this process has seen end, without stamps that were ahead.
@@ -63,11 +72,19 @@ package struct Fence: Sendable {
     private var refused: [RowKey: EncodedRow] = [:]
     /// The last wall time at which this process knew no other replica, as after `restore`.
     private var aloneUntilMilliseconds: Int64 = .min
+    private var removableCount: Int = .max
+    private var hasHadPeer: Bool = false
+    /// See `OfflineStarts`; `nil`: this process is none of them.
+    private var offlineStart: HybridTime?
+    private var hasJudgedCreates: Bool = false
 
     /// The fence at the start of a process.
     package init(_ state: GCState = GCState()) {
         self.state = state
         (awaited, collected) = (state.watermark, CollectedKeys(under: state.watermark))
+        self.state.hasPeers = false
+        self.state.offlineCreates.notePeers(arePresent: false)
+        endOutdatedRound()
     }
 
     // MARK: Writes and merges
@@ -80,6 +97,17 @@ package struct Fence: Sendable {
         return isWrong(state.proposed) ? time : max(time, state.proposed)
     }
 
+    /// Notes that this node has created a row.
+    package mutating func noteCreate(_ stamp: Stamp) {
+        guard !hasHadPeer, state.roster.hasReplica(besides: stamp.origin) else { return }
+        offlineStart = state.offlineCreates.note(stamp, in: offlineStart)
+    }
+
+    /// Notes that the store has written a tombstone, with its number of arrival.
+    package mutating func noteTombstone(of kind: RowKey.Kind, arrival: Int64) {
+        state.round?.noteTombstone(of: kind, arrival: arrival)
+    }
+
     /// No collected tombstone of this record is later. A create ends the lives up to then, since old copies may still come.
     package func collectedUpTo(_ key: RowKey) -> HybridTime { collected[key] }
 
@@ -87,12 +115,17 @@ package struct Fence: Sendable {
     /// restarted within a round has had them.
     package var hasMissedDeletes: Bool { awaited.time > max(state.watermark.time, state.proposed) }
 
+    /// Whether the awaited watermark is that of a round which has visited this replica. None of its living rows is then a
+    /// deleted one, and it only has to learn which tombstones have gone.
+    private var isPrepared: Bool { state.prepared == awaited || preparedUntil == ticket.arrivals }
+
     /// `watermark`: the sender's watermark before it read the rows. A broadcast may be of any age, and counts as without one.
     package func trust(in watermark: Watermark) -> Trust {
         let applied: Watermark = watermark.isDoubted ? Watermark() : watermark
+        let hasDeletes: Bool = state.watermark.includes(watermark) || isPrepared && awaited.includes(watermark)
         return Trust(
             hasWatermark: applied.includes(state.watermark), hasAwaited: applied.includes(awaited),
-            lacked: watermark.isUnknown || !state.watermark.includes(watermark) ? watermark : nil)
+            lacked: watermark.isUnknown || !hasDeletes ? watermark : nil)
     }
 
     /// Keeps a life that may be deleted apart from the other lives of its key. `merged`: the merge of both rows.
@@ -104,7 +137,8 @@ package struct Fence: Sendable {
         // Lives that are together already gain nothing by waiting, and a part of a record may lack some.
         if let theirs = row.record, stored.record?.has(life: theirs.presence.stamp) == true { return .merge }
         guard watermark.isUnknown else {
-            return !row.header.isDeleted && stored.addsLife(under: watermark, to: row, in: merged) ? .postpone : .merge
+            let mayBeDeleted: Bool = !row.header.isDeleted && stored.addsLife(under: watermark, to: row, in: merged)
+            return mayBeDeleted && !state.offlineCreates.spares(stored) ? .postpone : .merge
         }
         guard let ours = stored.record, let theirs = row.record, let merged = merged.record else { return .merge }
         // The clock of a node with an old file may be as old.
@@ -126,8 +160,8 @@ package struct Fence: Sendable {
         return row.addsLife(under: state.watermark, to: stored, in: row)
     }
 
-    /// The watermark that this replica has met and has yet to adopt; otherwise an empty one.
-    package var pendingWatermark: Watermark { state.watermark == awaited ? Watermark() : awaited }
+    /// The watermark that this replica has met, if it lacks some of its deletes; otherwise an empty one.
+    package var pendingWatermark: Watermark { state.watermark == awaited || isPrepared ? Watermark() : awaited }
 
     /// Whether `row` stays out, since it may be collected and no living row has its key. Ask this before `judge`.
     package func refuses(_ row: RowHeader, over stored: RowHeader?, _ trust: Trust) -> Bool {
@@ -146,7 +180,7 @@ package struct Fence: Sendable {
     {
         guard let stored = stored.record, let row = row.record, let merged = merged.record else { return false }
         if stored.mayLoseElement(in: merged, on: node) { return true }
-        if !row.marks.isEmpty, state.watermark != awaited, stored.mayBeAlive(at: wall),
+        if !row.marks.isEmpty, !pendingWatermark.isEmpty, stored.mayBeAlive(at: wall),
             stored.losesOldValues(to: row, in: merged, isOld: { awaited.covers($0) })
         {
             return true
@@ -172,8 +206,8 @@ package struct Fence: Sendable {
             if header.isDeleted, stored.record?.isAlive(at: wall.milliseconds) ?? !old.isDeleted {
                 state.delays.note(from: header.presenceStamp.time.milliseconds, until: wall.milliseconds)
             }
-        } else if header.isDeleted {
-            // A new node cannot know when the others got this delete.
+        } else if header.isDeleted, !state.watermark.covers(header) {
+            // A new node cannot know when the others got this delete. One under the watermark has had its retention.
             state.delays.note(from: header.presenceStamp.time.milliseconds, until: wall.milliseconds)
         }
         if !trust.hasAwaited, !header.isDeleted, awaited.covers(header) { ticket.arrivals += 1 }
@@ -186,72 +220,91 @@ package struct Fence: Sendable {
         if !wall.isAhead(row.presenceStamp.time) { timelyBuried.raise(to: row.presenceStamp) }
     }
 
+    /// Notes that the writes of another program have ended these creates.
+    package mutating func noteEnded(_ creates: VersionVector) { state.buried.join(creates) }
+
     /// The replica takes over the identity `new`. A cluster that was founded without it has a history in which its watermark
     /// has no part. The watermark goes then, since it may cover living todos there. Each founder had agreed before.
     package mutating func noteAdoption(of new: ClusterIdentity, after old: ClusterIdentity) {
         guard new.isFounded, old.stage == .begun || !old.isSameCluster(as: new), !state.watermark.isEmpty else {
             return
         }
-        (state.watermark, awaited, prepared, refused) = (Watermark(), Watermark(), nil, [:])
+        (state.watermark, awaited, refused) = (Watermark(), Watermark(), [:])
         collected = CollectedKeys(under: state.watermark)
         ticket.arrivals += 1
-        ticket.removals += 1
+        noteRemoval()
     }
 
     /// Rows have changed in unknown ways, by damage or by another program. `buried`: the creates that have ended.
     package mutating func noteReload(buried: VersionVector) {
         state.buried.join(buried)
-        state.forgetComparisons()
+        state.forgetProofs()
         ticket.arrivals += 1
-        ticket.removals += 1
+        noteRemoval()
     }
 
     // MARK: Requests
 
-    /// Call this before each request.
-    package mutating func noteDisk(isNearlyFull: Bool) { state.isDiskNearlyFull = isNearlyFull }
+    /// Call this before each request. `rowCount`: the rows that one transaction has room to remove.
+    package mutating func noteDisk(isNearlyFull: Bool, rowCount: Int = .max) {
+        (state.isDiskNearlyFull, removableCount) = (isNearlyFull, rowCount)
+    }
 
     /// Carries out one request. After an error the caller rolls back both rows and fence.
     package mutating func carryOut<Rows: FencedRows>(
         _ request: GCRequest, on rows: inout Rows, at wall: WallReading
     ) throws(Rows.Failure) -> GCAnswer {
         if state.roster.replicas.count <= 1 { aloneUntilMilliseconds = wall.milliseconds }
+        defer { endOutdatedRound() }
         switch request {
         case .amend(let roster, let absences, let versions, let comparisons):
-            state.roster.join(roster)
+            join(roster)
             (state.versions, state.comparisons) = (versions ?? state.versions, comparisons ?? state.comparisons)
             if let absences { replaceAbsences(with: absences, at: wall) }
         case .meet(let peer):
-            // The retention of a replica that this node has never met counts from the peer's time.
-            state.absences.join(peer.absences.filter { !state.roster.knows($0.origin) })
-            state.roster.join(peer.roster)
-            expect(peer.watermark)
-            if let prepared, prepared.proposal.watermark == peer.watermark {
-                return try collect(prepared.proposal, since: prepared.ticket, &rows)
-            }
+            meet(peer)
+            guard state.prepared == peer.watermark, !listed.isEmpty else { break }
+            return .done(removed: try collect(Proposal(watermark: peer.watermark, tombstones: listed), &rows))
+        case .notePeers(let arePresent):
+            (state.hasPeers, hasHadPeer) = (arePresent, true)
+            state.offlineCreates.notePeers(arePresent: arePresent)
         case .keep(let time): state.time = time
         case .bury(let buried): state.buried.join(buried)
-        case .select(let age): return .selected(try select(age: age, maxCount: Selection.maxCount, rows, at: wall))
-        case .survey(let age): _ = try select(age: age, maxCount: 1, rows, at: wall)
-        case .prepare(let proposal, let ticket):
-            prepared = (proposal, ticket)
+        case .open(let plan): return try open(plan, &rows, at: wall)
+        case .noteVisits(let nodes): if state.round?.stage == .visiting { state.round?.visited.formUnion(nodes) }
+        case .close(let pageSize): return try close(pageSize: pageSize, &rows)
+        case .survey(let age): try survey(age: age, rows, at: wall)
+        case .prepare(let proposal, let earlier):
             // The round of an earlier proposal may have succeeded elsewhere.
             let isWrong = wall.isAgreed && wall.isAhead(state.proposed)
             state.proposed = max(isWrong ? .zero : state.proposed, proposal.watermark.time)
-        case .collect(let proposal, let ticket): return try collect(proposal, since: ticket, &rows)
+            guard earlier.removals == ticket.removals else { return .outdated }
+            (state.prepared, listed) = (proposal.watermark, proposal.tombstones)
         case .forget(let named): return try forget(named, &rows, at: wall)
         case .dispute(let named): return try dispute(named, &rows, at: wall)
-        case .enter(let watermark, let earlier):
-            if !state.watermark.includes(watermark) {
-                guard earlier.arrivals == ticket.arrivals, awaited.includes(watermark) else { return .outdated }
-                raise(to: watermark)
-                collected = CollectedKeys(under: state.watermark)
-            }
-            defer { refused = [:] }
-            let named: [EncodedRow] = refused.values.sorted { $0.key < $1.key }
-            return .done(removed: try remove(named, &rows) { $0.bytes == $1.bytes && watermark.covers($0.header) })
+        case .enter(let watermark, let earlier): return try enter(watermark, since: earlier, &rows)
         }
         return .done(removed: [])
+    }
+
+    private mutating func meet(_ peer: GCState) {
+        // The retention of a replica that this node has never met counts from the peer's time.
+        state.absences.join(peer.absences.filter { !state.roster.knows($0.origin) })
+        join(peer.roster)
+        expect(peer.watermark)
+        hasHadPeer = true
+        var starts: OfflineStarts = state.offlineStarts ?? OfflineStarts()
+        starts.join(peer.offlineStarts ?? OfflineStarts())
+        state.offlineCreates.meet(peer, ownStart: offlineStart, hasJudged: &hasJudgedCreates, listingIn: &starts)
+        if state.watermark.includes(peer.watermark) { state.offlineCreates.noteAdoption() }
+        if !starts.isEmpty { state.offlineStarts = starts }
+    }
+
+    private mutating func join(_ roster: Roster) {
+        let node: NodeID = state.offlineCreates.node
+        let wasIn: Bool = state.roster.has(node)
+        state.roster.join(roster)
+        if wasIn, !state.roster.has(node) { state.offlineCreates.noteEviction() }
     }
 
     /// A replica that is back gets this node's deletes only now.
@@ -263,45 +316,94 @@ package struct Fence: Sendable {
         state.absences = absences
     }
 
-    private mutating func select<Rows: FencedRows>(age: Duration, maxCount: Int, _ rows: Rows, at wall: WallReading)
-        throws(Rows.Failure) -> Selection
+    // MARK: Leading a round
+
+    private func search(age: Duration, size: Int, at wall: WallReading) -> TombstoneSearch {
+        TombstoneSearch(age: state.isDiskNearlyFull ? min(age, Self.shortRetention) : age, at: wall, limit(size))
+    }
+
+    private func limit(_ size: Int) -> TombstoneSearch.Limit {
+        TombstoneSearch.Limit(size: size, rowCount: removableCount)
+    }
+
+    private mutating func survey<Rows: FencedRows>(age: Duration, _ rows: Rows, at wall: WallReading)
+        throws(Rows.Failure)
     {
-        let age: Duration = state.isDiskNearlyFull ? min(age, Self.shortRetention) : age
-        let now: Int64 = min(wall.confirmedMilliseconds, Stamp.maxMilliseconds - 1)
-        var selection = Selection(ticket: ticket, wall: wall, timelyBuried: timelyBuried)
-        var bytes: Int = 0
-        var count: Int = 0
-        for kind in [RowKey.Kind.todo, .record] where !selection.isFull {
-            var youngCount: Int = 0
-            try rows.tombstones(of: kind, upTo: HybridTime(milliseconds: now, counter: .max)) { tombstone in
-                guard .milliseconds(now - tombstone.header.latestStamp.time.milliseconds) >= age else {
-                    youngCount += 1
-                    return youngCount < Selection.maxYoungCount
-                }
-                // A proposal is one message, so a tombstone with that many later fields stays.
-                guard kind == .todo || tombstone.bytes.count <= EncodedRow.maxPartBytes else { return true }
-                selection.tombstones.append(tombstone)
-                bytes += tombstone.bytes.count
-                // Records may expire in masses, and each round holds up the writes of all replicas.
-                count += kind == .todo ? 1 : 8
-                selection.isFull = count >= maxCount || bytes >= Selection.maxBytes
-                return !selection.isFull
+        let first: TombstoneSearch = search(age: age, size: 1, at: wall)
+        state.hasOverdueTombstones = try first.page(after: Arrivals(), upTo: .end, in: rows).isFull
+    }
+
+    private mutating func open<Rows: FencedRows>(_ plan: Round.Plan, _ rows: inout Rows, at wall: WallReading)
+        throws(Rows.Failure) -> GCAnswer
+    {
+        var round = Round(leader: plan.leader, base: state.base)
+        if let stored = state.round, stored.leader == plan.leader { round = stored }
+        guard round.stage != .collecting else { return try close(pageSize: plan.pageSize, &rows) }
+        if round.stage == .over {
+            try survey(age: plan.age, rows, at: wall)
+            guard state.hasOverdueTombstones else { return .done(removed: []) }
+            round.begin()
+        }
+        var hasBacklog: Bool = false
+        if round.stage == .choosing {
+            // A create of a clock that was ahead would stand for all creates of its node until then. That does no harm if
+            // the node takes part. A node that is out may have made todos since, which no replica has.
+            var buried: VersionVector = state.buried.filter { !wall.isAhead($0.time) || !state.roster.isOut($0.origin) }
+            buried.join(timelyBuried)
+            let now = HybridTime(milliseconds: min(wall.milliseconds, Stamp.maxMilliseconds))
+            let due: TombstoneSearch = search(age: plan.age, size: plan.pageSize, at: wall)
+            hasBacklog = try round.choose(due, isBounded: plan.isBounded, in: rows) { [state] earlier, tombstones in
+                (earlier ?? state.watermark).collecting(tombstones, buried: buried, by: plan.leader, at: now)
             }
         }
-        state.hasOverdueTombstones = !selection.tombstones.isEmpty
-        return selection
+        state.round = round
+        guard round.stage == .visiting else { return .choosing }
+        return .opened(try round.proposal(limit(plan.pageSize), in: rows), hasBacklog: hasBacklog)
     }
 
-    private mutating func collect<Rows: FencedRows>(
-        _ proposal: Proposal, since earlier: Ticket, _ rows: inout Rows
-    ) throws(Rows.Failure) -> GCAnswer {
-        guard earlier.removals == ticket.removals else { return .outdated }
+    /// The watermark rises with the first page, since it has to keep out the rows of each removed tombstone.
+    private mutating func close<Rows: FencedRows>(pageSize: Int, _ rows: inout Rows) throws(Rows.Failure) -> GCAnswer {
+        guard var round = state.round, [.visiting, .collecting].contains(round.stage) else { return .outdated }
+        let page: Proposal? = try round.collect(limit(pageSize), in: rows)
+        if let page { _ = try collect(page, &rows) }
+        round.base = state.base
+        state.round = round
+        return .closed(page, hasMore: round.stage == .collecting)
+    }
+
+    private mutating func endOutdatedRound() { if state.round?.base != state.base { state.round = nil } }
+
+    private mutating func collect<Rows: FencedRows>(_ proposal: Proposal, _ rows: inout Rows) throws(Rows.Failure)
+        -> [RowHeader]
+    {
         raise(to: proposal.watermark)
         collected.add(proposal.tombstones)
-        return .done(removed: try remove(proposal.tombstones, &rows) { $0.header.isDeleted && $0.bytes == $1.bytes })
+        return try remove(proposal.tombstones, &rows) { $0.header.isDeleted && $0.bytes == $1.bytes }
     }
 
-    /// A member lacks one round at most. A node with more tombstones than two rounds have gives up the others at once.
+    // MARK: Rejoining
+
+    private mutating func enter<Rows: FencedRows>(_ watermark: Watermark, since earlier: Ticket, _ rows: inout Rows)
+        throws(Rows.Failure) -> GCAnswer
+    {
+        if !state.watermark.includes(watermark) {
+            guard earlier.arrivals == ticket.arrivals || isPrepared, awaited.includes(watermark) else {
+                return .outdated
+            }
+            raise(to: watermark)
+            collected = CollectedKeys(under: state.watermark)
+        }
+        defer { refused = [:] }
+        let named: [EncodedRow] = refused.values.sorted { $0.key < $1.key }
+        return .done(removed: try remove(named, &rows) { $0.bytes == $1.bytes && watermark.covers($0.header) })
+    }
+
+    /// Whether this row stays although a donor refuses it.
+    private func spares(_ row: EncodedRow) -> Bool {
+        isPrepared && !row.header.isDeleted || state.offlineCreates.spares(row)
+    }
+
+    /// Refused tombstones go with the watermark, unless they are more than two pages. The others go at once.
     /// An expired record is reported as deleted, since clients lose nothing with it.
     private mutating func forget<Rows: FencedRows>(_ named: [EncodedRow], _ rows: inout Rows, at wall: WallReading)
         throws(Rows.Failure) -> GCAnswer
@@ -309,8 +411,14 @@ package struct Fence: Sendable {
         var kept = refused
         var expired: Set<RowKey> = []
         var needsAnotherPass: Bool = false
+        var sparedCount: Int = 0
+        let wasPrepared: Bool = isPrepared
         defer { refused = kept }
-        let removed: [RowHeader] = try remove(named, &rows) { [awaited] stored, named in
+        let removed: [RowHeader] = try remove(named, &rows) { [self] stored, named in
+            guard !spares(stored) else {
+                sparedCount += 1
+                return false
+            }
             let header = stored.header
             if !header.isDeleted, header.presenceStamp != named.header.presenceStamp { needsAnotherPass = true }
             let lives: Set<Stamp> = stored.record?.earlierLives ?? []
@@ -319,7 +427,7 @@ package struct Fence: Sendable {
             else { return false }
             if !lives.isEmpty { needsAnotherPass = true }
             if !header.isDeleted, !stored.mayBeAlive(at: wall) { expired.insert(header.key) }
-            guard header.isDeleted, kept.count < 2 * Selection.maxCount, stored.bytes.count <= 1_024 else {
+            guard header.isDeleted, kept.count < 2 * Round.usualPageSize, stored.bytes.count <= 1_024 else {
                 return true
             }
             kept[stored.key] = stored
@@ -327,7 +435,10 @@ package struct Fence: Sendable {
         }
         // The donor has yet to judge a row that has taken in another create, or to send its own one of several lives.
         if needsAnotherPass { ticket.arrivals += 1 }
-        return .done(removed: removed.map { expired.contains($0.key) ? EncodedRow(naming: $0).header : $0 })
+        // Without its tombstones, the replica can vouch for its rows only until an old one arrives, or the process ends.
+        if wasPrepared, !removed.isEmpty { preparedUntil = ticket.arrivals }
+        let shown: [RowHeader] = removed.map { expired.contains($0.key) ? EncodedRow(naming: $0).header : $0 }
+        return sparedCount > 0 ? .spared(sparedCount, removed: shown) : .done(removed: shown)
     }
 
     /// A damaged row has lost its stamps, and is no reason for a dispute. Neither is an expired record.
@@ -337,7 +448,8 @@ package struct Fence: Sendable {
         var count = 0
         for each in named where each.header.presenceStamp != .least {
             _ = try rows.remove(each.key) { stored in
-                if stored.mayBeAlive(at: wall), stored.header.presenceStamp == each.header.presenceStamp { count += 1 }
+                let isMeant: Bool = stored.header.presenceStamp == each.header.presenceStamp
+                if isMeant, stored.mayBeAlive(at: wall), !spares(stored) { count += 1 }
                 return false
             }
         }
@@ -347,20 +459,26 @@ package struct Fence: Sendable {
     private mutating func remove<Rows: FencedRows>(
         _ named: [EncodedRow], _ rows: inout Rows, where isMeant: (_ stored: EncodedRow, _ named: EncodedRow) -> Bool
     ) throws(Rows.Failure) -> [RowHeader] {
-        ticket.removals += 1
         var removed: [RowHeader] = []
         for each in named {
             if let row = try rows.remove(each.key, where: { isMeant($0, each) }) { removed.append(row) }
         }
+        if !removed.isEmpty { noteRemoval() }
         return removed
+    }
+
+    /// A round proves nothing for a replica that has lost rows since its visit, or has got another watermark.
+    private mutating func noteRemoval() {
+        ticket.removals += 1
+        (state.prepared, state.round, listed, preparedUntil) = (nil, nil, [], nil)
     }
 
     private mutating func raise(to watermark: Watermark) {
         expect(watermark)
         state.watermark.join(watermark)
         state.hasOverdueTombstones = false
-        ticket.removals += 1
-        prepared = nil
+        state.offlineCreates.noteAdoption()
+        noteRemoval()
     }
 
     /// Arrivals under this watermark are counted only from now on, so earlier tickets end.

@@ -11,14 +11,18 @@ package enum GCRequest: Hashable, Sendable {
     case meet(GCState)
     /// A whole reconciliation has brought all rows of a peer. Join its buried creates with the stored ones.
     case bury(VersionVector)
-    /// Choose tombstones of at least this age for a round.
-    case select(age: Duration)
-    /// No round can begin. Only note whether a tombstone has this age.
+    /// The node has got its first peer, or has lost its last one.
+    case notePeers(arePresent: Bool)
+    /// Begin a round if a tombstone is due, or go on with the stored one.
+    case open(Round.Plan)
+    /// Save that these replicas have had their visit.
+    case noteVisits(Set<NodeID>)
+    /// All replicas have had their visit. Raise the watermark, and remove a page of the chosen tombstones.
+    case close(pageSize: Int)
+    /// Only note whether a tombstone has this age.
     case survey(age: Duration)
     /// This replica has all that the leader had. Keep the proposal until the leader has collected.
     case prepare(Proposal, Fence.Ticket)
-    /// All replicas have the tombstones. Remove them, and raise the watermark.
-    case collect(Proposal, Fence.Ticket)
     /// A donor has refused the rows with these keys and these stamps of presence. Rescue the todos now, and remove
     /// the tombstones when the watermark is here.
     case forget([EncodedRow])
@@ -36,46 +40,20 @@ package enum GCAnswer: Hashable, Sendable {
     case outdated
     /// The donor has refused this many todos, and they stay.
     case kept(Int)
-    case selected(Selection)
-}
+    /// The donor has refused living rows that cannot be deleted ones. They stay, and travel once the watermark is here.
+    case spared(Int, removed: [RowHeader])
+    /// The round has further tombstones to choose. Open it again.
+    case choosing
+    /// The visits can begin. `hasBacklog`: the round leaves due tombstones to the next one.
+    case opened(Proposal?, hasBacklog: Bool)
+    /// The round has removed these tombstones. `hasMore`: close it again.
+    case closed(Proposal?, hasMore: Bool)
 
-/// The tombstones that the leader of a round has chosen.
-package struct Selection: Hashable, Sendable {
-    /// Limits of one round. Its transaction takes about as long as that of a large merge.
-    static let maxCount = 8_192
-    static let maxBytes = 384 << 10
-    /// The search ends after so many tombstones that are too young. Those behind them have arrived even later.
-    static let maxYoungCount: Int = 256
-
-    /// Empty if no tombstone is old enough.
-    package internal(set) var tombstones: [EncodedRow] = []
-    /// More tombstones may be old enough.
-    package internal(set) var isFull = false
-    /// The leader's ticket at that moment.
-    package let ticket: Fence.Ticket
-    /// The leader's wall time at that moment.
-    let wall: WallReading
-    /// The creates with right stamps that the leader has seen end.
-    let timelyBuried: VersionVector
-
-    /// The first tombstones. The others follow in the next round.
-    package func prefix(_ count: Int) -> Selection {
-        var part: Selection = self
-        part.tombstones = Array(tombstones.prefix(count))
-        part.isFull = isFull || tombstones.count > count
-        return part
-    }
-
-    /// The proposal to collect these tombstones; `nil`: there are none, or the watermark would name too many nodes. `state`
-    /// must have the buried creates of all replicas.
-    package func proposal(after state: GCState, by leader: NodeID) -> Proposal? {
-        guard !tombstones.isEmpty else { return nil }
-        // A create of a clock that was ahead would stand for all creates of its node until then. That does no harm if
-        // the node takes part. A node that is out may have made todos since, which no replica has.
-        var buried = state.buried.filter { !wall.isAhead($0.time) || !state.roster.isOut($0.origin) }
-        buried.join(timelyBuried)
-        return state.watermark.collecting(tombstones, buried: buried, by: leader).map {
-            Proposal(watermark: $0, tombstones: tombstones)
+    /// The rows that a rejoining replica has given up.
+    package var removed: [RowHeader] {
+        switch self {
+        case .done(let removed), .spared(_, let removed): removed
+        case .outdated, .kept, .choosing, .opened, .closed: []
         }
     }
 }
@@ -84,7 +62,7 @@ package struct Selection: Hashable, Sendable {
 package struct Proposal: Hashable, Sendable {
     /// The watermark afterwards.
     package let watermark: Watermark
-    /// The tombstones to remove. A row that has changed meanwhile stays.
+    /// The tombstones to remove; empty if they are too many for a message. A row that has changed meanwhile stays.
     package let tombstones: [EncodedRow]
 
     /// Creates a proposal from its parts.

@@ -28,12 +28,24 @@ package struct GCState: Hashable, Sendable {
     var delays = DeleteDelays()
     /// What the last process knew of the time.
     package var time = SavedTime()
+    /// The watermark of the last proposal, for as long as this replica has all of that round's tombstones.
+    var prepared: Watermark?
+    /// The last round that this node has led.
+    package internal(set) var round: Round?
+    /// `nil` in a message that has no such list, and in a file that has never had a start to list.
+    package var offlineStarts: OfflineStarts? { didSet { if offlineStarts != oldValue { rehash() } } }
+    var offlineCreates = OfflineCreates()
+    /// What the last `GCRequest.notePeers` has said. It is neither stored nor sent.
+    package internal(set) var hasPeers: Bool = false
     /// Whether the last look has found a tombstone beyond its retention. It is neither stored nor sent.
     package internal(set) var hasOverdueTombstones: Bool = false
     /// Whether the disk was nearly full at the last request. It is neither stored nor sent.
     package internal(set) var isDiskNearlyFull: Bool = false
-    /// A hash of roster and watermark. Reconciliations exchange the states only if their digests differ.
-    package private(set) var digest: UInt64 = 0
+    /// A hash of roster and watermark.
+    package private(set) var base: UInt64 = 0
+    /// A hash of these and the offline starts. Reconciliations exchange the states only if their digests differ.
+    package var digest: UInt64 { listedDigest ^ offlineCreates.salt }
+    private var listedDigest: UInt64 = 0
     /// A hash of the watermark and the roster's amendments, for heartbeats; 0: there are none.
     package private(set) var mark: UInt32 = 0
 
@@ -51,14 +63,18 @@ package struct GCState: Hashable, Sendable {
     /// Whether so many nodes are named that no round can add more. Garbage collection has stopped then.
     package var isFull: Bool { roster.isFull || buried.isFull }
 
-    /// The file may have lost rows that comparisons have brought.
-    package mutating func forgetComparisons() { comparisons = SavedComparisons() }
+    /// Whether this node has created rows without peers, and has yet to tell one of them.
+    package var awaitsMeeting: Bool { offlineCreates.awaitsMeeting }
+
+    /// The file may have lost rows that comparisons and rounds have brought.
+    package mutating func forgetProofs() { (comparisons, prepared, round) = (SavedComparisons(), nil, nil) }
 
     /// For a file whose stamps were all moved in the same way.
     package mutating func moveTimes(_ move: (HybridTime) -> HybridTime) {
         watermark.moveTimes(move)
-        (buried, proposed, comparisons) = (buried.mapTimes(move), move(proposed), SavedComparisons())
-        time = SavedTime()
+        (buried, proposed) = (buried.mapTimes(move), move(proposed))
+        (time, offlineCreates) = (SavedTime(), OfflineCreates())
+        forgetProofs()
     }
 
     /// Whether this part is another in `other`. The answer costs nothing for a copy that has not changed.
@@ -68,7 +84,10 @@ package struct GCState: Hashable, Sendable {
         case .watermark: watermark != other.watermark
         case .buried: buried != other.buried
         case .absences: absences != other.absences || versions != other.versions || comparisons != other.comparisons
-        case .proposed: proposed != other.proposed || delays != other.delays || time != other.time
+        case .proposed:
+            proposed != other.proposed || delays != other.delays || time != other.time || prepared != other.prepared
+                || round != other.round || offlineStarts != other.offlineStarts
+                || offlineCreates != other.offlineCreates
         }
     }
 
@@ -86,13 +105,32 @@ package struct GCState: Hashable, Sendable {
     }
 
     /// The bytes of one part on disk. Earlier releases refuse a file with another part, and ignore the end of a part. So
-    /// `versions` and `comparisons` follow the absences, and `delays` and `time` the proposed time.
+    /// `versions` and `comparisons` follow the absences, and all else follows the proposed time.
     package func stored(_ part: Part) -> [UInt8] {
         switch part {
         case .roster, .watermark, .buried: encoded(part)
         case .absences: encoded(part) + versions.encoded + comparisons.encoded
-        case .proposed: encoded(part) + delays.encoded + time.encoded
+        case .proposed: encoded(part) + delays.encoded + time.encoded + encodedProgress
         }
+    }
+
+    /// Flags u8 for the three optional values, these values, and the offline creates. Release 0.7.0 drops them when it next
+    /// writes this part, which ends the round.
+    private var encodedProgress: [UInt8] {
+        var bytes: [UInt8] = [UInt8(bits: prepared != nil, round != nil, offlineStarts != nil)]
+        prepared?.append(to: &bytes)
+        round?.append(to: &bytes)
+        offlineStarts?.append(to: &bytes)
+        offlineCreates.append(to: &bytes)
+        return bytes
+    }
+
+    private mutating func decodeProgress(from reader: inout ByteReader) throws {
+        let flags: UInt8 = try reader.integer()
+        prepared = flags & 1 == 0 ? nil : try Watermark(from: &reader)
+        round = flags & 2 == 0 ? nil : try Round(from: &reader)
+        offlineStarts = flags & 4 == 0 ? nil : try OfflineStarts(from: &reader)
+        offlineCreates = try OfflineCreates(from: &reader)
     }
 
     /// Replaces one part. Throws for bytes that neither `encoded` nor `stored` has made.
@@ -101,6 +139,7 @@ package struct GCState: Hashable, Sendable {
         try decode(part, from: &reader)
         if part == .proposed, !reader.isAtEnd { delays = try DeleteDelays(from: &reader) }
         if part == .proposed, !reader.isAtEnd { time = try SavedTime(from: &reader) }
+        if part == .proposed, !reader.isAtEnd { try decodeProgress(from: &reader) }
         if part == .absences, !reader.isAtEnd { versions = try SeenVersions(from: &reader) }
         if part == .absences, !reader.isAtEnd { comparisons = try SavedComparisons(from: &reader) }
     }
@@ -125,6 +164,11 @@ package struct GCState: Hashable, Sendable {
             roster.append(to: &bytes)
             return UInt64(truncatingIfNeeded: SipHash(key0: 0, key1: 0).hash(bytes)) | 1
         }
-        (digest, mark) = (hash(roster), UInt32(truncatingIfNeeded: hash(roster.amendments)))
+        (base, mark) = (hash(roster), UInt32(truncatingIfNeeded: hash(roster.amendments)))
+        listedDigest = base
+        guard let offlineStarts, !offlineStarts.isEmpty else { return }
+        var bytes: [UInt8] = []
+        offlineStarts.append(to: &bytes)
+        listedDigest = UInt64(truncatingIfNeeded: SipHash(key0: base, key1: 0).hash(bytes)) | 1
     }
 }

@@ -49,6 +49,9 @@ package struct Roster: Hashable, Sendable {
         entries.compactMap { $1.isOut ? nil : Replica(nodeID: $0, name: $1.name) }.sorted { $0.nodeID < $1.nodeID }
     }
 
+    /// Whether another node is in, or may come back.
+    func hasReplica(besides node: NodeID) -> Bool { entries.contains { $0 != node && (!$1.isOut || $1.isEvicted) } }
+
     /// Whether further nodes find no room.
     var isFull: Bool { entries.count >= VersionVector.maxCount || nameBytes > Self.maxAllNameBytes - Self.maxNameBytes }
 
@@ -72,6 +75,9 @@ package struct Roster: Hashable, Sendable {
 
     /// The nodes that are out, in no order.
     package var formerIDs: [NodeID] { entries.compactMap { $1.isOut ? $0 : nil } }
+
+    /// Whether the node is in.
+    func has(_ node: NodeID) -> Bool { entries[node]?.isOut == false }
 
     /// Whether the node is in or out.
     package func knows(_ node: NodeID) -> Bool { entries[node] != nil }

@@ -103,12 +103,16 @@ package struct ReplicationConfiguration: Hashable, Sendable {
 
     /// A rule that the simulator can switch off. Its `Mechanism` of the same name describes it.
     package enum Switch: String, Sendable {
+        case turns, savedVisits, offlineStarts
         case deltas, recentRoots, startLimit, quietReceivers, wholeBatches, copyHold
         case floorDoubt, witnesses, copyWatch, toldHeads, firstPeer, emptyStart, bulkLoad, resume, loneLoad
         case tokenWait, tokenWalks, catchUp, confirmations, sweep, sweepProof, clockHold, comparedUntil
         case knownCluster, wholeLoad, earlierStarts, commonVersion, fragments, confirmingWalks, relayedConfirmations
         case hubForwarding, hubDoubts, hubFallback, hubBypass, batchCommits
     }
+
+    /// See `Round.Plan.pageSize`.
+    package var roundPageSize: Int = Round.usualPageSize
 
     func uses(_ rule: Switch) -> Bool { !disabled.contains(rule) }
 

@@ -22,7 +22,7 @@ extension ReplicationEngine {
         let new: GCState = store.gc
         if new.mark != old.mark { hastenHeartbeat(at: now) }
         if new.watermark != old.watermark {
-            gc.watermarkRose(at: now)
+            gc.watermarkRose()
             own.forget(under: new.watermark)
         }
         lifecycle.noteRoster(new.roster, id: table.id, at: now)
@@ -30,21 +30,27 @@ extension ReplicationEngine {
         return ledger.members.departed(from: old.roster, in: new.roster).map { .emit(.leftRoster($0)) }
     }
 
-    /// Reconciles if a heartbeat shows another watermark or roster, or if this node has to get back into the roster.
+    /// Tells the store when the node gets its first peer, or loses its last one: see `OfflineCreates`.
+    func notePeers() -> [Effect] {
+        store.gc.hasPeers == table.isEmpty ? [.collect(.notePeers(arePresent: !table.isEmpty))] : []
+    }
+
+    /// Reconciles if a heartbeat shows another watermark or roster, or if this node has to get back into the roster. So it
+    /// does if no peer knows its last offline start.
     mutating func reconcileRoster(
         with peer: ReplicationPeer, _ heartbeat: ReplicationMessage.Heartbeat, at now: EngineInstant
     ) -> [Effect] {
         let areBothOpen: Bool = lifecycle.isActive && heartbeat.isReady
         guard areBothOpen, !reconciliations.isActive(with: peer.nodeID) else { return [] }
         let differs: Bool = heartbeat.mark != store.gc.mark || ledger.mustTellRoster(after: heartbeat, table, at: now)
-        guard differs || lifecycle.seeksReadmission(ledger) else {
+        guard differs || lifecycle.seeksReadmission(ledger) || store.gc.awaitsMeeting else {
             reconciliations.resetBackoff(of: .mark, with: peer.nodeID)
             return []
         }
         // The peer's next heartbeat asks again.
         var request = ReconciliationRequest(.mark, with: [peer], until: now, configuration)
         // A node that is out serves no clients, so it does not wait for long.
-        if lifecycle.admission.isShutOut || !differs {
+        if lifecycle.admission.isShutOut || !differs && lifecycle.admission.isOut {
             request.rule.backoff = request.rule.backoff.clamped(to: .zero...configuration.heartbeatInterval / 2)
         }
         return grant(request, at: now).map(Effect.reconcile)
@@ -64,8 +70,8 @@ extension ReplicationEngine {
     /// The store has carried out the request of `.collect`; `nil`: it has failed.
     package mutating func collected(_ request: GCRequest, _ answer: GCAnswer?, at now: EngineInstant) -> [Effect] {
         switch request {
-        case .amend, .survey, .keep: []
-        default: gc.answered(answer, store, at: now).map { [.collect($0)] } ?? advanceRound(at: now)
+        case .amend, .notePeers, .survey, .keep: []
+        default: gc.answered(answer, store, ledger, at: now).map { [.collect($0)] } ?? advanceRound(at: now)
         }
     }
 
@@ -75,19 +81,19 @@ extension ReplicationEngine {
         lifecycle.reviewAdmission(store, ledger, table, at: now)
         var effects: [Effect] = gc.amendment(store, lifecycle, ledger, table, at: now).map { [.collect($0)] } ?? []
         effects += gc.reportHoldups(store, ledger, table, isOpen: lifecycle.isOpen, at: now).map(Effect.emit)
-        return effects + advanceRound(at: now)
+        if let survey = gc.survey(store, lifecycle, ledger, table, at: now) { effects.append(.collect(survey)) }
+        return effects + notePeers() + advanceRound(at: now)
     }
 
     mutating func advanceRound(at now: EngineInstant) -> [Effect] {
-        let isReconciling: Bool = reconciliations.count(of: .round) > 0
-        switch gc.advanceRound(store, lifecycle, ledger, table, isReconciling: isReconciling, at: now) {
+        switch gc.advanceRound(store, lifecycle, ledger, table, at: now) {
         case .wait: return []
         case .ask(let request): return [.collect(request)]
-        case .reconcile(let nodes, let purpose, let step):
+        case .reconcile(let nodes, let purpose, let round):
             // The next heartbeat, or the end of a reconciliation, asks again.
             var request = ReconciliationRequest(.round, with: nodes.compactMap { table[$0] }, until: now, configuration)
             request.purpose = purpose
-            request.step = step
+            request.round = round
             return grant(request, at: now).map(Effect.reconcile)
         }
     }

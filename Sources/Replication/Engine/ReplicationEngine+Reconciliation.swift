@@ -67,6 +67,7 @@ extension ReplicationEngine {
             donor: led?.namesDonor == true ? peer.nodeID : nil, version: versions.upperBound,
             mayResume: lifecycle.isDonor(peer.nodeID) && configuration.uses(.resume),
             asksForEdits: led?.baseline.isComparison == true && configuration.awaitsEdits)
+        plan.readsStarts = configuration.uses(.offlineStarts)
         plan.expectsWholeRoster = peer.versions.upperBound >= WireVersion.deltas
         return plan
     }
@@ -135,7 +136,7 @@ extension ReplicationEngine {
         if open.node == table.id {
             lifecycle.noteCopy(seniority: open.terms.seniority, at: now)
         } else if open.terms.step != .repair {
-            gc.follow(open.node, at: now)
+            gc.follow(open.node, hasProposal: open.terms.step == .propose, at: now)
         }
     }
 
@@ -145,7 +146,7 @@ extension ReplicationEngine {
         -> ReconciliationDonor?
     {
         // With a leaving node, a reconciliation would not prove that a remaining one has the data.
-        guard !lifecycle.isStopping else { return nil }
+        guard !lifecycle.isStopping, !gc.isHalfClosed else { return nil }
         var initiator: NodeID = table.id
         if case .open(let open) = open {
             initiator = open.node

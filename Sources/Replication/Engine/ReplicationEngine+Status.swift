@@ -151,7 +151,7 @@ extension ReplicationEngine {
         let nodes: [NodeID] = peers.map(\.nodeID)
         let parts: [KeyValuePairs<String, Bool>] = [
             lifecycle.invariants, ledger.invariants(peers: nodes, isProved: lifecycle.isProved),
-            streams.invariants(peers: nodes), reconciliations.invariants(peers: nodes), gc.invariants,
+            streams.invariants(peers: nodes), reconciliations.invariants(peers: nodes),
         ]
         return (parts + waits.invariants(peers: nodes, ownHead: own.head)).joined().filter { !$0.value }.map(\.key)
     }

@@ -116,7 +116,7 @@ package struct ReplicationEngine: Sendable {
         store.rescuedCount = rescuedCount
         let old: GCState = exchange(&store.gc, with: state)
         let effects: [Effect] = state.isFull && !old.isFull ? [.emit(.rosterFull)] : []
-        return state.digest == old.digest ? effects : effects + noteRosterAndWatermark(after: old, at: now)
+        return state.base == old.base ? effects : effects + noteRosterAndWatermark(after: old, at: now)
     }
 
     /// The store has held a record of this `wireVersion`. Returns whether `versions` has changed; tell the members, and
@@ -163,6 +163,7 @@ package struct ReplicationEngine: Sendable {
         -> [Effect]
     {
         let wasAttached: Bool = table.star.isAttached
+        let hadPeers: Bool = !table.isEmpty
         let change: PeerTable.Change = table.replace(with: newPeers, isInRush: isInRush, at: now)
         if !table.star.hasSpokes { forwarding.outbox = HubOutbox() }
         ledger.relist(under: store.gc.roster, table, at: now)
@@ -173,6 +174,7 @@ package struct ReplicationEngine: Sendable {
         var effects: [Effect] = change.copies.map { .emit(.sameNode($0)) }
         effects += change.leftOut.map { .emit(.versionLeftOut($0)) }
         effects += noteAttachment(after: wasAttached, at: now)
+        if hadPeers == table.isEmpty { effects += notePeers() }
         if !change.gone.isEmpty { effects += lookForObstacles(at: now) }
         for node in change.newcomers { reviewGap(of: node, at: now) }
         // A new peer learns this node's head and root at once, not with the next regular heartbeat.

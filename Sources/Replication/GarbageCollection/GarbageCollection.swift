@@ -16,14 +16,15 @@ struct GarbageCollection: Sendable {
         collector = GarbageCollector(node: id, interval: configuration.gcInterval)
     }
 
-    var invariants: KeyValuePairs<String, Bool> { collector.invariants }
+    /// See `GarbageCollector.isHalfClosed`.
+    var isHalfClosed: Bool { collector.isHalfClosed }
 
     /// What the store should note of members, absences, versions and comparisons; `nil`: nothing.
     mutating func amendment(
         _ store: StoreState, _ lifecycle: Lifecycle, _ ledger: Ledger, _ table: PeerTable, at now: EngineInstant
     ) -> GCRequest? {
         let standing = RosterKeeper.Standing(
-            isSynced: lifecycle.mayLeadRound(ledger, table), hasCompared: lifecycle.awaitsOnlyAbsent(ledger))
+            isSynced: lifecycle.hasRowsOfAll(ledger, table), hasCompared: lifecycle.awaitsOnlyAbsent(ledger))
         return keeper.amendment(
             standing, versions: table.seenVersions(store, ledger, isOpen: lifecycle.isOpen), store, ledger, table,
             at: now)
@@ -31,36 +32,48 @@ struct GarbageCollection: Sendable {
 
     // MARK: Rounds
 
-    /// The next step of this node's round. A round needs tombstones, a leader that has all rows, and all replicas as peers.
+    /// The next step of this node's round.
     mutating func advanceRound(
-        _ store: StoreState, _ lifecycle: Lifecycle, _ ledger: Ledger, _ table: PeerTable, isReconciling: Bool,
-        at now: EngineInstant
+        _ store: StoreState, _ lifecycle: Lifecycle, _ ledger: Ledger, _ table: PeerTable, at now: EngineInstant
     ) -> GarbageCollector.Step {
-        let hasWork: Bool = store.tombstoneCount > 0
-        let isPossible: Bool = hasWork && !store.gc.isFull && !ledger.misses(.nonPeerReplica)
-        if isPossible, lifecycle.mayLeadRound(ledger, table) {
-            return collector.advance(ledger, store.gc, age: dueAge(store), isReconciling: isReconciling, at: now)
-        }
-        collector.rest(at: now)
-        guard hasWork, !lifecycle.isStopping else { return .wait }
-        return collector.survey(age: dueAge(store), at: now).map { .ask($0) } ?? .wait
+        guard store.tombstoneCount > 0, !store.gc.isFull, lifecycle.mayVisit else { return .wait }
+        guard configuration.uses(.turns) || !ledger.misses(.nonPeerReplica) else { return .wait }
+        let mayLead: Bool = lifecycle.mayLeadRound(ledger, table)
+        return collector.advance(plan(store, ledger), mayLead: mayLead, store.gc, ledger, table, at: now)
+    }
+
+    /// While a replica holds the rounds up, only a search tells whether tombstones are overdue.
+    mutating func survey(
+        _ store: StoreState, _ lifecycle: Lifecycle, _ ledger: Ledger, _ table: PeerTable, at now: EngineInstant
+    ) -> GCRequest? {
+        let runsFreely: Bool = !ledger.misses(.nonPeerReplica) && !store.gc.isFull && lifecycle.isSynced(table)
+        return store.tombstoneCount > 0 && !runsFreely ? collector.survey(age: dueAge(store), at: now) : nil
     }
 
     /// The store has answered a request of a round; `nil`: it has failed. Returns the next request.
-    mutating func answered(_ answer: GCAnswer?, _ store: StoreState, at now: EngineInstant) -> GCRequest? {
-        collector.answered(answer, age: dueAge(store), at: now)
+    mutating func answered(_ answer: GCAnswer?, _ store: StoreState, _ ledger: Ledger, at now: EngineInstant)
+        -> GCRequest?
+    { collector.answered(answer, plan(store, ledger), at: now) }
+
+    /// The round of another node visits this one.
+    mutating func follow(_ leader: NodeID, hasProposal: Bool, at now: EngineInstant) {
+        collector.follow(leader, hasProposal: hasProposal, at: now)
     }
 
-    /// Another node reconciles with this one for its round.
-    mutating func follow(_ leader: NodeID, at now: EngineInstant) { collector.follow(leader, at: now) }
-
     /// A round has ended well, here or elsewhere.
-    mutating func watermarkRose(at now: EngineInstant) { collector.watermarkRose(at: now) }
+    mutating func watermarkRose() { collector.watermarkRose() }
 
     /// A reconciliation that fails, skips rows or reaches another node at the address proves nothing for a round.
     mutating func handle(_ end: ReconciliationEnd, at now: EngineInstant) {
         guard let led = end.led else { return }
-        collector.reconciliationEnded(with: end.peer, step: led.step, isProof: end.outcome?.isProof == true, at: now)
+        collector.reconciliationEnded(with: end.peer, round: led.round, isProof: end.outcome?.isProof == true, at: now)
+    }
+
+    /// While all replicas run, each round lists its tombstones, which spares the replicas a rejoining.
+    private func plan(_ store: StoreState, _ ledger: Ledger) -> Round.Plan {
+        Round.Plan(
+            leader: ledger.members.id, age: dueAge(store), pageSize: configuration.roundPageSize,
+            isBounded: !ledger.misses(.nonPeerReplica))
     }
 
     /// The age from which a tombstone is collected. A retention of one interval or less waits for no late delete.

@@ -41,7 +41,7 @@ struct Account: Sendable {
     var hasGone: Bool = false
     private var receipt: Receipt?
     private var heirsReceipt: Receipt?
-    private var step: Int = 0
+    private var lastRound: Int = 0
 
     /// `isVisit`: whether a new peer is on a visit even if this node has never seen it go.
     mutating func move(to new: Standing, isVisit: Bool, at now: EngineInstant) {
@@ -66,7 +66,7 @@ struct Account: Sendable {
         case .receipt(let since, let edits, let mayInherit):
             if since >= receipt?.since ?? .zero { receipt = (since, edits) }
             if mayInherit { heirsReceipt = (since, edits) }
-        case .step(let number): step = max(step, number)
+        case .visit(let round): lastRound = max(lastRound, round)
         }
     }
 
@@ -76,7 +76,7 @@ struct Account: Sendable {
         switch need {
         case .coverage, .wholeRoster: standing.delivers
         case .comparison: isReplica && standing != .replaced
-        case .step: isReplica
+        case .visit: isReplica
         case .writes, .noRenewals, .receipt: true
         }
     }
@@ -91,7 +91,7 @@ struct Account: Sendable {
         case .noRenewals(let time): comparison?.settledMilliseconds ?? .min >= time
         case .receipt(let since, let editsUpTo, let mayInherit):
             (mayInherit ? heirsReceipt : receipt).map { $0.since >= since && $0.edits.covers(editsUpTo) } ?? false
-        case .step(let number): step >= number
+        case .visit(let round): lastRound >= round
         }
     }
 }

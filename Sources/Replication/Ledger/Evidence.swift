@@ -14,8 +14,8 @@ enum Evidence: Sendable {
     /// The replica has all that this node had at `since`, and the edits that `edits` covers. `mayInherit`: it is also
     /// synced, and has stored this node's roster.
     case receipt(since: EngineInstant, edits: EditBarrier, mayInherit: Bool)
-    /// Each side has all that the other one had, by a reconciliation for this step of a `Round`.
-    case step(Int)
+    /// Each side has all that the other one had, by a reconciliation for the `Round` with this number.
+    case visit(round: Int)
 }
 
 /// What some work needs of a replica.
@@ -31,7 +31,7 @@ enum Need: Sendable {
     /// It renews no record that expired before this wall time.
     case noRenewals(upTo: Int64)
     case receipt(since: EngineInstant, editsUpTo: EngineInstant, mayInherit: Bool)
-    case step(Int)
+    case visit(round: Int)
 }
 
 /// What a complete reconciliation has proved that this node has led, and that has asked for the replica's edits.

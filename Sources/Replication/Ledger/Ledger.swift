@@ -239,7 +239,7 @@ struct Ledger: Sendable {
             note(.receipt(since: end.began, edits: led.baseline.edits, mayInherit: mayInherit), from: end.peer)
         }
         if outcome.hasPeerRoster { note(.roster(since: end.began), from: end.peer) }
-        if outcome.isProof, let step = led.step { note(.step(step), from: end.peer) }
+        if outcome.isProof, let round = led.round { note(.visit(round: round), from: end.peer) }
         guard end.answeringStart != nil, outcome.isComplete, let until = led.reach(of: outcome) else { return }
         // The earlier of the two nodes' times counts. So one right clock keeps a record from being swept early.
         let own: Int64 = store.confirmedMilliseconds - (now.wholeMilliseconds - until.wholeMilliseconds)

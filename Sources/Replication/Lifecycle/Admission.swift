@@ -15,6 +15,11 @@ struct Admission: Sendable {
         case evictedUnproven
     }
 
+    /// An eviction spreads faster than the watermark of the node that has ordered it. If that node is out too, the
+    /// replicas may agree for a moment without it.
+    private static let watermarkDelay: Duration = .seconds(3)
+
+    private var earliestAgreement: EngineInstant = .zero
     /// Donors that have refused living rows of this node in a reconciliation under way.
     private var refusers: Set<NodeID> = []
     /// Since when the stored roster has this node as out.
@@ -35,12 +40,13 @@ struct Admission: Sendable {
     mutating func noteNewcomer() { past = .newcomer }
 
     mutating func noteRoster(_ roster: Roster, own: NodeID, at now: EngineInstant) {
+        if isOut { earliestAgreement = now + Self.watermarkDelay }
         outSince = roster.isOut(own) ? outSince ?? now : nil
         if isOut { past = roster.isOutUnproven(own) ? .evictedUnproven : .evicted }
     }
 
     /// All replicas run, and have this node's watermark and roster.
-    mutating func noteAgreement() { if !isOut { past = .member } }
+    mutating func noteAgreement(at now: EngineInstant) { if !isOut, now >= earliestAgreement { past = .member } }
 
     mutating func noteRefusal(by donor: NodeID) { refusers.insert(donor) }
 

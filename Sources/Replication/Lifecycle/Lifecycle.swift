@@ -314,7 +314,8 @@ struct Lifecycle: Sendable {
     mutating func reviewAdmission(_ store: StoreState, _ ledger: Ledger, _ table: PeerTable, at now: EngineInstant) {
         precondition(!isStopping, "a stopping node reviews its admission")
         guard admission.past != .member, isSynced(table) else { return }
-        if !ledger.misses(.unreached), table.votes(on: store.gc.mark, at: now).isUnanimous { admission.noteAgreement() }
+        guard !ledger.misses(.unreached), table.votes(on: store.gc.mark, at: now).isUnanimous else { return }
+        admission.noteAgreement(at: now)
     }
 
     /// Whether this node keeps the rows that `donor` calls deleted. `hasForked`: see `ActiveReconciliation`.
@@ -359,10 +360,18 @@ struct Lifecycle: Sendable {
         return admission.isShutOut || table.votes(on: store.gc.mark, at: now).isUnanimous
     }
 
-    /// Whether this node may raise the watermark. If it lacked rows of a replica, they would look deleted afterwards.
-    func mayLeadRound(_ ledger: Ledger, _ table: PeerTable) -> Bool {
+    /// Whether this node is in the roster, and has the rows of all replicas.
+    func hasRowsOfAll(_ ledger: Ledger, _ table: PeerTable) -> Bool {
         guard !admission.isOut else { return false }
         return isSynced(table) || (awaitsOnlyAbsent(ledger) && !ledger.misses(.absentReplica))
+    }
+
+    /// Whether this node goes on with the visits of its round.
+    var mayVisit: Bool { isServing && !admission.isOut }
+
+    /// Whether this node may begin a round, or raise the watermark. It has to know all replicas. The visits bring their rows.
+    func mayLeadRound(_ ledger: Ledger, _ table: PeerTable) -> Bool {
+        mayVisit && (isSynced(table) || awaitsOnlyAbsent(ledger))
     }
 
     // MARK: Copies, and leaving

@@ -79,7 +79,9 @@ struct ObstacleWatch: Hashable, Sendable {
     ) -> Obstacle? {
         if let inheritedAt, knownUntil <= inheritedAt { return isFailing ? lastFailure : .store }
         guard now - knownUntil > patience else { return nil }
-        if failures >= Self.failuresThatCount, now - failingSince > patience { return lastFailure }
+        // A refused row is certainly missing, so its time counts from the last coverage.
+        let hasLasted: Bool = now - failingSince > patience || lastFailure == .disputedWatermark
+        if failures >= Self.failuresThatCount, hasLasted { return lastFailure }
         // A store that hangs has kept data out for seconds before its first failure.
         if blamesStore || (isStoreFailing && isFailing) { return .store }
         let isOpen = gapSince.map { now - $0 > patience } == true

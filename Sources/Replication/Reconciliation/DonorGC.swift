@@ -36,7 +36,15 @@ struct DonorGC: Sendable {
         if own.watermark == peerWatermark, let proposal = proposal.take() {
             return .collect(.prepare(proposal, own.ticket))
         }
-        return terms?.step == .gather ? .topSums : nil
+        return terms.map { $0.step != .repair } == true ? .topSums : nil
+    }
+
+    /// The state that the donor tells in place of accepting. Equal digests mean equal offline starts, so an empty list will
+    /// do. It still shows that this donor is later than 0.7.0.
+    func greeting(_ state: GCState) -> ReconciliationMessage {
+        var state: GCState = state
+        if terms?.digest == state.digest { state.offlineStarts = nil }
+        return .gc(state, withStarts: terms?.readsStarts == true)
     }
 
     /// Whether the donor accepts. Otherwise it tells its state, and the initiator opens again.

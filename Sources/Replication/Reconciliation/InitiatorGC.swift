@@ -10,6 +10,7 @@ struct InitiatorGC: Sendable {
     private var buried: VersionVector?
     private var hasMet = false
     private var hasTold = false
+    private var hasDonorStarts: Bool = false
     /// The ticket at the opening, if this node rejoins.
     private var ticket: Fence.Ticket?
 
@@ -24,13 +25,14 @@ struct InitiatorGC: Sendable {
         return mayEnter ? ticket.take().map { .enter(donorWatermark, $0) } : nil
     }
 
-    /// The donor has told its state at the end of a round's first reconciliation.
+    /// The donor has told its state at the end of a round's visit.
     mutating func noteReport(_ state: GCState) { buried = state.buried }
 
     /// The donor has told its state in place of accepting. Throws if it has done so before.
     mutating func meet(_ state: GCState) throws(ReconciliationError) -> GCRequest {
         guard !hasMet else { throw .malformed }
         (hasMet, donorWatermark, buried) = (true, state.watermark, state.buried)
+        hasDonorStarts = state.offlineStarts != nil
         return .meet(state)
     }
 
@@ -43,8 +45,11 @@ struct InitiatorGC: Sendable {
         var messages: [ReconciliationMessage] = []
         if hasMet, !hasTold {
             hasTold = true
-            messages.append(.gc(top.gc))
-            if case .propose(let proposal) = plan.purpose { messages.append(.proposal(proposal)) }
+            messages.append(.gc(top.gc, withStarts: hasDonorStarts))
+            // Release 0.7.0 would take the watermark of an empty list, and keep all tombstones. Without it, it rejoins.
+            if case .propose(let proposal) = plan.purpose, hasDonorStarts || !proposal.tombstones.isEmpty {
+                messages.append(.proposal(proposal))
+            }
         }
         return (ReconciliationTerms(plan, digest: top.gc.digest, isRejoining: isRejoining), messages)
     }

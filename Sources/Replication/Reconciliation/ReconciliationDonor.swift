@@ -117,12 +117,13 @@ package struct ReconciliationDonor: Reconciliation {
         case (.meeting, .collect):
             state = .waiting
             return ReconciliationTurn(then: .receive)
-        case (.ending, .topSums(let top)): return finish(after: [ReconciliationMessage.gc(top.gc).encoded()])
+        case (.ending, .topSums(let top)):
+            return finish(after: [ReconciliationMessage.gc(top.gc, withStarts: false).encoded()])
         case (.ending, .collect): return done()
         case (.summing(let open), .topSums(let top)):
             guard try gc.accepts(open.terms, top) else {
                 state = .waiting
-                return ReconciliationTurn(sending: [ReconciliationMessage.gc(top.gc).encoded()], then: .receive)
+                return ReconciliationTurn(sending: [gc.greeting(top.gc).encoded()], then: .receive)
             }
             leadingRow = top.leadingRow
             if let key = open.resumeKey {

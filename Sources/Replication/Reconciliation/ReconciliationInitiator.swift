@@ -91,7 +91,8 @@ package struct ReconciliationInitiator: Reconciliation {
         switch (state, answer) {
         case (.summing, .topSums(let top)): return open(top)
         case (.forgetting(let next), .collect(let answer)):
-            if case .done(let removed) = answer { outcome.rescuedCount += removed.count { !$0.isDeleted } }
+            outcome.rescuedCount += answer.removed.count { !$0.isDeleted }
+            if case .spared(let count, _) = answer { outcome.sparedCount += count }
             if case .kept(let count) = answer { outcome.keptCount += count }
             state = next
             return ReconciliationTurn(then: .receive)

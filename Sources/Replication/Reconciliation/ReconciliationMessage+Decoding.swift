@@ -84,6 +84,7 @@ extension ReconciliationMessage {
         case 12:
             var state = GCState()
             for part in GCState.Part.allCases { try state.decode(part, from: &reader) }
+            if !reader.isAtEnd { state.offlineStarts = try OfflineStarts(from: &reader) }
             message = .gc(state)
         case 13:
             message = .proposal(

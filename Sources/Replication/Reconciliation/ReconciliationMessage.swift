@@ -19,7 +19,7 @@ package import Transport
 ///     accepted 10, confirmed time u64 in ms since 1970, then heads of streams, at most 4,097: origin u64, start u64,
 ///               head u64 each
 ///     cluster  11, cluster (33 bytes)
-///     collection 12, the parts of a `GCState`
+///     collection 12, the parts of a `GCState`, then perhaps its `OfflineStarts`
 ///     proposal   13, a `Watermark`, then tombstones to the end
 ///     refused    14, tombstones to the end, each with the key and the stamp of presence of a refused row
 ///
@@ -112,6 +112,13 @@ package enum ReconciliationMessage: Hashable, Sendable {
     /// `done` of a donor that has stored all rows that it was sent.
     package static func done(isSynced: Bool) -> ReconciliationMessage { .done(Done(isSynced: isSynced, hasAll: true)) }
 
+    /// The message for a stored state. Only a peer that has asked for the offline starts can read them.
+    static func gc(_ state: GCState, withStarts: Bool) -> ReconciliationMessage {
+        var state: GCState = state
+        state.offlineStarts = withStarts ? state.offlineStarts ?? OfflineStarts() : nil
+        return .gc(state)
+    }
+
     /// The bucket sums below one top.
     package struct TopSums: Hashable, Sendable {
         /// Which of the 256 tops it is.
@@ -185,7 +192,10 @@ package enum ReconciliationMessage: Hashable, Sendable {
             return bytes
         case .rows(let rows): return Self.header(4) + rows.flatMap(\.bytes)
         case .refused(let rows): return Self.header(14) + rows.flatMap(\.bytes)
-        case .gc(let state): return Self.header(12) + GCState.Part.allCases.flatMap(state.encoded)
+        case .gc(let state):
+            var bytes: [UInt8] = Self.header(12) + GCState.Part.allCases.flatMap(state.encoded)
+            state.offlineStarts?.append(to: &bytes)
+            return bytes
         case .proposal(let proposal):
             var bytes = Self.header(13)
             proposal.watermark.append(to: &bytes)

@@ -22,6 +22,8 @@ package struct ReconciliationOutcome: Hashable, Sendable {
     package var rescuedCount = 0
     /// Living rows that the donor refused, and that this side keeps, since it doubts the donor's watermark.
     package var keptCount = 0
+    /// Living rows that the donor refused, and that it will take once this side has its watermark.
+    package var sparedCount: Int = 0
     /// Living rows of the other side that this side's fence has refused.
     package var refusedCount = 0
     /// See `MergeOutcome.postponedCount`. This side then stays behind.
@@ -59,7 +61,7 @@ package struct ReconciliationOutcome: Hashable, Sendable {
     var isComplete: Bool { isWhole && !isBehind && refusedCount == 0 && !hasPeerSkipped }
 
     /// Whether the donor has all rows of this side, and all deletes that this side has collected.
-    var isHandedOver: Bool { hasPeerAll && !isPeerBehind && keptCount == 0 && !hasSkipped }
+    var isHandedOver: Bool { hasPeerAll && !isPeerBehind && keptCount + sparedCount == 0 && !hasSkipped }
 
     /// Whether each side has all that the other one had.
     var isProof: Bool { isWhole && !isBehind && isHandedOver && hasPeerRoster && !hasPeerSkipped }

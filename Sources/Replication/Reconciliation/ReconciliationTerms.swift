@@ -4,9 +4,9 @@ package import Transport
 /// Why a node leads a reconciliation.
 package enum ReconciliationPurpose: Hashable, Sendable {
     case repair
-    /// The first reconciliation of a `Round`. The donor tells its GC state at the end.
+    /// A visit of a `Round` that proposes nothing. The donor tells its GC state at the end.
     case gather
-    /// The second reconciliation of a `Round`. The donor keeps the proposal at the end.
+    /// A visit that also leaves a proposal with the donor. Releases up to 0.7.0 then tell their state only at the start.
     case propose(Proposal)
 }
 
@@ -25,6 +25,8 @@ package struct ReconciliationPlan: Hashable, Sendable {
     let asksForEdits: Bool
     /// Whether the donor knows `ReconciliationMessage.Done.rosterNamesAll`.
     var expectsWholeRoster: Bool = false
+    /// See `ReconciliationTerms.readsStarts`.
+    var readsStarts: Bool = true
 
     /// By default an ordinary reconciliation.
     package init(
@@ -40,7 +42,8 @@ package struct ReconciliationPlan: Hashable, Sendable {
 
 /// The part of `open` for garbage collection, copies and edits.
 ///
-///     seniority u64, digest of the GC state u64, step u8, flags u8 (1: rejoins, 2: donor u64 follows, 4: asks for edits)
+///     seniority u64, digest of the GC state u64, step u8, flags u8 (1: rejoins, 2: donor u64 follows, 4: asks for edits,
+///     8: reads offline starts)
 package struct ReconciliationTerms: Hashable, Sendable {
     /// The purpose, without its proposal.
     enum Step: UInt8, Sendable { case repair, gather, propose }
@@ -52,13 +55,15 @@ package struct ReconciliationTerms: Hashable, Sendable {
     let isRejoining: Bool
     /// The donor is to take over its waiting edits first, or else to tell their lag. Releases up to 0.5.0 ignore this.
     package let asksForEdits: Bool
+    /// The donor may append its `OfflineStarts` to its state. Releases up to 0.7.0 ignore this.
+    let readsStarts: Bool
     let donor: NodeID?
 
     init(_ plan: ReconciliationPlan, digest: UInt64, isRejoining: Bool) {
         (seniority, donor) = (plan.seniority, plan.donor)
         self.digest = digest
         self.isRejoining = isRejoining
-        asksForEdits = plan.asksForEdits
+        (asksForEdits, readsStarts) = (plan.asksForEdits, plan.readsStarts)
         step =
             switch plan.purpose {
             case .repair: .repair
@@ -70,7 +75,7 @@ package struct ReconciliationTerms: Hashable, Sendable {
     func append(to bytes: inout [UInt8]) {
         bytes.append(bigEndian: seniority)
         bytes.append(bigEndian: digest)
-        bytes += [step.rawValue, UInt8(bits: isRejoining, donor != nil, asksForEdits)]
+        bytes += [step.rawValue, UInt8(bits: isRejoining, donor != nil, asksForEdits, readsStarts)]
         if let donor { bytes.append(bigEndian: donor.rawValue) }
     }
 
@@ -82,6 +87,7 @@ package struct ReconciliationTerms: Hashable, Sendable {
         let flags = try reader.integer(UInt8.self)
         isRejoining = flags & 1 != 0
         asksForEdits = flags & 4 != 0
+        readsStarts = flags & 8 != 0
         donor = flags & 2 != 0 ? NodeID(try reader.integer()) : nil
     }
 }

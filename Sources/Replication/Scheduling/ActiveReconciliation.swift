@@ -28,8 +28,8 @@ struct ActiveReconciliation: Sendable {
     var donorEpoch: Int64?
 
     var reason: ReconciliationReason { request.reason }
-    /// See `Round.step`.
-    var step: Int? { request.step }
+    /// The number of the round whose visit this is.
+    var round: Int? { request.round }
     /// A donor accepts a reconciliation with its heads.
     var isAccepted: Bool { !heads.isEmpty }
 

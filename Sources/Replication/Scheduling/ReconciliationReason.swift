@@ -104,7 +104,7 @@ extension ReconciliationReason {
             ReconciliationRule(
                 maxReconciliations: 4, pause: .milliseconds(20), backoff: .milliseconds(100) ... .seconds(1))
         case .confirmation: ReconciliationRule(maxReconciliations: 4, backoff: .milliseconds(200) ... .seconds(5))
-        case .round: ReconciliationRule(maxReconciliations: 4, backoff: .seconds(2) ... .seconds(2))
+        case .round: ReconciliationRule(maxReconciliations: 4, backoff: .milliseconds(250) ... .seconds(16))
         // The peer's disk may be full, and every node would reconcile with it.
         case .mark: ReconciliationRule(backoff: .milliseconds(100) ... .seconds(64))
         case .copy: ReconciliationRule(pause: .milliseconds(500))

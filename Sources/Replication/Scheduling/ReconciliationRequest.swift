@@ -10,8 +10,8 @@ struct ReconciliationRequest: Sendable {
     let deadline: EngineInstant?
     var rule: ReconciliationRule
     var purpose: ReconciliationPurpose = .repair
-    /// See `Round.step`.
-    var step: Int?
+    /// See `ActiveReconciliation.round`.
+    var round: Int?
 
     /// A request with the rule of its reason.
     init(

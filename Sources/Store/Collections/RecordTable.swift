@@ -81,7 +81,10 @@ final class RecordTable: RowStorage {
     }
 
     func store(_ row: EncodedRow, replacing old: StoredRow?) throws(StoreError) -> RowReference {
-        try store(row, at: old?.reference)
+        guard let old = old?.reference, old.space.isDeleted else { return try store(row, at: old?.reference) }
+        // A changed tombstone gets a new id: see `FencedRows`.
+        try remove(old)
+        return try store(row, at: nil)
     }
 
     /// Returns the new reference.

@@ -68,7 +68,7 @@ struct OpenedStore {
         var gc: GCState = try GCRecord.read(connection)
         configuration.onSavedTime(gc.time, opening.clock.bound)
         // A frozen file still has them.
-        if opening.loaded.changes.damaged > 0 { gc.forgetComparisons() }
+        if opening.loaded.changes.damaged > 0 { gc.forgetProofs() }
         var state = WriterState(
             cluster: opening.cluster, fence: Fence(gc),
             recordVersion: try RecordTable.recordVersion(connection), tree: opening.keeper,

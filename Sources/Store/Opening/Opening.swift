@@ -146,7 +146,7 @@ struct Opening {
     private mutating func load(_ loader: borrowing Loader, _ connection: borrowing Connection) throws(StoreError) {
         let before = loaded.changes
         loaded = try loader.load(connection, &clock)
-        if loaded.changes.damaged > 0 { try GCRecord.change(connection) { $0.forgetComparisons() } }
+        if loaded.changes.damaged > 0 { try GCRecord.change(connection) { $0.forgetProofs() } }
         loaded.changes += before
         try keeper.begin(with: loaded, connection)
         dataVersion = try connection.integer("PRAGMA data_version")

@@ -62,8 +62,15 @@ extension Transaction {
         var writes = LoggedWrites(after: changes, spoilt: state.tree.spoilt)
         guard try writes.take(rows, rowCount: rowCount, state.cluster.hasher, &context.clock, database.connection)
         else { return false }
+        let written: ArraySlice<EncodedRow> = writes.changes.local.dropFirst(changes.local.count)
         changes = writes.changes
-        if !changes.tree.isEmpty { state.fence.noteReload(buried: rows.buried) }
+        state.fence.noteEnded(rows.buried)
+        for case let place? in changes.tree.map(\.new?.reference) where place.space.isDeleted {
+            state.fence.noteTombstone(of: place.space.kind, arrival: place.id)
+        }
+        for row in written.map(\.header) where !row.isDeleted && row.presenceStamp == row.latestStamp {
+            state.fence.noteCreate(row.presenceStamp)
+        }
         try state.tree.noteLoggedWrites(spoilt: writes.spoilt, state.cluster, database.connection)
         return true
     }

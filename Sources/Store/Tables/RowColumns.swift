@@ -22,7 +22,7 @@ extension RowTables {
         case fromKey
         /// Has a row, without columns, if the index leads from the key ?1 to the id ?2.
         case indexEntry
-        /// The rows whose presence has a time up to parameter 1.
+        /// The rows whose presence has a time up to parameter 1, and whose ids lie from parameter 2 to 3, in that order.
         case upToTime
         /// The images in `ChangeLog`, in the order of their ids.
         case beforeImages
@@ -45,7 +45,7 @@ extension RowTables {
         case .fromKey: return rows + " WHERE t.extern_id >= ?1 ORDER BY t.extern_id"
         case .indexEntry: return indexEntry(in: space)
         case .beforeImages: return "SELECT * FROM acs_changes ORDER BY id"
-        case .upToTime: return rows + " WHERE presence_time BETWEEN 0 AND ?1"
+        case .upToTime: return rows + " WHERE presence_time BETWEEN 0 AND ?1 AND t.id BETWEEN ?2 AND ?3 ORDER BY t.id"
         }
     }
 

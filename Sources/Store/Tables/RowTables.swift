@@ -53,14 +53,18 @@ final class RowTables {
         }
     }
 
-    /// See `FencedRows`. The earliest stored come first, and damaged ones are left out.
-    func tombstones(of kind: RowKey.Kind, upTo time: HybridTime, _ take: (EncodedRow) -> Bool) throws(StoreError) {
+    /// See `FencedRows`. A tombstone's id is its number of arrival. Damaged ones are left out.
+    func tombstones(
+        of kind: RowKey.Kind, upTo time: HybridTime, ids: ClosedRange<Int64>, _ take: (EncodedRow, Int64) -> Bool
+    ) throws(StoreError) {
         let rows: RowScanner = kind == .todo ? todos.oldTombstones : records.oldTombstones
         defer { rows.statement.reset() }
         try rows.statement.bind(Int64(clamping: time.rawValue), at: 1)
+        try rows.statement.bind(ids.lowerBound, at: 2)
+        try rows.statement.bind(ids.upperBound, at: 3)
         while try rows.next() {
             guard let row = rows.verifiedRow(), row.header.latestStamp.time <= time else { continue }
-            guard take(row) else { return }
+            guard take(row, rows.id) else { return }
         }
     }
 }

@@ -115,8 +115,9 @@ final class TodoTable: RowStorage {
     func store(_ encoded: EncodedRow, replacing old: StoredRow?) throws(StoreError) -> RowReference {
         let row = encoded.row
         guard case .created(let milliseconds) = row.presence.value else {
-            if let old, old.reference.space == .todos { try remove(old.reference) }
-            return try storeTombstone(encoded, id: old?.reference.space == .tombstones ? old?.reference.id : nil)
+            // A changed tombstone gets a new id: see `FencedRows`.
+            if let old { try remove(old.reference) }
+            return try storeTombstone(encoded, id: nil)
         }
         if let old, old.reference.space == .todos {
             try update(old, to: row, createdAtMilliseconds: milliseconds)

@@ -2,22 +2,32 @@ internal import ACSReplicatedData
 internal import Transport
 
 extension Transaction: FencedRows {
-    func tombstones(of kind: RowKey.Kind, upTo time: HybridTime, _ take: (EncodedRow) -> Bool) throws(StoreError) {
-        try database.rows.tombstones(of: kind, upTo: time, take)
+    func tombstones(
+        of kind: RowKey.Kind, upTo time: HybridTime, arrivals: ClosedRange<Int64>, _ take: (EncodedRow, Int64) -> Bool
+    ) throws(StoreError) { try database.rows.tombstones(of: kind, upTo: time, ids: arrivals, take) }
+
+    func lastArrival(of kind: RowKey.Kind) throws(StoreError) -> Int64 {
+        try database.connection.integer("SELECT ifnull(max(id), 0) FROM \(RowSpace(kind, isDeleted: true).rawValue)")
     }
 
     /// See `Store.collectAlone`.
     mutating func collectAlone(age: Duration, as nodeID: NodeID) throws(StoreError) -> Bool {
-        let state = state.fence.state
-        guard state.roster.replicas.allSatisfy({ $0.nodeID == nodeID }) else {
+        guard state.fence.state.roster.replicas.allSatisfy({ $0.nodeID == nodeID }) else {
             _ = try collect(.survey(age: age))
             return false
         }
-        guard case .selected(let selection) = try collect(.select(age: age)),
-            let proposal = selection.proposal(after: state, by: nodeID)
-        else { return false }
-        _ = try collect(.collect(proposal, selection.ticket))
-        return selection.isFull
+        // A round takes only tombstones from before the last one began.
+        var hasMore: Bool = false
+        for _ in 0..<2 where !hasMore {
+            var answer: GCAnswer = try collect(.open(Round.Plan(leader: nodeID, age: age)))
+            if case .opened(_, let hasBacklog) = answer {
+                hasMore = hasBacklog
+                answer = try collect(.close(pageSize: Round.usualPageSize))
+            }
+            guard case .closed(let page, let isHalfClosed) = answer else { break }
+            hasMore = hasMore || isHalfClosed || page != nil && room != nil
+        }
+        return hasMore
     }
 
     /// See `Store.releaseRescued`.

@@ -61,7 +61,7 @@ extension Transaction {
     mutating func collect(_ request: GCRequest) throws(StoreError) -> GCAnswer {
         var next: Fence = state.fence
         let endedCount: Int = changes.ended.count
-        next.noteDisk(isNearlyFull: room?.admitsBuild(share: 0) == false)
+        next.noteDisk(isNearlyFull: room?.admitsBuild(share: 0) == false, rowCount: room?.rowsPerTransaction ?? .max)
         let answer: GCAnswer = try next.carryOut(request, on: &self, at: wallReading)
         if case .enter = request, state.fence.hasMissedDeletes,
             next.state.watermark.time > state.fence.state.watermark.time
@@ -71,8 +71,6 @@ extension Transaction {
         // A removal first takes over the edit of its row, which may have ended a record's life.
         for ended in changes.ended.dropFirst(endedCount) { next.bury(ended, at: wallReading) }
         state.fence = next
-        // The removal has to fit into the log.
-        if case .selected(let all) = answer, let room { return .selected(all.prefix(room.rowsPerTransaction)) }
         return answer
     }
 
@@ -137,6 +135,9 @@ extension Transaction {
             state.fence.bury(old, at: wallReading)
             changes.ended.append(old)
         }
+        if !row.header.isDeleted, old?.encoded.header.presenceStamp != row.header.presenceStamp {
+            state.fence.noteCreate(row.header.presenceStamp)
+        }
         if broadcasts {
             let sent: EncodedRow = maySendDelta(of: row) ? row.withDelta(from: old?.encoded) : row
             changes.local.append(changes.packsRows ? sent.packed : sent)
@@ -154,6 +155,7 @@ extension Transaction {
             try state.search.show(row.record, after: nil, id: id, database.connection)
             let stored: StoredRow = StoredRow(
                 reference: RowReference(RowSpace(kind, isDeleted: false), id), encoded: row)
+            if areLocal { state.fence.noteCreate(row.header.presenceStamp) }
             if areLocal { try keepHistory(from: nil, to: row, origin: nil) }
             noteChange(from: nil, to: stored, origin: areLocal ? nil : row.header.latestStamp.origin)
         }
@@ -201,6 +203,9 @@ extension Transaction {
             TreeIndex.Entry(digest: state.cluster.hasher.digest(row.encoded), reference: row.reference)
         }
         changes.tree.append(RowChange(old: old.map(entry), new: new.map(entry)))
+        if let place = new?.reference, place.space.isDeleted {
+            state.fence.noteTombstone(of: place.space.kind, arrival: place.id)
+        }
         if let record = new?.encoded.record, mayNeedSweep(record) {
             noteForSweep(record, for: record.key)
         } else if let old, old.encoded.hasNotes {

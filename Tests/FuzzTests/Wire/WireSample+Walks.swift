@@ -36,8 +36,14 @@ extension WireSample {
         ]
         let refusals = cases(of: ReconciliationMessage.Refusal.self).map { walk("refusal-\($0)", .refusal($0)) }
         let clusters = cases(of: ClusterStage.self).map { walk("cluster-\($0)", .cluster(cluster.at($0))) }
+        var listing = state
+        listing.offlineStarts = OfflineStarts()
+        listing.offlineStarts?.add([stamp(3).time, stamp(4).time], of: nodeB)
+        let starts = [
+            walk("gc-starts", .gc(listing)), WireSample("hash/gc-starts", computed: bytes(of: listing.digest)),
+        ]
         let digest = WireSample("hash/gc", computed: bytes(of: state.digest) + bytes(of: state.mark))
-        return messages.map(walk) + opens(proposal) + dones + refusals + clusters + [compressedRows, digest]
+        return messages.map(walk) + opens(proposal) + dones + refusals + clusters + starts + [compressedRows, digest]
     }
 
     private static func walk(_ name: String, _ message: ReconciliationMessage) -> WireSample {
@@ -45,8 +51,12 @@ extension WireSample {
     }
 
     private static func opens(_ proposal: Proposal) -> [WireSample] {
-        func open(_ errand: ReconciliationPlan, isRejoining: Bool = false) -> ReconciliationMessage.Open {
-            ReconciliationMessage.Open(
+        func open(_ errand: ReconciliationPlan, isRejoining: Bool = false, readsStarts: Bool = false)
+            -> ReconciliationMessage.Open
+        {
+            var errand = errand
+            errand.readsStarts = readsStarts
+            return ReconciliationMessage.Open(
                 highestVersion: 5, node: nodeA, cluster: cluster, summary: .empty, topSums: [],
                 terms: ReconciliationTerms(errand, digest: 0x00d1_6e57, isRejoining: isRejoining))
         }
@@ -59,6 +69,7 @@ extension WireSample {
             return walk("open-resume-\(kind)", .open(resuming))
         }
         return resumed + [
+            walk("open-starts", .open(open(ReconciliationPlan(), readsStarts: true))),
             walk("open", .open(filled)), walk("open-guest", .open(open(ReconciliationPlan(), isRejoining: true))),
             walk("open-edits", .open(open(ReconciliationPlan(asksForEdits: true)))),
             walk("open-gather", .open(open(ReconciliationPlan(purpose: .gather)))),

@@ -17,12 +17,17 @@ extension World {
                 noteLives(of: row.key, on: node)
             }
         case (.adopt, _): noteAdoption(on: node)
-        case (.collect(.select, _), _): node.roundBeganAt = now
-        case (.collect(.collect(let proposal, _), _), .collected(.done)): noteRound(proposal, of: node)
-        case (.collect(.collect(let proposal, _), _), .failed): noteRound(proposal, of: node)
-        case (.collect(.forget, _), .collected(.done(let removed))),
-            (.collect(.dispute, _), .collected(.done(let removed))):
-            for row in removed { noteForgotten(row, by: node) }
+        case (.collect(.open, _), .collected(.opened)):
+            if node.replica.gc.state.round?.visited.isEmpty == true { node.roundBeganAt = now }
+            node.roundTombstones = node.replica.rows.filter { $0.value.header.isDeleted }
+        case (.collect, .collected(.closed(let page?, _))): noteRound(page, of: node)
+        case (.collect(.close, _), .failed):
+            // The commit may have reached the disk.
+            guard let watermark = node.replica.gc.state.round?.watermark else { return }
+            let covered: [EncodedRow] = node.roundTombstones.values.filter { watermark.covers($0.header) }
+            noteRound(Proposal(watermark: watermark, tombstones: covered.sorted { $0.key < $1.key }), of: node)
+        case (.collect(.forget, _), .collected(let answer)), (.collect(.dispute, _), .collected(let answer)):
+            for row in answer.removed { noteForgotten(row, by: node) }
         case (.collect(.forget(let refused), _), .failed):
             // The commit may have reached the disk. Its rows are among the rescued ones then.
             if graveyard.expectsGuests || hasShortRetention {
@@ -118,6 +123,7 @@ extension World {
     func noteStored(_ row: Row, on node: SimulatedNode) {
         guard !row.isDeleted else { return }
         let create = Graveyard.Create(key: row.key, stamp: row.presence.stamp)
+        if create.stamp.origin != node.nodeID { for other in nodes { other.lonelyCreates.remove(create) } }
         if !node.disk.isDamaged { node.heldCreates.insert(create) }
         // A tombstone may have taken an edit along that is later than a stranger's create.
         guard let grave = graveyard.graves[row.key], create.stamp <= grave.tombstone.latestStamp,
@@ -183,6 +189,10 @@ extension World {
                 round.databases.contains(node.nodeID)
                     || !(isCovered(by: round.floor) || (isEnded && round.keys.contains(row.key.text)))
             }
+        let create = Graveyard.Create(key: row.key.text, stamp: row.presenceStamp)
+        if !row.isDeleted, node.lonelyCreates.contains(create) {
+            violate(.lostWrite, "\(node.name) takes \(row.key.text) for deleted, though no peer can have had it")
+        }
         let isRobbed = options.faults.onlyRevert && !isEnded && !node.isReverted && !node.isOverruled
         if wasAwaited || isRobbed || !(graveyard.expectsGuests || hasShortRetention) {
             violate(.guest, "\(node.name) gives up \(row.key.text)")

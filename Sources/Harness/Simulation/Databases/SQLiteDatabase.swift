@@ -335,9 +335,9 @@ final class SQLiteDatabase: NodeDatabase {
         case .write(let write): submit(write, as: request, to: store)
         case .collect(let gc, _):
             store.collect(gc) { [unowned self] result in
-                if case .success(.done(let removed)) = result {
-                    for row in removed { contents.noteChange(of: row.key.text) }
-                }
+                var removed: [RowHeader] = (try? result.get().removed) ?? []
+                if case .success(.closed(let page?, _)) = result { removed = page.tombstones.map(\.header) }
+                for row in removed { contents.noteChange(of: row.key.text) }
                 note(request, result) { .collected($0) }
             }
         case .endBulkLoad: store.endBulkLoad { [unowned self] result in note(request, result) { _ in .indexed } }

@@ -41,7 +41,7 @@ extension Chaos {
         }
     }
 
-    private func setRight(_ node: SimulatedNode, after delay: Duration, in world: World) {
+    func setRight(_ node: SimulatedNode, after delay: Duration, in world: World) {
         world.perform(in: delay) { world in
             guard node.clock.bootMilliseconds == nil else { return setRight(node, after: .seconds(2), in: world) }
             node.clock.offsetMilliseconds = 0

@@ -81,7 +81,7 @@ extension Chaos {
     }
 
     /// Cuts all paths between these nodes and the others.
-    private func cut(_ side: [Int], for time: Duration, in world: World) {
+    func cut(_ side: [Int], for time: Duration, in world: World) {
         let others = world.nodes.indices.filter { !side.contains($0) }
         cut(side.flatMap { one in others.flatMap { [(one, $0), ($0, one)] } }, for: time, in: world)
     }

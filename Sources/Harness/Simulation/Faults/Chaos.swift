@@ -109,6 +109,8 @@ struct Chaos {
             Fault(name: "burst", perMinute: faults.bursts, strike: burst),
             Fault(name: "overload", perMinute: faults.overloads, strike: overload),
             Fault(name: "boot with wrong clocks", perMinute: faults.clockBoots, strike: bootWithWrongClocks),
+            Fault(name: "old image", perMinute: faults.oldImages, strike: bootOldImage),
+            Fault(name: "turns", perMinute: faults.turns, strike: takeTurns),
         ]
     }
 
@@ -332,6 +334,7 @@ extension World {
         if !node.isCopy, replacement?.nodeID != node.nodeID { node.formerIDs.append(node.nodeID) }
         node.replica = replacement ?? makeDatabase(NodeID(generator.next() | 1), for: node.clusterName)
         (lastTimes[index], lastStarts[index]) = (nil, nil)
+        (node.roundBeganAt, node.lonelyCreates) = (.zero, [])
         node.disk = SimulatedDisk()
         node.isCopy = false
     }

@@ -3,7 +3,8 @@ extension Faults {
     /// Sets of faults, by their names on the command line.
     package static let presets: [String: Faults] = [
         "none": Faults(), "loss": loss, "cuts": cuts, "crashes": crashes,
-        "pauses": pauses, "distant": distant, "clocks": clocks, "tills": tills, "donors": donors, "bridges": bridges,
+        "pauses": pauses, "distant": distant, "clocks": clocks, "tills": tills, "turns": turns, "images": images,
+        "donors": donors, "bridges": bridges,
         "disks": disks, "names": names, "farewells": farewells, "moves": moves, "guests": guests,
         "hangs": hangs, "versions": versions, "procedures": procedures, "outside": outside, "records": records,
         "sessions": sessions, "loads": loads, "repeats": repeats, "chaos": chaos,
@@ -83,6 +84,34 @@ extension Faults {
         $0.loss = 0.02
         $0.drift = 100
         $0.clockSpread = .milliseconds(200)
+    }
+
+    /// Sites take turns, and lose, revert or evict disks in the middle of a round.
+    private static let turns: Faults = Faults {
+        $0.turns = 6
+        $0.oldImages = 2
+        $0.clockBoots = 0.3
+        $0.closingTimes = 0.5
+        $0.quickGC = 1
+        $0.smallPages = 0.5
+        $0.records = 0.4
+        $0.sessions = 60
+        $0.repeats = 20
+        $0.evictions = 0.7
+        $0.restoredBackups = 0.7
+        $0.lostDisks = 0.3
+        $0.crashes = 1
+        $0.loss = 0.01
+    }
+
+    /// Tills get old images of their disks.
+    private static let images: Faults = Faults {
+        $0.oldImages = 12
+        $0.quickGC = 1
+        $0.records = 0.5
+        $0.evictions = 0.5
+        $0.crashes = 0.5
+        $0.loss = 0.01
     }
 
     private static let hangs = Faults {

@@ -70,6 +70,11 @@ package struct Faults: Hashable, Sendable {
     /// Probability for each of the `clockBoots` that the machines are switched off in turn instead. Those whose clocks may be
     /// wrong then boot first, and meet only each other.
     package var closingTimes: Double = 0
+    /// A machine gets an old image of its own disk, perhaps one from within an outage. It boots without a link and with any
+    /// clock, takes creates, and may lose its power before the link is back.
+    package var oldImages: Double = 0
+    /// For half a minute one node runs, and the others visit it one at a time.
+    package var turns: Double = 0
     /// Probability for each clock that may be wrong that it is wrong for good, by up to a day.
     package var wrongClocks = 0.0
     /// Probability for each run that any clock may be wrong. Otherwise fewer than half may be.
@@ -170,7 +175,7 @@ package struct Faults: Hashable, Sendable {
     package init() {}
 
     /// Whether a wall clock may be far from the true time.
-    var touchClocks: Bool { clockJumps > 0 || clockFreezes > 0 || wrongClocks > 0 || clockBoots > 0 }
+    var touchClocks: Bool { clockJumps > 0 || clockFreezes > 0 || wrongClocks > 0 || clockBoots + oldImages > 0 }
 
     /// Whether packets are lost, late, damaged or doubled, and nothing else goes wrong. Bursts of writes are allowed.
     var onlyTouchPackets: Bool {
@@ -206,7 +211,7 @@ package struct Faults: Hashable, Sendable {
         "power-losses": \.powerLosses, "join-storms": \.joinStorms, "leaves": \.leaves, "departures": \.departures,
         "pauses": \.pauses, "half-open-links": \.halfOpenLinks,
         "donor-deaths": \.donorDeaths, "clock-jumps": \.clockJumps, "clock-freezes": \.clockFreezes,
-        "clock-boots": \.clockBoots, "closing-times": \.closingTimes,
+        "clock-boots": \.clockBoots, "closing-times": \.closingTimes, "old-images": \.oldImages, "turns": \.turns,
         "wrong-clocks": \.wrongClocks, "any-clock": \.anyClock,
         "bad-disks": \.badDisks, "bit-flips": \.bitFlips, "text-flips": \.textFlips, "slow-disks": \.slowDisks,
         "full-disks": \.fullDisks, "hanging-disks": \.hangingDisks, "outside-writes": \.outsideWrites,

@@ -126,6 +126,14 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case roster
     /// Replicas keep the proposal of a round, so that they need not enter as guests after it.
     case proposals
+    /// A round goes on while a replica is away, so that the replicas need not run together.
+    case turns
+    /// The visits of a round survive its leader's restarts.
+    case savedVisits
+    /// A rejoining node keeps the rows that it has created before it met a peer, with `StoreKind.memory`.
+    case offlineCreates
+    /// The replicas list the starts with such creates, so that a node also keeps those of its earlier starts.
+    case offlineStarts
     /// Old copies of collected rows are refused.
     case fence
     /// A guest gives up the rows that its donor refuses.

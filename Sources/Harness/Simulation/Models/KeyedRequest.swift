@@ -17,10 +17,15 @@ struct KeyedRequest: Sendable {
     /// Whether the request begins with the create of an order, and leaves its id to the node.
     var hasOrder: Bool = false
     var increments: [Increment] = []
-    /// A further write, which no checker follows. Only scripts have one.
+    /// A further write, which no checker follows. Only scripts and studies have one.
     var other: RecordWrite?
+    var receiptMilliseconds: Int64 = IdempotencyKey.lifeMilliseconds
 
-    var key: IdempotencyKey { IdempotencyKey(hashOfKey: UInt128(number), fingerprint: number) }
+    var key: IdempotencyKey {
+        var key = IdempotencyKey(hashOfKey: UInt128(number), fingerprint: number)
+        key.receiptMilliseconds = receiptMilliseconds
+        return key
+    }
     var orderText: String { "order \(number)" }
     /// The record that a node makes for the order.
     var orderKey: ByteString? { hasOrder ? ByteString("\(Things.name)/\(key.recordID(at: 0))") : nil }

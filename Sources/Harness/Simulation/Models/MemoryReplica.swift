@@ -43,8 +43,9 @@ package struct MemoryReplica: Replica, Sendable {
     private(set) var hasher: RowHasher
     /// Keeps collected rows out.
     package var fence = Fence()
-    /// The keys of the deleted rows.
-    private(set) var tombstoneKeys: Set<RowKey> = []
+    /// The keys of the deleted rows, with their numbers of arrival. As in SQLite, a number is free again once all later
+    /// ones are.
+    private(set) var tombstoneKeys: [RowKey: Int64] = [:]
     /// See `TopSums.resumeKey`.
     private(set) var resumeKey: RowKey?
     private var isBulkLoadOver: Bool = false
@@ -107,6 +108,7 @@ package struct MemoryReplica: Replica, Sendable {
         let stamp = Stamp(time: clock.next(wall, after: earlier), origin: nodeID)
         var row = Row.created(key: key, text: text, atMilliseconds: wall.milliseconds, stamp: stamp)
         if let old = rows[key]?.row { row = old.merged(with: row) }
+        noteCreate(stamp)
         return put(EncodedRow(row))
     }
 
@@ -165,6 +167,9 @@ package struct MemoryReplica: Replica, Sendable {
         compactions.note(full)
         for (old, new) in planned {
             if let old, old.header.presenceStamp != new.header.presenceStamp { fence.bury(old.header, at: wall) }
+            if !new.header.isDeleted, old?.header.presenceStamp != new.header.presenceStamp {
+                noteCreate(new.header.presenceStamp)
+            }
             put(new)
         }
         return (planned.map { ($0.old, $0.new.withDelta(from: $0.old)) }, plan?.outcomes.replays.isEmpty == false)
@@ -259,6 +264,10 @@ package struct MemoryReplica: Replica, Sendable {
 
     mutating func endBulkLoad() { (resumeKey, isBulkLoadOver) = (nil, true) }
 
+    private mutating func noteCreate(_ stamp: Stamp) {
+        if !without.contains(.offlineCreates) { fence.noteCreate(stamp) }
+    }
+
     private mutating func nextStamp(after old: Row?, at wall: WallReading) -> Stamp {
         Stamp(time: clock.next(wall, after: old?.latestStamp.time ?? .zero), origin: nodeID)
     }
@@ -271,7 +280,12 @@ package struct MemoryReplica: Replica, Sendable {
         }
         self[row.key] = row
         index(row)
-        if row.header.isDeleted { tombstoneKeys.insert(row.key) } else { tombstoneKeys.remove(row.key) }
+        tombstoneKeys[row.key] = nil
+        if row.header.isDeleted {
+            let arrival: Int64 = lastArrival(of: row.key.kind) + 1
+            tombstoneKeys[row.key] = arrival
+            fence.noteTombstone(of: row.key.kind, arrival: arrival)
+        }
         return row
     }
 
@@ -387,12 +401,20 @@ extension MemoryReplica: FencedRows {
         return fence.carryOut(request, on: &self, at: wall)
     }
 
-    /// The oldest come first.
-    package func tombstones(of kind: RowKey.Kind, upTo time: HybridTime, _ take: (EncodedRow) -> Bool) {
-        let headers: [RowHeader] = tombstoneKeys.compactMap { $0.kind == kind ? self[$0]?.header : nil }
-        for header in headers.sorted(by: { ($0.latestStamp, $0.key) < ($1.latestStamp, $1.key) }) {
-            guard header.latestStamp.time <= time, let row = self[header.key], take(row) else { return }
+    /// See the protocol.
+    package func tombstones(
+        of kind: RowKey.Kind, upTo time: HybridTime, arrivals: ClosedRange<Int64>, _ take: (EncodedRow, Int64) -> Bool
+    ) {
+        let listed: [RowKey: Int64] = tombstoneKeys.filter { $0.kind == kind && arrivals.contains($1) }
+        for (key, arrival) in listed.sorted(by: { $0.value < $1.value }) {
+            guard let row = self[key], row.header.latestStamp.time <= time else { continue }
+            guard take(row, arrival) else { return }
         }
+    }
+
+    /// See the protocol.
+    package func lastArrival(of kind: RowKey.Kind) -> Int64 {
+        tombstoneKeys.reduce(0) { $1.key.kind == kind ? max($0, $1.value) : $0 }
     }
 
     /// Keeps no rescued todos: the checkers get them from the answer.
@@ -402,7 +424,7 @@ extension MemoryReplica: FencedRows {
         tree.remove(digest)
         buckets[digest.bucket]?.remove(key)
         if buckets[digest.bucket]?.isEmpty == true { buckets[digest.bucket] = nil }
-        tombstoneKeys.remove(key)
+        tombstoneKeys[key] = nil
         self[key] = nil
         return row.header
     }

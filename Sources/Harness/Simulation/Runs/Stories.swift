@@ -11,6 +11,8 @@ struct Stories {
         /// The first record of the request, as the node's disk had it at the answer.
         var row: EncodedRow?
         var writer: NodeID?
+        /// That of its write. Without one, it is the node's time at the request.
+        var stamp: Stamp?
         /// The node's time was right, within the limit of the manual.
         var isTimely: Bool = true
     }
@@ -136,7 +138,15 @@ struct Stories {
     private func excuse(for step: Step, in story: Story, _ world: World) -> Excuse? {
         guard let row = step.row else { return nil }
         return world.excuses.exempted[row.latestWrite] ?? world.graveyard.contested[row.key.text]?.excuse
-            ?? (story.steps.values.allSatisfy(\.isTimely) ? nil : .wrongClock)
+            ?? (isMisled(story, world) ? .wrongClock : nil)
+    }
+
+    /// Whether a wrong time has stamped two requests in another order than they were made, or could not be detected.
+    private func isMisled(_ story: Story, _ world: World) -> Bool {
+        guard !story.steps.values.allSatisfy(\.isTimely) else { return false }
+        let stamps: [Stamp] = story.steps.sorted { $0.key < $1.key }.compactMap { $0.value.stamp }
+        let isUndetected: Bool = world.sessions.lives[ByteString(story.keys[0])]?.contains { $0.isUnknown } == true
+        return stamps != stamps.sorted() || isUndetected
     }
 
     private func ask(
@@ -153,10 +163,12 @@ struct Stories {
                 areAllRight || abs(milliseconds - asked) <= Self.longestErrorMilliseconds
             }
             (step.writer, step.isTimely) = (node.nodeID, isRight(world.reading(node).milliseconds))
+            step.stamp = Stamp(time: HybridTime(milliseconds: world.reading(node).milliseconds), origin: node.nodeID)
             world.sessions.answers[number] = { _, outcome in
                 switch outcome {
                 case .written(let row, _):
                     (step.isDone, step.row) = (true, row)
+                    step.stamp = row.header.latestStamp
                     if !isRight(row.header.latestStamp.time.milliseconds) { step.isTimely = false }
                 case .refused(let row): (step.isDone, step.row) = (false, row)
                 default: break

@@ -140,7 +140,8 @@ final class ShopClients {
         ledger.add(entry)
         writeCount += 1
         world.say("\(world.nodes[site].name) is asked to \(write.action) \(write.key.text): \(claims)")
-        world.write(write, on: site) { [unowned self] outcome in
+        let isSale: Bool = claims.contains { if case .sale = $0 { true } else { false } }
+        world.write(write, keyedFor: isSale ? ShopStudy.dayMilliseconds : nil, on: site) { [unowned self] outcome in
             switch outcome {
             case .written: entry.isPromised = true
             // A delete has arrived since the client's read, so 404 is the right answer.

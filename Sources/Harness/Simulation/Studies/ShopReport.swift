@@ -16,6 +16,10 @@ package struct ShopReport: Sendable {
         package var conflictCount: Int = 0
         /// Deleted and swept records.
         package var tombstoneCount: Int = 0
+        /// Those that are `graceDays` beyond their retention.
+        package var overdueCount: Int = 0
+        /// The receipts of sales, also the expired ones. They are no part of `dataBytes`.
+        package var receiptCount: Int = 0
         /// Entries of the set.
         package var elementCount: Int = 0
         /// Entries of all counters.
@@ -34,6 +38,8 @@ package struct ShopReport: Sendable {
 
     /// The day with which `growth` compares the last one.
     package static let baseDay: Int = 100
+    /// Three rounds of visits, if no link is down.
+    static let graceDays: Int64 = 3
     private static let maxGrowth: Double = 1.2
     /// A replaced disk may still return with its running totals, so they stay: 350 bytes in each of the three counters,
     /// 40 in the set, and a mark of 16 in each of the four records.
@@ -50,6 +56,15 @@ package struct ShopReport: Sendable {
 
     /// The same without `Night.formerBytes`.
     package var growthWithoutFormerNodes: Double? { growth { $0.dataBytes - $0.formerBytes } }
+
+    /// The tombstones and receipts of the last 100 days, as a multiple of those of the second 100; `nil` before day 300.
+    package var tombstoneGrowth: Double? {
+        func sum(_ nights: ArraySlice<Night>) -> Double {
+            Double(nights.reduce(0) { $0 + $1.tombstoneCount + $1.receiptCount })
+        }
+        guard nights.count >= 3 * Self.baseDay else { return nil }
+        return sum(nights.suffix(Self.baseDay)) / max(sum(nights[Self.baseDay..<2 * Self.baseDay]), 1)
+    }
 
     private func growth(of bytes: (Night) -> Int) -> Double? {
         func size(_ nights: ArraySlice<Night>) -> Double {
@@ -70,6 +85,9 @@ package struct ShopReport: Sendable {
         }
         if let growth = growthWithoutFormerNodes, growth > Self.maxGrowth {
             misses.append("apart from replaced disks, the data has grown more than \(Self.maxGrowth) times")
+        }
+        if let tombstoneGrowth, tombstoneGrowth > Self.maxGrowth {
+            misses.append("tombstones and receipts have grown more than \(Self.maxGrowth) times")
         }
         if nights.count > Self.baseDay, last.formerBytes > Self.maxFormerBytes * last.formerCount {
             misses.append("a replaced disk leaves more than \(Self.maxFormerBytes) bytes")

@@ -4,7 +4,7 @@ internal import ACSReplicatedData
 internal import ACSReplication
 internal import Transport
 
-/// An office that is off each night, and ten shops that restart daily and are never all up together.
+/// An office that is off each night, and ten shops that restart daily. No two shops run together.
 ///
 /// docs/internals/simulation.md has the method. `ShopLedger` takes the place of the world's checkers, whose ledgers would
 /// grow with each write.
@@ -25,7 +25,7 @@ package final class ShopStudy {
 
     static let office: Int = 0
     static let shops: Range<Int> = 1..<11
-    static let dayMilliseconds: Int64 = 30_000
+    static let dayMilliseconds: Int64 = 70_000
     /// Deletes, history and conflicts stay for so long.
     private static let weekMilliseconds: Int64 = 7 * dayMilliseconds
     /// The calendar of accidents repeats after so many days.
@@ -142,6 +142,10 @@ package final class ShopStudy {
         var night = ShopReport.Night()
         var living: [UserRecord] = []
         for row in office.replica.rows.values where !row.header.isDeleted {
+            guard !Receipt.isKey(row.key) else {
+                night.receiptCount += 1
+                continue
+            }
             night.dataBytes += row.bytes.count
             if Conflict.isKey(row.key) { night.conflictCount += 1 }
             guard let record = row.record, !Conflict.isKey(record.key) else { continue }
@@ -156,6 +160,10 @@ package final class ShopStudy {
         report.note(clients.judge(living), on: day)
         let isSynced: Bool = office.process?.withCore { $0.replication.isSynced } == true
         if !isSynced { world.say("the office is NOT SYNCED") }
+        night.overdueCount = office.replica.rows.values.count { row in
+            let age: Int64 = world.trueMilliseconds - row.header.latestStamp.time.milliseconds
+            return row.header.isDeleted && age > Self.weekMilliseconds + ShopReport.graceDays * Self.dayMilliseconds
+        }
         night.livingCount = living.count
         night.formerCount = formerIDs.count
         night.tombstoneCount = office.replica.gc.tombstoneCount
@@ -180,17 +188,20 @@ package final class ShopStudy {
     // MARK: Days
 
     private func runShifts() {
-        for (turn, shop) in Self.shops.shuffled(using: &world.generator).enumerated()
+        let evening: EngineInstant = world.now + .milliseconds(Self.dayMilliseconds)
+        after(.milliseconds(world.pick(4_000..<56_000))) { $0.clients.deleteOrders() }
+        pass(.seconds(1))
+        for shop in Self.shops.shuffled(using: &world.generator)
         where day >= sites[shop].returnDay || sites[shop].sellsWhileAway {
-            after(.milliseconds(1_000 + 2_200 * turn + world.pick(0..<500))) { $0.open(shop) }
-        }
-        after(.milliseconds(world.pick(4_000..<26_000))) { $0.clients.deleteOrders() }
-        pass(.milliseconds(Self.dayMilliseconds))
-        if Self.shops.contains(where: { world.nodes[$0].process != nil }) { pass(Self.patience) }
-        for shop in Self.shops where world.nodes[shop].process != nil {
+            pass(.milliseconds(world.pick(0..<500)))
+            open(shop)
+            let latest: EngineInstant = world.now + Self.patience * 2
+            while world.nodes[shop].process != nil, world.now < latest { pass(.milliseconds(100)) }
+            guard world.nodes[shop].process != nil else { continue }
             report.note(["\(world.nodes[shop].name) does not stop"], on: day)
             world.kill(shop)
         }
+        pass(max(evening - world.now, .seconds(1)))
         world.network.mendAll(at: world.now)
     }
 

@@ -80,6 +80,10 @@ final class SimulatedNode {
     var discardedAt: EngineInstant?
     /// When the node last began a round of garbage collection.
     var roundBeganAt = EngineInstant.zero
+    /// The tombstones that it had then.
+    var roundTombstones: [ByteString: EncodedRow] = [:]
+    /// The creates of an old image without a link, until another database has them.
+    var lonelyCreates: Set<Graveyard.Create> = []
     /// `nil` while no process runs.
     var process: SimulatedProcess?
     /// Number of processes that have ended. Each event names the epoch of its process, and a later process ignores it.

@@ -47,14 +47,19 @@ extension World {
     }
 
     /// Any write of a record, in a world without checkers. No answer comes if the process ends first.
-    func write(_ record: RecordWrite, on index: Int, then reply: @escaping (DatabaseResult.Outcome) -> Void) {
+    /// `keyedFor`: the write has a key, whose receipt lasts for so many milliseconds.
+    func write(
+        _ record: RecordWrite, keyedFor: Int64? = nil, on index: Int,
+        then reply: @escaping (DatabaseResult.Outcome) -> Void
+    ) {
         let kind: WriteKind = .update(text: nil, completed: nil)
         guard isServing(index), takesRecord(kind, on: nodes[index]) else { return reply(.refused(nil)) }
         let request: UInt64 = sessions.nextRequest()
         sessions.answers[request] = { _, outcome in reply(outcome) }
         let write = ClientWrite(
             key: record.key.text, kind: kind, isConditional: false, askedAt: now,
-            arrival: reading(nodes[index]).milliseconds, request: request, record: record)
+            arrival: reading(nodes[index]).milliseconds, request: request, record: record,
+            keyed: keyedFor.map { KeyedRequest(number: request, other: record, receiptMilliseconds: $0) })
         commit(.write(write), on: index)
     }
 

@@ -34,7 +34,8 @@ extension World {
     func mutated(_ request: GCRequest) -> GCRequest {
         switch request {
         case .forget where options.without.contains(.guests): .forget([])
-        case .select where options.without.contains(.gc): .select(age: .seconds(86_400))
+        case .open(let plan) where options.without.contains(.gc):
+            .open(Round.Plan(leader: plan.leader, age: .seconds(86_400)))
         case .prepare where options.without.contains(.proposals): .amend(Roster())
         default: request
         }

@@ -132,6 +132,7 @@ extension World {
         if options.without.contains(.gapPull) { replication.maxPulls = 0 }
         if options.without.contains(.standing) { replication.obstaclePatience = .seconds(86_400) }
         if hasSmallPages { (replication.readLimit.pageBytes, replication.readLimit.readAheadBytes) = (256, 256) }
+        if hasSmallPages { replication.roundPageSize = 16 }
         if options.without.contains(.sortedMerges) { replication.readLimit.sortedBytes = 0 }
         if hasQuickGC { replication.gcInterval = .seconds(1) }
         replication.tombstoneRetention = options.without.contains(.tombstoneRetention) ? nil : tombstoneRetention
@@ -162,6 +163,8 @@ extension World {
             configuration.joining.joinTimeout = .seconds(5)
             (configuration.joining.longFailed, configuration.joining.slowBackOff) = (.seconds(5), .seconds(10))
         }
+        // The starts without a link have to fit into a run.
+        if options.faults.oldImages > 0 { configuration.joining.joinTimeout = .seconds(1) }
         if options.without.contains(.startWait) { configuration.joining.isBootstrap = true }
         if options.without.contains(.suspicion) {
             configuration.minimumSuspicion = configuration.probeTimeout

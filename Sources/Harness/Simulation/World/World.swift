@@ -120,6 +120,8 @@ package final class World {
     private(set) var astray: Set<Int> = []
     /// Until then, tills that were switched off in turn are left to themselves. See `Faults.closingTimes`.
     var closingEnd: EngineInstant = .zero
+    /// No further image is taken before then. See `Faults.oldImages`.
+    var imageEnd: EngineInstant = .zero
     /// Number of writes that clients have tried.
     var writeCount = 0
     /// Number of rotations of the key that operators have begun.
@@ -192,7 +194,8 @@ package final class World {
     private func chooseAstray() {
         guard options.faults.touchClocks else { return }
         let all = Array(nodes.indices).shuffled(using: &generator)
-        let mostCount: Int = options.faults.clockBoots > 0 ? all.count - 1 : (all.count - 1) / 2
+        let mostCount: Int =
+            options.faults.clockBoots + options.faults.oldImages > 0 ? all.count - 1 : (all.count - 1) / 2
         astray = Set(chance(options.faults.anyClock) ? all[...] : all.prefix(mostCount))
         for index in all where astray.contains(index) && chance(options.faults.wrongClocks) {
             nodes[index].clock.offsetMilliseconds = Int64.random(in: -Self.day...Self.day, using: &generator)

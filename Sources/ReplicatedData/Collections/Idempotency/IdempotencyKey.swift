@@ -9,6 +9,8 @@ package struct IdempotencyKey: Hashable, Sendable {
     package let receipt: RowKey
     /// Depends on these, and on the request.
     package let fingerprint: UInt64
+    /// How long its receipt lasts. Only a simulation with shorter days changes this.
+    package var receiptMilliseconds: Int64 = Self.lifeMilliseconds
     /// The milliseconds and the counter of a client's key that is a UUID of version 7.
     private let tick: UInt64?
 

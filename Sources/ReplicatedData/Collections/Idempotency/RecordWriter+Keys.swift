@@ -129,7 +129,7 @@ extension RecordWriter {
         let effects: [Receipt.Effect] = plan.effects(of: open, in: writes, header)
         // The writes mostly share one stamp. One that is ahead would keep the receipt's tombstone from being collected.
         let common: Stamp = plan.rows.reduce(stamp) { min($0, $1.new.header.latestStamp) }
-        let expiry: RecordWrite.Value = TimeToLive.milliseconds(IdempotencyKey.lifeMilliseconds).field(at: wallReading)
+        let expiry: RecordWrite.Value = TimeToLive.milliseconds(key.receiptMilliseconds).field(at: wallReading)
         let fields: [UserRecord.Field] =
             [UserRecord.Field(name: expiry.name, value: expiry.value, stamp: stamp, life: base.life)]
             + Receipt.registers(of: effects, stamp: common, life: base.life)

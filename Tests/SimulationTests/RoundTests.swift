@@ -1,0 +1,114 @@
+import ACSReplicatedData
+@testable import ACSSimulation
+import Testing
+import Transport
+
+@Suite("Rounds among sites that take turns, and old images")
+struct RoundTests {
+    typealias Kind = GCScene.Kind
+
+    enum Accident: CaseIterable { case revertedShop, revertedOffice, lostShop, evictedShop }
+
+    /// The shops have stopped, and the office has deleted `deleted`.
+    private func closedShops(_ kind: Kind) throws -> GCScene {
+        let scene = try GCScene(kind)
+        for shop in 1...2 { scene.world.leave(shop) }
+        scene.run(seconds: 2)
+        try scene.write(.delete, "deleted", on: 0)
+        scene.run(seconds: 3)
+        return scene
+    }
+
+    @Test("No delete comes back, at whichever visit an accident happens", arguments: Accident.allCases, 1...4)
+    func accident(_ accident: Accident, afterVisit count: Int) throws {
+        let scene = try closedShops(Kind(transport: .udp, store: count.isMultiple(of: 2) ? .sqlite : .memory))
+        let shopImage = scene.backup(1)
+        var officeImage = scene.backup(0)
+        for visit in 1...12 {
+            scene.world.visit(2 - visit % 2)
+            if visit == count - 1 { officeImage = scene.backup(0) }
+            guard visit == count else { continue }
+            switch accident {
+            case .revertedShop: scene.world.discardDatabase(of: 1, for: shopImage)
+            case .lostShop: scene.world.discardDatabase(of: 1, for: nil)
+            case .evictedShop: scene.evict(1, on: 0)
+            case .revertedOffice:
+                scene.world.discardDatabase(of: 0, for: officeImage)
+                scene.world.start(0)
+            }
+            scene.run(seconds: 4)
+        }
+        #expect((0..<3).map(scene.keys) == [["kept"], ["kept"], ["kept"]])
+        #expect(scene.world.violations == [])
+    }
+
+    @Test("A round takes more tombstones than a message has room for", arguments: GCScene.kinds)
+    func manyTombstones(kind: Kind) throws {
+        let scene = try closedShops(kind)
+        for step in [WriteKind.create(text: "x"), .delete] {
+            for number in 0..<1_500 {
+                try #require(scene.world.write(step, key: "things/\(number)", on: 0))
+                if number.isMultiple(of: 100) { scene.run(seconds: 0.1) }
+            }
+            scene.run(seconds: 2)
+        }
+        // The round for the first delete has begun before these.
+        for shop in [1, 2, 1, 2, 1, 2, 1, 2] { scene.world.visit(shop) }
+        #expect((0..<3).map(scene.keys) == [["kept"], ["kept"], ["kept"]])
+        #expect(scene.world.violations == [] && scene.world.stats.rescued == 0)
+    }
+
+    @Test("A tombstone that changes at each visit holds no other one up", arguments: GCScene.kinds)
+    func reusedKey(kind: Kind) throws {
+        let scene = try closedShops(kind)
+        try scene.write(.delete, "kept", on: 0)
+        for shop in [1, 2, 1, 2, 1, 2, 1, 2] {
+            scene.world.cut([shop])
+            scene.world.start(shop)
+            try scene.until { $0.isServing(shop) }
+            for step in [WriteKind.create(text: "x"), .delete] { try scene.write(step, "deleted", on: shop) }
+            scene.world.kill(shop)
+            scene.world.mend([shop])
+            scene.world.visit(shop)
+        }
+        #expect(!scene.keys(0).contains("kept"))
+    }
+
+    @Test(
+        "An image from within an outage brings back nothing that its original has delivered", arguments: GCScene.kinds)
+    func imageWithinOutage(kind: Kind) throws {
+        let scene = try GCScene(kind)
+        scene.world.cut([2])
+        scene.world.crash(2, .powerCut, downTime: .zero)
+        try scene.write(.create(text: "x"), "delivered", on: 2)
+        let image = scene.backup(2)
+        scene.world.mend([2])
+        try scene.until { $0.isWhole && $0.areEqual }
+        scene.run(seconds: 90)
+        try scene.write(.create(text: "x"), "later", on: 2)
+        for key in ["delivered", "later"] { try scene.deleteAndCollect(key, on: [0, 1, 2]) }
+        scene.world.cut([2])
+        scene.world.discardDatabase(of: 2, for: image)
+        scene.world.nodes[2].clock.bootMilliseconds = 0
+        scene.world.start(2)
+        try scene.write(.create(text: "x"), "new", on: 2)
+        scene.world.mend([2])
+        scene.ends(with: ["deleted", "kept", "new"], rescued: 1)
+    }
+
+    @Test("An evicted node brings back no offline create that it has broadcast", arguments: GCScene.kinds)
+    func evictedAfterContact(kind: Kind) throws {
+        let scene = try GCScene(kind)
+        scene.world.cut([2])
+        scene.world.crash(2, .powerCut, downTime: .zero)
+        try scene.write(.create(text: "x"), "delivered", on: 2)
+        scene.world.mend([2])
+        try scene.until(every: .microseconds(200)) { _ in scene.keys(0).contains("delivered") }
+        scene.world.cut([2])
+        scene.run(seconds: 20)
+        scene.evict(2, on: 0)
+        try scene.deleteAndCollect("delivered", on: [0, 1])
+        scene.world.mend([2])
+        scene.ends(with: ["deleted", "kept"], rescued: 1)
+    }
+}

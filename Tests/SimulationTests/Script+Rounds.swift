@@ -1,0 +1,93 @@
+import ACSReplicatedData
+@testable import ACSSimulation
+import Transport
+
+extension Script {
+    static let rounds: [Script] = [
+        Script(.turns, nodes: 3, "a tombstone goes within three rounds of visits") { world in
+            world.collectsInTurns(restartsOffice: false)
+        },
+        Script(.savedVisits, nodes: 3, "it also does if the office restarts between any two visits") { world in
+            world.collectsInTurns(restartsOffice: true)
+        },
+        Script(.fence, nodes: 3, "an evicted node brings no row back whose delete is collected") { world in
+            world.found(0..<3)
+            world.kill(2)
+            world.evict(world.nodes[2].nodeID, on: 0)
+            world.write(.delete, key: "todo", on: 0)
+            world.require("a collected delete") { $0.nodes.prefix(2).allSatisfy { $0.replica.rows["todo"] == nil } }
+            world.start(2)
+            world.run(seconds: 10)
+            return world.nodes.allSatisfy { $0.replica.rows["todo"] == nil }
+        },
+        Script(.sweepProof, nodes: 3, "a renewal behind a cut wins while another node is evicted") { world in
+            world.leaseRecord()
+            world.kill(1)
+            world.evict(world.nodes[1].nodeID, on: 0)
+            world.run(seconds: 0.5)
+            world.cut([2])
+            world.write(
+                .update(text: "y", completed: nil), keys: ["things/lease"], on: 2, timeToLive: .milliseconds(600_000))
+            world.run(seconds: 40)
+            world.mend([2])
+            world.run(seconds: 20)
+            return world.nodes[0].replica.visible("things/lease") != nil
+        },
+        Script(.offlineCreates, nodes: 2, "an old image that boots in 1970 keeps its sale") { world in
+            world.keepsSalesOfImage(startCount: 1)
+        },
+        Script(.offlineStarts, nodes: 2, "it also keeps those of its earlier starts") { world in
+            world.keepsSalesOfImage(startCount: 3)
+        },
+    ]
+}
+
+extension World {
+    /// A shop runs for a while, and stops.
+    func visit(_ shop: Int, seconds: Double = 4) {
+        start(shop)
+        run(seconds: seconds)
+        leave(shop)
+        require("a stopped shop") { $0.nodes[shop].process == nil }
+    }
+
+    fileprivate func collectsInTurns(restartsOffice: Bool) -> Bool {
+        found(0..<3)
+        write(.create(text: "x"), key: "things/sale", on: 0)
+        run(seconds: 1)
+        for shop in 1...2 { leave(shop) }
+        run(seconds: 2)
+        write(.delete, key: "things/sale", on: 0)
+        run(seconds: 3)
+        for shop in [1, 2, 1, 2, 1, 2] {
+            if restartsOffice { crash(0, .powerCut, downTime: .zero) }
+            run(seconds: 4)
+            visit(shop)
+        }
+        return nodes.allSatisfy { $0.replica.rows["things/sale"] == nil }
+    }
+
+    fileprivate func keepsSalesOfImage(startCount: Int) -> Bool {
+        found(0..<2)
+        let image = copyDisk(of: nodes[1])
+        run(seconds: 60)
+        for kind in [WriteKind.create(text: "x"), .delete] {
+            write(kind, key: "things/receipt", on: 1)
+            run(seconds: 1)
+        }
+        require("a collected delete") { $0.nodes.allSatisfy { $0.replica.rows["things/receipt"] == nil } }
+        cut([1])
+        discardDatabase(of: 1, for: image)
+        for number in 1...startCount {
+            end(1, .powerCut)
+            nodes[1].clock.bootMilliseconds = 0
+            start(1)
+            require("the sale") { $0.write(.create(text: "x"), key: "things/sale-\(number)", on: 1) }
+            run(seconds: 1)
+        }
+        mend([1])
+        require("equal replicas") { $0.isWhole && $0.areEqual }
+        return (1...startCount).allSatisfy { nodes[0].replica.visible(ByteString("things/sale-\($0)")) != nil }
+            && stats.rescued == 0
+    }
+}
