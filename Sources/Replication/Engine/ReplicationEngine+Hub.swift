@@ -93,10 +93,14 @@ extension ReplicationEngine {
     mutating func followHub(_ heartbeat: ReplicationMessage.Heartbeat, isEqual: Bool, at now: EngineInstant) -> [Effect]
     {
         if let report = heartbeat.report, report.membersSum == table.membersSum, !report.doubted.contains(table.id) {
-            let vouched: [NodeID] = table.noteVouched(by: heartbeat.stream.origin, except: report.doubted, at: now)
+            let hub: NodeID = heartbeat.stream.origin
+            let covered: EngineInstant? = isEqual ? now : ledger.coveredUntil(hub)
+            let vouched: [NodeID] = table.noteVouched(by: hub, except: report.doubted, covered: covered, at: now)
             if table.star.isAttached, let until = table.vouchedUntilByHub(ledger) {
                 for node in vouched { ledger.note(.witness(until: until), from: node) }
             }
+        } else {
+            table.noteUnvouched()
         }
         guard table.star.isAttached else { return reviewAttachment(at: now) }
         for told in heartbeat.others where told.stream == own.id {

@@ -6,6 +6,8 @@ struct PeerTable: Sendable {
     private struct State: Sendable {
         var report = PeerReport()
         var watch = ObstacleWatch()
+        /// Since when each report of the hub has vouched for this peer.
+        var vouchedSince: EngineInstant?
     }
 
     /// What `replace` has changed.
@@ -135,10 +137,15 @@ struct PeerTable: Sendable {
         if !wasAttached { forgetDistant() }
     }
 
-    /// The hub has vouched for all other peers but the `doubted`. Returns them. Their silence counts from the hub's
-    /// last contact with them.
-    mutating func noteVouched(by hub: NodeID, except doubted: [NodeID], at now: EngineInstant) -> [NodeID] {
+    /// The hub has vouched for all other peers but the `doubted`. Their silence counts from the hub's last contact with
+    /// them. Returns those for which it has done so since `covered`: only then has this node what the hub had of them.
+    mutating func noteVouched(by hub: NodeID, except doubted: [NodeID], covered: EngineInstant?, at now: EngineInstant)
+        -> [NodeID]
+    {
         star.noteVouched(at: now)
+        for peer in peers {
+            update(peer.nodeID) { $0.vouchedSince = doubted.contains(peer.nodeID) ? nil : $0.vouchedSince ?? now }
+        }
         guard star.isAttached, let own = star.own else { return [] }
         let vouched: [ReplicationPeer] = peers.filter { $0.nodeID != hub && !doubted.contains($0.nodeID) }
         let since: EngineInstant = now + (Duration.zero - freshness)
@@ -146,8 +153,12 @@ struct PeerTable: Sendable {
             update(peer.nodeID) { $0.report.noteVouched(since: since) }
         }
         forgetDistant()
-        return vouched.map(\.nodeID)
+        guard let covered else { return [] }
+        return vouched.map(\.nodeID).filter { states[$0]?.vouchedSince.map { $0 <= covered } == true }
     }
+
+    /// A heartbeat of the hub has vouched for no peer.
+    mutating func noteUnvouched() { for peer in peers { update(peer.nodeID) { $0.vouchedSince = nil } } }
 
     private mutating func forgetDistant() { for node in star.distant { update(node) { $0.report.noteDistant() } } }
 

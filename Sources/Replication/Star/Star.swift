@@ -77,7 +77,8 @@ package struct Star: Sendable {
         } else {
             distant = []
             standby = Set(spokes.map(\.address))
-            addressees = (isHub ? unreached : isLarge ? hubs : []).map(\.address)
+            let mates: [ReplicationPeer] = peers.filter { place.sharesSite(with: $0.place) && $0.place?.role != .hub }
+            addressees = (isHub ? unreached : isLarge && isComplete ? hubs + mates : []).map(\.address)
         }
     }
 

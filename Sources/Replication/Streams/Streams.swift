@@ -116,6 +116,8 @@ struct Streams: Sendable {
         merges.append(changes, relay: relay, forwarded: forwarded, isAwaited: deltas.awaits(changes.rows))
     }
 
+    var isInBatch: Bool { batchDeadline != nil }
+
     /// The hub's heartbeat has ended its batch.
     mutating func endBatch() { batchDeadline = nil }
 

@@ -102,6 +102,8 @@ struct LatestWaits: Sendable {
         }
         guard failure == nil else { return true }
         let hasAnswered: Bool = reconciliations.lastEnd(with: node) >= began
+        // A distant peer sends no heartbeats, and the hub's word on it is always some seconds old.
+        guard !table.star.isDistant(node) else { return !hasAnswered && table.isQuiet(node, at: now) }
         return !hasAnswered && table[report: node].silence(at: now) > Wait.latest.timeout / 2
     }
 }

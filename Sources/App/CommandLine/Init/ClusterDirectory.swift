@@ -99,11 +99,11 @@ struct ClusterDirectory {
         guard let tunnels = try readTunnels() else { return [] }
         return tunnels.all.compactMap { tunnel in
             let host: String = tunnel.host
-            guard value(of: "hub", in: host) == nil else { return nil }
             let needsSite: Bool =
                 !tunnel.isHub && tunnels.site(of: host).count > 1 && value(of: "site", in: host) == nil
             let site: [String] = needsSite ? ["node.site: \(siteName(of: host, tunnels))"] : []
-            return (host, ["cluster.hub: \(tunnels.hub.host)"] + site)
+            let hub: [String] = value(of: "hub", in: host) == nil ? ["cluster.hub: \(tunnels.hub.host)"] : []
+            return (hub + site).isEmpty ? nil : (host, hub + site)
         }
     }
 

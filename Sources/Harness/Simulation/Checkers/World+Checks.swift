@@ -143,7 +143,7 @@ extension World {
     private static let lowLoss = 0.01
     private static let highestLoss = 0.05
 
-    /// What a hub's batches add to these times. With them, a write takes the promised 5 s at most.
+    /// What a hub's batches add to these times. Without loss, a write takes the promised 5 s at most.
     var batchDelay: Duration {
         !options.hasHub ? .zero : options.replication.idleHeartbeatInterval == nil ? .seconds(1) : .seconds(4)
     }
@@ -154,7 +154,8 @@ extension World {
         let loss = max(faults.loss, max(faults.corruption, faults.tailRate))
         guard let times = spread?.allTimes, let slowest = times.last, loss <= Self.highestLoss else { return }
         let limit = loss <= Self.lowLoss ? Self.longestSpread : Self.longestSpreadUnderLoss
-        if slowest > limit + batchDelay { violate(.lateWrite, "the slowest write took \(slowest.inSeconds.short) s") }
+        let promised: Duration = loss == 0 ? min(limit + batchDelay, .seconds(5)) : limit + batchDelay
+        if slowest > promised { violate(.lateWrite, "the slowest write took \(slowest.inSeconds.short) s") }
         let median = times[times.count / 2]
         if median > (loss <= Self.lowLoss ? Self.medianSpread : Self.usualSpread) + batchDelay {
             violate(.lateWrite, "half of them took \(median.inSeconds.short) s or more")
