@@ -169,7 +169,7 @@ struct GuestTests {
         var roster = Roster()
         for node in [donor, guest] { roster.admit(Roster.Replica(nodeID: node.nodeID, name: "\(node.nodeID)")) }
         _ = guest.collect(.amend(roster), at: now)
-        _ = guest.collect(.notePeers(arePresent: true), at: now)
+        _ = guest.collect(.notePeer, at: now)
         var image = guest
         _ = guest.create("forgotten", text: "x", at: reading(900_000))
         _ = guest.delete("forgotten", at: reading(900_000))
@@ -181,7 +181,7 @@ struct GuestTests {
             image.commit()
         }
         if !leadsFirst { _ = try WalkPair.run(&donor, &image) }
-        for _ in 0..<2 { _ = try WalkPair.run(&image, &donor) }
+        for _ in 0..<3 { _ = try WalkPair.run(&image, &donor) }
         #expect(donor.sortedRows.map(\.key.text) == ["first", "kept", "second"] && image.summary == donor.summary)
         #expect(!image.fence.state.awaitsMeeting && image.fence.state.digest == donor.fence.state.digest)
     }

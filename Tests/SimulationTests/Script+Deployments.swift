@@ -38,6 +38,8 @@ extension Script {
             world.start(2)
             _ = world.reach(within: .seconds(5), every: .microseconds(50)) { $0.nodes[2].replica.summary.count > 0 }
             world.cut([2])
+            // The pages that have arrived and are not read yet are lost too.
+            world.breakExchanges(of: 2)
             guard world.holds(seconds: 40, { !$0.isServing(2) }) else { return false }
             world.crash(2, downTime: .zero)
             guard world.holds(seconds: 40, { !$0.isServing(2) }) else { return false }

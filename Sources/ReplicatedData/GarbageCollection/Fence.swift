@@ -73,17 +73,19 @@ package struct Fence: Sendable {
     /// The last wall time at which this process knew no other replica, as after `restore`.
     private var aloneUntilMilliseconds: Int64 = .min
     private var removableCount: Int = .max
-    private var hasHadPeer: Bool = false
-    /// See `OfflineStarts`; `nil`: this process is none of them.
-    private var offlineStart: HybridTime?
-    private var hasJudgedCreates: Bool = false
+    /// The `OfflineStarts` of this process. Mostly there is one at most.
+    private var ownStarts: [HybridTime] = []
+    /// The offline creates that peers may have taken by now. Each round waits for this node, so it gets their deletes.
+    /// That holds neither for a later process, whose file may have gone back, nor after an eviction.
+    private var sharedCreates = OfflineCreates()
+    /// Each peer has refused those up to this time, so an eviction does not concern them.
+    private var refusedUpTo = HybridTime(rawValue: .max)
 
     /// The fence at the start of a process.
     package init(_ state: GCState = GCState()) {
         self.state = state
         (awaited, collected) = (state.watermark, CollectedKeys(under: state.watermark))
-        self.state.hasPeers = false
-        self.state.offlineCreates.notePeers(arePresent: false)
+        self.state.hasHadPeer = false
         endOutdatedRound()
     }
 
@@ -97,11 +99,25 @@ package struct Fence: Sendable {
         return isWrong(state.proposed) ? time : max(time, state.proposed)
     }
 
-    /// Notes that this node has created a row.
-    package mutating func noteCreate(_ stamp: Stamp) {
-        guard !hasHadPeer, state.roster.hasReplica(besides: stamp.origin) else { return }
-        offlineStart = state.offlineCreates.note(stamp, in: offlineStart)
+    /// The time that a client's create has to follow: `least`, or without peers the next one with this process's tag.
+    /// `writer`: see `WriteTerms`.
+    package func tagging(_ least: HybridTime, clock: HybridTime, writer: UInt64, by node: NodeID, at wall: WallReading)
+        -> HybridTime
+    {
+        guard isOffline(node), !wall.isAhead(max(least, clock)) else { return least }
+        let now = HybridTime(milliseconds: min(wall.stampMilliseconds, Stamp.maxMilliseconds - 1))
+        return OfflineCreates.tagged(from: max(least, clock, now), writer: writer)
     }
+
+    /// Notes that this node has created a row. A stamp that is ahead follows a stored one, and no forgotten one.
+    package mutating func noteCreate(_ stamp: Stamp, at wall: WallReading) {
+        guard isOffline(stamp.origin), !wall.isAhead(stamp.time) else { return }
+        let start: HybridTime = state.offlineCreates.note(stamp, ownStarts: ownStarts)
+        if !ownStarts.contains(start) { ownStarts = ownStarts.suffix(OfflineStarts.maxCount - 1) + [start] }
+    }
+
+    /// Whether this node has other replicas, and its process has met none.
+    package func isOffline(_ node: NodeID) -> Bool { !state.hasHadPeer && state.roster.hasReplica(besides: node) }
 
     /// Notes that the store has written a tombstone, with its number of arrival.
     package mutating func noteTombstone(of kind: RowKey.Kind, arrival: Int64) {
@@ -138,7 +154,7 @@ package struct Fence: Sendable {
         if let theirs = row.record, stored.record?.has(life: theirs.presence.stamp) == true { return .merge }
         guard watermark.isUnknown else {
             let mayBeDeleted: Bool = !row.header.isDeleted && stored.addsLife(under: watermark, to: row, in: merged)
-            return mayBeDeleted && !state.offlineCreates.spares(stored) ? .postpone : .merge
+            return mayBeDeleted && !spares(stored) ? .postpone : .merge
         }
         guard let ours = stored.record, let theirs = row.record, let merged = merged.record else { return .merge }
         // The clock of a node with an old file may be as old.
@@ -225,10 +241,13 @@ package struct Fence: Sendable {
 
     /// The replica takes over the identity `new`. A cluster that was founded without it has a history in which its watermark
     /// has no part. The watermark goes then, since it may cover living todos there. Each founder had agreed before.
-    package mutating func noteAdoption(of new: ClusterIdentity, after old: ClusterIdentity) {
+    package mutating func noteAdoption(of new: ClusterIdentity, after old: ClusterIdentity, on node: NodeID) {
         guard new.isFounded, old.stage == .begun || !old.isSameCluster(as: new), !state.watermark.isEmpty else {
             return
         }
+        // Rounds of another leader that have waited for every node are a part of that history.
+        let isShared: Bool = state.watermark.hasLeader(besides: node) && !state.roster.hasFormerReplicas
+        if isShared, old.isSameCluster(as: new) { return }
         (state.watermark, awaited, refused) = (Watermark(), Watermark(), [:])
         collected = CollectedKeys(under: state.watermark)
         ticket.arrivals += 1
@@ -265,9 +284,7 @@ package struct Fence: Sendable {
             meet(peer)
             guard state.prepared == peer.watermark, !listed.isEmpty else { break }
             return .done(removed: try collect(Proposal(watermark: peer.watermark, tombstones: listed), &rows))
-        case .notePeers(let arePresent):
-            (state.hasPeers, hasHadPeer) = (arePresent, true)
-            state.offlineCreates.notePeers(arePresent: arePresent)
+        case .notePeer: state.hasHadPeer = true
         case .keep(let time): state.time = time
         case .bury(let buried): state.buried.join(buried)
         case .open(let plan): return try open(plan, &rows, at: wall)
@@ -291,20 +308,25 @@ package struct Fence: Sendable {
         // The retention of a replica that this node has never met counts from the peer's time.
         state.absences.join(peer.absences.filter { !state.roster.knows($0.origin) })
         join(peer.roster)
+        if !peer.roster.has(sharedCreates.node), !awaited.includes(peer.watermark) {
+            sharedCreates.keep(upTo: refusedUpTo)
+        }
         expect(peer.watermark)
-        hasHadPeer = true
+        state.hasHadPeer = true
         var starts: OfflineStarts = state.offlineStarts ?? OfflineStarts()
         starts.join(peer.offlineStarts ?? OfflineStarts())
-        state.offlineCreates.meet(peer, ownStart: offlineStart, hasJudged: &hasJudgedCreates, listingIn: &starts)
-        if state.watermark.includes(peer.watermark) { state.offlineCreates.noteAdoption() }
+        let isTrusted: Bool = state.watermark.includes(peer.watermark) || state.prepared == peer.watermark
+        state.offlineCreates.meet(
+            peer, ownStarts: ownStarts, isTrusted: isTrusted, listingIn: &starts, shared: &sharedCreates)
+        refusedUpTo = min(refusedUpTo, isTrusted ? .zero : peer.watermark.stamps[state.offlineCreates.node] ?? .zero)
         if !starts.isEmpty { state.offlineStarts = starts }
     }
 
     private mutating func join(_ roster: Roster) {
-        let node: NodeID = state.offlineCreates.node
+        let node: NodeID = sharedCreates.node
         let wasIn: Bool = state.roster.has(node)
         state.roster.join(roster)
-        if wasIn, !state.roster.has(node) { state.offlineCreates.noteEviction() }
+        if wasIn, !state.roster.has(node) { sharedCreates.keep(upTo: refusedUpTo) }
     }
 
     /// A replica that is back gets this node's deletes only now.
@@ -400,7 +422,7 @@ package struct Fence: Sendable {
 
     /// Whether this row stays although a donor refuses it.
     private func spares(_ row: EncodedRow) -> Bool {
-        isPrepared && !row.header.isDeleted || state.offlineCreates.spares(row)
+        isPrepared && !row.header.isDeleted || state.offlineCreates.contains(row) || sharedCreates.contains(row)
     }
 
     /// Refused tombstones go with the watermark, unless they are more than two pages. The others go at once.
@@ -477,7 +499,7 @@ package struct Fence: Sendable {
         expect(watermark)
         state.watermark.join(watermark)
         state.hasOverdueTombstones = false
-        state.offlineCreates.noteAdoption()
+        refusedUpTo = .zero
         noteRemoval()
     }
 

@@ -35,8 +35,8 @@ package struct GCState: Hashable, Sendable {
     /// `nil` in a message that has no such list, and in a file that has never had a start to list.
     package var offlineStarts: OfflineStarts? { didSet { if offlineStarts != oldValue { rehash() } } }
     var offlineCreates = OfflineCreates()
-    /// What the last `GCRequest.notePeers` has said. It is neither stored nor sent.
-    package internal(set) var hasPeers: Bool = false
+    /// Whether this process has had a peer. It is neither stored nor sent.
+    package internal(set) var hasHadPeer: Bool = false
     /// Whether the last look has found a tombstone beyond its retention. It is neither stored nor sent.
     package internal(set) var hasOverdueTombstones: Bool = false
     /// Whether the disk was nearly full at the last request. It is neither stored nor sent.
@@ -65,6 +65,9 @@ package struct GCState: Hashable, Sendable {
 
     /// Whether this node has created rows without peers, and has yet to tell one of them.
     package var awaitsMeeting: Bool { offlineCreates.awaitsMeeting }
+
+    /// Whether no peer may get this row before a meeting, which lists the start that has created it.
+    package func withholds(_ row: EncodedRow) -> Bool { offlineCreates.contains(row) }
 
     /// The file may have lost rows that comparisons and rounds have brought.
     package mutating func forgetProofs() { (comparisons, prepared, round) = (SavedComparisons(), nil, nil) }

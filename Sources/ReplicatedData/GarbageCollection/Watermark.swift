@@ -39,6 +39,9 @@ package struct Watermark: Hashable, Sendable {
     /// Whether nothing was collected.
     package var isEmpty: Bool { rounds.isEmpty }
 
+    /// Whether another node has led one of the rounds.
+    func hasLeader(besides node: NodeID) -> Bool { rounds.stamps.contains { $0.origin != node } }
+
     /// Whether a replica with this watermark has applied every delete that `other` stands for.
     package func includes(_ other: Self) -> Bool {
         time >= other.time && rounds.includes(other.rounds) && stamps.includes(other.stamps)

@@ -11,8 +11,14 @@ extension ReplicationEngine {
     /// Clients have committed these rows here: sends them to all peers.
     package mutating func committed(_ rows: [EncodedRow], at now: EngineInstant) -> [Effect] {
         guard !rows.isEmpty else { return [] }
-        let messages: [ChangesForms] = own.number(rows, maxBatchBytes: own.sender.maxBatchBytes(table))
-        let effects: [Effect] = messages.flatMap { broadcast($0, skipping: [], isOwn: true) }
+        var effects: [Effect] = []
+        if store.gc.awaitsMeeting, rows.contains(where: store.gc.withholds) {
+            // Only a reconciliation may bring an offline create.
+            own.skipNumber()
+        } else {
+            let messages: [ChangesForms] = own.number(rows, maxBatchBytes: own.sender.maxBatchBytes(table))
+            effects = messages.flatMap { broadcast($0, skipping: [], isOwn: true) }
+        }
         stats.sentRows += rows.count
         // A receipt belongs to the write beside it.
         ledger.unshared.noteCommit(rowCount: max(1, rows.count { !Receipt.isKey($0.key) }), head: own.head, at: now)
@@ -191,7 +197,8 @@ extension ReplicationEngine {
                 changes, as: ChangesForms(changes, whole: changes.encoded(), deltas: item.arrival.message),
                 item.arrival.delivery, from: item.arrival.sender, at: now)
         }
-        return effects + (streams.merges.nextRows.isEmpty ? streams.nextStep(at: now) : streams.beginMerge())
+        return effects
+            + (streams.merges.nextRows.isEmpty || streams.isInBatch ? streams.nextStep(at: now) : streams.beginMerge())
     }
 
     private mutating func park(

@@ -30,10 +30,8 @@ extension ReplicationEngine {
         return ledger.members.departed(from: old.roster, in: new.roster).map { .emit(.leftRoster($0)) }
     }
 
-    /// Tells the store when the node gets its first peer, or loses its last one: see `OfflineCreates`.
-    func notePeers() -> [Effect] {
-        store.gc.hasPeers == table.isEmpty ? [.collect(.notePeers(arePresent: !table.isEmpty))] : []
-    }
+    /// Tells the store of the first peer: see `OfflineCreates`.
+    func notePeer() -> [Effect] { store.gc.hasHadPeer || table.isEmpty ? [] : [.collect(.notePeer)] }
 
     /// Reconciles if a heartbeat shows another watermark or roster, or if this node has to get back into the roster. So it
     /// does if no peer knows its last offline start.
@@ -70,7 +68,7 @@ extension ReplicationEngine {
     /// The store has carried out the request of `.collect`; `nil`: it has failed.
     package mutating func collected(_ request: GCRequest, _ answer: GCAnswer?, at now: EngineInstant) -> [Effect] {
         switch request {
-        case .amend, .notePeers, .survey, .keep: []
+        case .amend, .notePeer, .survey, .keep: []
         default: gc.answered(answer, store, ledger, at: now).map { [.collect($0)] } ?? advanceRound(at: now)
         }
     }
@@ -82,7 +80,7 @@ extension ReplicationEngine {
         var effects: [Effect] = gc.amendment(store, lifecycle, ledger, table, at: now).map { [.collect($0)] } ?? []
         effects += gc.reportHoldups(store, ledger, table, isOpen: lifecycle.isOpen, at: now).map(Effect.emit)
         if let survey = gc.survey(store, lifecycle, ledger, table, at: now) { effects.append(.collect(survey)) }
-        return effects + notePeers() + advanceRound(at: now)
+        return effects + notePeer() + advanceRound(at: now)
     }
 
     mutating func advanceRound(at now: EngineInstant) -> [Effect] {

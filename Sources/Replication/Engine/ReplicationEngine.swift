@@ -16,7 +16,6 @@ package struct ReplicationEngine: Sendable {
 
     /// Counts since the start.
     package internal(set) var stats = ReplicationStats()
-    @Shared var configuration: ReplicationConfiguration
     var generator: SeededGenerator
     /// What the driver has told of the store.
     var store: StoreState
@@ -39,9 +38,10 @@ package struct ReplicationEngine: Sendable {
     /// The clients' requests that wait for other nodes.
     var waits: Waits
 
+    var configuration: ReplicationConfiguration { @inline(__always) _read { yield table.configuration } }
+
     /// `start` must be greater at each start of this node; the store gives it. `seed`: for all random choices.
     package init(configuration: ReplicationConfiguration, nodeID: NodeID, start: UInt64, seed: UInt64) {
-        _configuration = Shared(wrappedValue: configuration)
         generator = SeededGenerator(seed: seed)
         store = StoreState(edits: EditBarrier(isNeeded: configuration.awaitsEdits))
         lifecycle = Lifecycle(configuration, copies: CopyWatch(start: start, seed: seed))
@@ -174,7 +174,7 @@ package struct ReplicationEngine: Sendable {
         var effects: [Effect] = change.copies.map { .emit(.sameNode($0)) }
         effects += change.leftOut.map { .emit(.versionLeftOut($0)) }
         effects += noteAttachment(after: wasAttached, at: now)
-        if hadPeers == table.isEmpty { effects += notePeers() }
+        if !hadPeers { effects += notePeer() }
         if !change.gone.isEmpty { effects += lookForObstacles(at: now) }
         for node in change.newcomers { reviewGap(of: node, at: now) }
         // A new peer learns this node's head and root at once, not with the next regular heartbeat.

@@ -9,6 +9,7 @@ struct DonorGC: Sendable {
     private enum Meeting: Sendable { case none, told, met, failed }
 
     private var meeting = Meeting.none
+    private var hasToldAgain: Bool = false
     private var terms: ReconciliationTerms?
     private var proposal: Proposal?
     /// The initiator's buried creates, while the donor may lack some of them.
@@ -52,6 +53,11 @@ struct DonorGC: Sendable {
         guard meeting != .told else { throw .malformed }
         (self.terms, own) = (terms, (top.gc.watermark, top.ticket))
         if buried.map(top.gc.buried.includes) == true { buried = nil }
+        // The initiator has to list the offline starts that this meeting has released, before it gets their rows.
+        if meeting == .met, terms.readsStarts, top.gc.awaitsMeeting, !exchange(&hasToldAgain, with: true) {
+            meeting = .told
+            return false
+        }
         guard meeting == .none else { return true }
         guard terms.digest == top.gc.digest, terms.step != .propose else {
             meeting = .told

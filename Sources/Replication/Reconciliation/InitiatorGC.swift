@@ -8,8 +8,8 @@ struct InitiatorGC: Sendable {
     private(set) var donorWatermark = Watermark()
     /// The donor's buried creates, while this node may lack some of them.
     private var buried: VersionVector?
-    private var hasMet = false
-    private var hasTold = false
+    private var meetingCount: Int = 0
+    private var toldCount: Int = 0
     private var hasDonorStarts: Bool = false
     /// The ticket at the opening, if this node rejoins.
     private var ticket: Fence.Ticket?
@@ -28,10 +28,10 @@ struct InitiatorGC: Sendable {
     /// The donor has told its state at the end of a round's visit.
     mutating func noteReport(_ state: GCState) { buried = state.buried }
 
-    /// The donor has told its state in place of accepting. Throws if it has done so before.
+    /// The donor has told its state in place of accepting. A donor with offline starts does so twice.
     mutating func meet(_ state: GCState) throws(ReconciliationError) -> GCRequest {
-        guard !hasMet else { throw .malformed }
-        (hasMet, donorWatermark, buried) = (true, state.watermark, state.buried)
+        guard meetingCount < (hasDonorStarts ? 2 : 1) else { throw .malformed }
+        (meetingCount, donorWatermark, buried) = (meetingCount + 1, state.watermark, state.buried)
         hasDonorStarts = state.offlineStarts != nil
         return .meet(state)
     }
@@ -39,15 +39,17 @@ struct InitiatorGC: Sendable {
     /// The terms for `open`, and the messages that go before it.
     mutating func open(_ top: TopSums) -> (terms: ReconciliationTerms, messages: [ReconciliationMessage]) {
         // A donor that accepts without telling its state has the same digest.
-        if !hasMet { donorWatermark = top.gc.watermark }
+        if meetingCount == 0 { donorWatermark = top.gc.watermark }
         ticket = top.gc.watermark.includes(donorWatermark) ? nil : top.ticket
         if buried.map(top.gc.buried.includes) == true { buried = nil }
         var messages: [ReconciliationMessage] = []
-        if hasMet, !hasTold {
-            hasTold = true
+        if toldCount < meetingCount {
+            toldCount = meetingCount
             messages.append(.gc(top.gc, withStarts: hasDonorStarts))
             // Release 0.7.0 would take the watermark of an empty list, and keep all tombstones. Without it, it rejoins.
-            if case .propose(let proposal) = plan.purpose, hasDonorStarts || !proposal.tombstones.isEmpty {
+            if case .propose(let proposal) = plan.purpose, toldCount == 1,
+                hasDonorStarts || !proposal.tombstones.isEmpty
+            {
                 messages.append(.proposal(proposal))
             }
         }

@@ -46,7 +46,7 @@ extension Transaction {
         guard let other = own.taking(over: other) else { return }
         try ClusterRecord.write(other, database.connection)
         state.cluster = other
-        state.fence.noteAdoption(of: other, after: own)
+        state.fence.noteAdoption(of: other, after: own, on: nodeID)
         if !own.isSameCluster(as: other) { try reload(at: wallReading.forWrite(arrivedAt: nil), checksIndexes: false) }
     }
 
@@ -69,7 +69,7 @@ extension Transaction {
             state.fence.noteTombstone(of: place.space.kind, arrival: place.id)
         }
         for row in written.map(\.header) where !row.isDeleted && row.presenceStamp == row.latestStamp {
-            state.fence.noteCreate(row.presenceStamp)
+            state.fence.noteCreate(row.presenceStamp, at: wallReading)
         }
         try state.tree.noteLoggedWrites(spoilt: writes.spoilt, state.cluster, database.connection)
         return true

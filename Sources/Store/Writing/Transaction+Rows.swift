@@ -105,8 +105,12 @@ extension Transaction {
         let wall = wallReading
         let shown = min(
             max(atMilliseconds ?? wall.milliseconds, Row.createdRange.lowerBound), Row.createdRange.upperBound)
-        let time = max(earlier ?? .zero, state.fence.timeBeforeCreate(by: nodeID, at: wall))
-        return (shown, try stamp(context.clock.next(wall.forWrite(arrivedAt: arrival), after: time)))
+        let (least, arrived): (HybridTime, WallReading) = (
+            max(earlier ?? .zero, state.fence.timeBeforeCreate(by: nodeID, at: wall)), wall.forWrite(arrivedAt: arrival)
+        )
+        let time: HybridTime = state.fence.tagging(
+            least, clock: context.clock.latest, writer: context.shareWriter, by: nodeID, at: arrived)
+        return (shown, try stamp(context.clock.next(arrived, after: time)))
     }
 
     func stamp(after earlier: HybridTime) throws(StoreError) -> Stamp {
@@ -135,14 +139,19 @@ extension Transaction {
             state.fence.bury(old, at: wallReading)
             changes.ended.append(old)
         }
-        if !row.header.isDeleted, old?.encoded.header.presenceStamp != row.header.presenceStamp {
-            state.fence.noteCreate(row.header.presenceStamp)
-        }
+        if !state.fence.state.hasHadPeer { noteCreate(of: row, over: old?.encoded) }
         if broadcasts {
             let sent: EncodedRow = maySendDelta(of: row) ? row.withDelta(from: old?.encoded) : row
             changes.local.append(changes.packsRows ? sent.packed : sent)
         }
         return reference
+    }
+
+    private mutating func noteCreate(of row: EncodedRow, over old: EncodedRow?) {
+        let header: RowHeader = row.header
+        guard !header.isDeleted, state.fence.isOffline(nodeID), old?.header.presenceStamp != header.presenceStamp
+        else { return }
+        state.fence.noteCreate(header.presenceStamp, at: wallReading)
     }
 
     /// Writes many new, living rows of one kind together, for a bulk load or for an import.
@@ -155,7 +164,7 @@ extension Transaction {
             try state.search.show(row.record, after: nil, id: id, database.connection)
             let stored: StoredRow = StoredRow(
                 reference: RowReference(RowSpace(kind, isDeleted: false), id), encoded: row)
-            if areLocal { state.fence.noteCreate(row.header.presenceStamp) }
+            if areLocal, !state.fence.state.hasHadPeer { noteCreate(of: row, over: nil) }
             if areLocal { try keepHistory(from: nil, to: row, origin: nil) }
             noteChange(from: nil, to: stored, origin: areLocal ? nil : row.header.latestStamp.origin)
         }

@@ -105,10 +105,11 @@ package struct MemoryReplica: Replica, Sendable {
     package mutating func create(_ key: ByteString, text: ByteString, at wall: WallReading) -> EncodedRow? {
         guard visible(key) == nil else { return nil }
         let earlier = max(rows[key]?.row.latestStamp.time ?? .zero, fence.timeBeforeCreate(by: nodeID, at: wall))
-        let stamp = Stamp(time: clock.next(wall, after: earlier), origin: nodeID)
+        let tagged = fence.tagging(earlier, clock: clock.latest, writer: shareWriter, by: nodeID, at: wall)
+        let stamp = Stamp(time: clock.next(wall, after: tagged), origin: nodeID)
         var row = Row.created(key: key, text: text, atMilliseconds: wall.milliseconds, stamp: stamp)
         if let old = rows[key]?.row { row = old.merged(with: row) }
-        noteCreate(stamp)
+        noteCreate(stamp, at: wall)
         return put(EncodedRow(row))
     }
 
@@ -168,7 +169,7 @@ package struct MemoryReplica: Replica, Sendable {
         for (old, new) in planned {
             if let old, old.header.presenceStamp != new.header.presenceStamp { fence.bury(old.header, at: wall) }
             if !new.header.isDeleted, old?.header.presenceStamp != new.header.presenceStamp {
-                noteCreate(new.header.presenceStamp)
+                noteCreate(new.header.presenceStamp, at: wall)
             }
             put(new)
         }
@@ -233,7 +234,7 @@ package struct MemoryReplica: Replica, Sendable {
         let ignoresBranch = without.contains(.branches) && cluster.key0 == other.key0 && cluster.givesWay(to: other)
         guard let other = ignoresBranch ? other : cluster.taking(over: other) else { return }
         let isSame = cluster.isSameCluster(as: other)
-        if !without.contains(.floorDrop) { fence.noteAdoption(of: other, after: cluster) }
+        if !without.contains(.floorDrop) { fence.noteAdoption(of: other, after: cluster, on: nodeID) }
         cluster = other
         guard !isSame else { return }
         hasher = other.hasher
@@ -264,8 +265,8 @@ package struct MemoryReplica: Replica, Sendable {
 
     mutating func endBulkLoad() { (resumeKey, isBulkLoadOver) = (nil, true) }
 
-    private mutating func noteCreate(_ stamp: Stamp) {
-        if !without.contains(.offlineCreates) { fence.noteCreate(stamp) }
+    private mutating func noteCreate(_ stamp: Stamp, at wall: WallReading) {
+        if !without.contains(.offlineCreates) { fence.noteCreate(stamp, at: wall) }
     }
 
     private mutating func nextStamp(after old: Row?, at wall: WallReading) -> Stamp {
@@ -334,7 +335,10 @@ private final class Planner: RecordWriter {
     }
 
     func creation(after earlier: HybridTime?, atMilliseconds: Int64?) throws(StoreError) -> (Int64, Stamp) {
-        (atMilliseconds ?? wallReading.milliseconds, try stamp(after: max(earlier ?? .zero, timeBeforeCreate)))
+        let least: HybridTime = max(earlier ?? .zero, timeBeforeCreate)
+        let tagged: HybridTime? = fence?.tagging(
+            least, clock: clock.latest, writer: terms.writer, by: node, at: wallReading)
+        return (atMilliseconds ?? wallReading.milliseconds, try stamp(after: tagged ?? least))
     }
 
     func tooLarge(bytes: Int, limit: Int) -> StoreError { .tooLarge(bytes: bytes, limit: limit) }
