@@ -90,7 +90,7 @@ struct GarbageCollector: Sendable {
     private func wait(isHurried: Bool, _ state: GCState, _ table: PeerTable) -> Duration {
         // Only its own rounds take young tombstones, so a node with a nearly full disk goes before all others.
         guard !state.isDiskNearlyFull else { return isHurried ? .zero : interval / 2 }
-        return interval * ((isHurried ? 0 : 1) + 1.7 * Double(table.peers.count { $0.nodeID < node }))
+        return interval * ((isHurried ? 0 : 1) + 1.7 * Double(table.peers.count { table.goesFirst($0.nodeID) }))
     }
 
     /// The store has answered a request of `.ask`; `nil`: it has failed. Returns the next request.

@@ -116,7 +116,7 @@ struct Sweeper: Sendable {
         guard hasProof, configuration.uses(.sweep) else { return nil }
         let rank: Int = table.peers.count { peer in
             let maySweep: Bool = table.isLarge || table[report: peer.nodeID].isSynced
-            return maySweep && peer.nodeID < table.id
+            return maySweep && table.goesFirst(peer.nodeID)
         }
         return rank == 0 || configuration.uses(.comparedUntil) ? rank : nil
     }

@@ -14,6 +14,10 @@ extension PeerTable {
     /// The time between two batches of a hub. Each has a heartbeat, so none may wait longer than a heartbeat would.
     var batchInterval: Duration { min(configuration.maxBatchInterval, idleInterval ?? configuration.heartbeatInterval) }
 
+    /// Whether this peer goes before this node in work that reconciles with all replicas. A hub does, since a shop's link would
+    /// otherwise pay for the whole fleet. Then the lower id does.
+    func goesFirst(_ node: NodeID) -> Bool { !star.isHub && (node == star.hub?.nodeID || node < id) }
+
     /// Whether this peer has been silent for so long that its data may differ without notice.
     func isSilent(_ node: NodeID, at now: EngineInstant) -> Bool {
         !isEpidemic && self[report: node].silence(at: now) > configuration.usualDifference
