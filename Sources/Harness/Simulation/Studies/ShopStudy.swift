@@ -210,7 +210,8 @@ package final class ShopStudy {
         // An empty node has nothing to sell.
         if sites[shop].isEmpty || isCalm { return .up }
         guard world.chance(sites[shop].isOutdated ? 0.5 : 0.08) else { return .up }
-        return world.chance(0.5) ? .down : .downAtFirst
+        // An evicted shop stops serving while it rejoins, as the manual says. So it meets the office before it opens.
+        return world.chance(0.5) || sites[shop].wasEvicted ? .down : .downAtFirst
     }
 
     private func open(_ shop: Int) {
