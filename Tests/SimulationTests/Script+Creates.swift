@@ -13,6 +13,19 @@ extension Script {
             world.createBesideEvicted(restarts: true)
             return world.ends(counting: 2, rescued: [1])
         },
+        Script(.conflicts, nodes: 2, "a value that loses to a concurrent write leaves a conflict") { world in
+            world.found(0..<2)
+            world.create(on: 0)
+            world.run(seconds: 1)
+            world.cut([1])
+            for index in 0..<2 {
+                world.write(.update(text: "of \(index)", completed: nil), key: World.recordKey, on: index)
+                world.run(seconds: 1)
+            }
+            world.mend([1])
+            world.require("equal replicas") { $0.isWhole && $0.areEqual && $0.isQuiet }
+            return world.nodes[0].replica.rows.values.contains { Conflict.isKey($0.key) }
+        },
         Script(.unseenExpiry, nodes: 3, "a create after an expiry behind a cut begins anew") { world in
             world.found(0..<3)
             world.cut([2])

@@ -78,8 +78,6 @@ package struct Fence: Sendable {
     /// The offline creates that peers may have taken by now. Each round waits for this node, so it gets their deletes.
     /// That holds neither for a later process, whose file may have gone back, nor after an eviction.
     private var sharedCreates = OfflineCreates()
-    /// Each peer has refused those up to this time, so an eviction does not concern them.
-    private var refusedUpTo = HybridTime(rawValue: .max)
 
     /// The fence at the start of a process.
     package init(_ state: GCState = GCState()) {
@@ -109,9 +107,9 @@ package struct Fence: Sendable {
         return OfflineCreates.tagged(from: max(least, clock, now), writer: writer)
     }
 
-    /// Notes that this node has created a row. A stamp that is ahead follows a stored one, and no forgotten one.
-    package mutating func noteCreate(_ stamp: Stamp, at wall: WallReading) {
-        guard isOffline(stamp.origin), !wall.isAhead(stamp.time) else { return }
+    /// Notes that this node has created a row. A stamp beyond the `clock` follows a stored one, and no forgotten one.
+    package mutating func noteCreate(_ stamp: Stamp, clock: HybridTime) {
+        guard isOffline(stamp.origin), stamp.time <= clock else { return }
         let start: HybridTime = state.offlineCreates.note(stamp, ownStarts: ownStarts)
         if !ownStarts.contains(start) { ownStarts = ownStarts.suffix(OfflineStarts.maxCount - 1) + [start] }
     }
@@ -308,9 +306,7 @@ package struct Fence: Sendable {
         // The retention of a replica that this node has never met counts from the peer's time.
         state.absences.join(peer.absences.filter { !state.roster.knows($0.origin) })
         join(peer.roster)
-        if !peer.roster.has(sharedCreates.node), !awaited.includes(peer.watermark) {
-            sharedCreates.keep(upTo: refusedUpTo)
-        }
+        if !peer.roster.has(sharedCreates.node), !awaited.includes(peer.watermark) { sharedCreates = OfflineCreates() }
         expect(peer.watermark)
         state.hasHadPeer = true
         var starts: OfflineStarts = state.offlineStarts ?? OfflineStarts()
@@ -318,7 +314,6 @@ package struct Fence: Sendable {
         let isTrusted: Bool = state.watermark.includes(peer.watermark) || state.prepared == peer.watermark
         state.offlineCreates.meet(
             peer, ownStarts: ownStarts, isTrusted: isTrusted, listingIn: &starts, shared: &sharedCreates)
-        refusedUpTo = min(refusedUpTo, isTrusted ? .zero : peer.watermark.stamps[state.offlineCreates.node] ?? .zero)
         if !starts.isEmpty { state.offlineStarts = starts }
     }
 
@@ -326,7 +321,7 @@ package struct Fence: Sendable {
         let node: NodeID = sharedCreates.node
         let wasIn: Bool = state.roster.has(node)
         state.roster.join(roster)
-        if wasIn, !state.roster.has(node) { sharedCreates.keep(upTo: refusedUpTo) }
+        if wasIn, !state.roster.has(node) { sharedCreates = OfflineCreates() }
     }
 
     /// A replica that is back gets this node's deletes only now.
@@ -499,7 +494,6 @@ package struct Fence: Sendable {
         expect(watermark)
         state.watermark.join(watermark)
         state.hasOverdueTombstones = false
-        refusedUpTo = .zero
         noteRemoval()
     }
 

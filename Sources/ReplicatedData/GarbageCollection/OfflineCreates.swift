@@ -72,23 +72,43 @@ struct OfflineCreates: Hashable, Sendable {
         shared: inout OfflineCreates
     ) {
         if let untold, peer.offlineStarts?.mayKnow(untold, of: node) != false { self.untold = nil }
-        for span in exchange(&spans, with: []) {
-            let start: HybridTime = span.lowerBound
-            let isUnseen: Bool = ownStarts.contains(start) || peer.offlineStarts?.mayKnow(start, of: node) == false
-            let isRefused: Bool = !isTrusted && peer.watermark.covers(Stamp(time: span.upperBound, origin: node))
-            if isUnseen, isRefused {
+        let refusedUpTo: HybridTime = isTrusted ? .zero : peer.watermark.stamps[node] ?? .zero
+        for whole in exchange(&spans, with: []) {
+            let start: HybridTime = whole.lowerBound
+            guard let span = ownStarts.contains(start) ? whole : unseenPart(of: whole, by: peer) else {
+                list(start, in: &starts)
+                continue
+            }
+            guard span.upperBound > refusedUpTo else {
                 spans.append(span)
                 continue
             }
-            starts.add([start], of: node)
-            untold = start
-            if isUnseen { (shared.node, shared.spans) = (node, shared.spans + [span]) }
+            // The creates before the peer's watermark still wait, so the list gets a later time with the same tag.
+            let tag: UInt16 = (start.counter >> Self.tagShift) << Self.tagShift
+            let first: HybridTime = max(
+                start, HybridTime(milliseconds: max(refusedUpTo.milliseconds - 1, 0), counter: tag))
+            if let rest = Self.part(of: span, before: first) { spans.append(rest) }
+            list(first, in: &starts)
+            (shared.node, shared.spans) = (
+                node, shared.spans.suffix(OfflineStarts.maxCount) + [first...span.upperBound]
+            )
         }
     }
 
-    /// Forgets the later creates.
-    mutating func keep(upTo end: HybridTime) {
-        spans = spans.filter { $0.lowerBound <= end }.map { $0.lowerBound...min($0.upperBound, end) }
+    private mutating func list(_ time: HybridTime, in starts: inout OfflineStarts) {
+        starts.add([time], of: node)
+        untold = time
+    }
+
+    /// The creates of an earlier process from before the first one that the peer lists.
+    private func unseenPart(of span: Span, by peer: GCState) -> Span? {
+        guard let starts = peer.offlineStarts, !starts.mayKnow(span.lowerBound, of: node) else { return nil }
+        let listed: HybridTime? = starts[node].first { span.contains($0) && Self.haveOneTag($0, span.lowerBound) }
+        return listed.map { Self.part(of: span, before: $0) } ?? span
+    }
+
+    private static func part(of span: Span, before end: HybridTime) -> Span? {
+        end > span.lowerBound ? span.lowerBound...HybridTime(rawValue: end.rawValue - 1) : nil
     }
 
     private static func haveOneTag(_ one: HybridTime, _ other: HybridTime) -> Bool {

@@ -1,7 +1,7 @@
 package import Transport
 
-/// For each node, its latest starts that have created rows before they met a peer. The time of a start's first create
-/// stands for it. Reconciliations spread these lists, so they reach every replica before a delete of such a row is collected.
+/// For each node, its latest starts that have created rows before they met a peer. A time stands for the creates of its
+/// start from then on. Reconciliations spread these lists, so they reach every replica before a delete of such a row is collected.
 ///
 ///     count u16, then count x (node u64, count u8, count x time u64), each ascending
 package struct OfflineStarts: Hashable, Sendable {
@@ -16,9 +16,12 @@ package struct OfflineStarts: Hashable, Sendable {
 
     var isEmpty: Bool { times.isEmpty }
 
+    /// Ascending.
+    subscript(node: NodeID) -> [HybridTime] { times[node] ?? [] }
+
     /// Whether this start is listed, or may have been dropped for later ones.
     func mayKnow(_ start: HybridTime, of node: NodeID) -> Bool {
-        let listed: [HybridTime] = times[node] ?? []
+        let listed: [HybridTime] = self[node]
         let isBeforeOwn: Bool = listed.count >= Self.maxCount && listed.allSatisfy { start < $0 }
         let isBeforeOthers: Bool =
             times.count >= Self.maxNodeCount && times.values.allSatisfy { start <= $0[$0.count - 1] }

@@ -151,7 +151,7 @@ extension Transaction {
         let header: RowHeader = row.header
         guard !header.isDeleted, state.fence.isOffline(nodeID), old?.header.presenceStamp != header.presenceStamp
         else { return }
-        state.fence.noteCreate(header.presenceStamp, at: wallReading)
+        state.fence.noteCreate(header.presenceStamp, clock: context.clock.latest)
     }
 
     /// Writes many new, living rows of one kind together, for a bulk load or for an import.

@@ -109,7 +109,7 @@ package struct MemoryReplica: Replica, Sendable {
         let stamp = Stamp(time: clock.next(wall, after: tagged), origin: nodeID)
         var row = Row.created(key: key, text: text, atMilliseconds: wall.milliseconds, stamp: stamp)
         if let old = rows[key]?.row { row = old.merged(with: row) }
-        noteCreate(stamp, at: wall)
+        noteCreate(stamp)
         return put(EncodedRow(row))
     }
 
@@ -169,7 +169,7 @@ package struct MemoryReplica: Replica, Sendable {
         for (old, new) in planned {
             if let old, old.header.presenceStamp != new.header.presenceStamp { fence.bury(old.header, at: wall) }
             if !new.header.isDeleted, old?.header.presenceStamp != new.header.presenceStamp {
-                noteCreate(new.header.presenceStamp, at: wall)
+                noteCreate(new.header.presenceStamp)
             }
             put(new)
         }
@@ -265,8 +265,8 @@ package struct MemoryReplica: Replica, Sendable {
 
     mutating func endBulkLoad() { (resumeKey, isBulkLoadOver) = (nil, true) }
 
-    private mutating func noteCreate(_ stamp: Stamp, at wall: WallReading) {
-        if !without.contains(.offlineCreates) { fence.noteCreate(stamp, at: wall) }
+    private mutating func noteCreate(_ stamp: Stamp) {
+        if !without.contains(.offlineCreates) { fence.noteCreate(stamp, clock: clock.latest) }
     }
 
     private mutating func nextStamp(after old: Row?, at wall: WallReading) -> Stamp {
