@@ -1,5 +1,5 @@
 # Alert rules for Prometheus. Name this file in `rule_files`, and give each cluster a job of its own.
-# docs/troubleshooting.md explains the remedies. `promtool test rules deploy/alerts-test.yml` tests the rules.
+# docs/troubleshooting.md has the longer repairs. `promtool test rules deploy/alerts-test.yml` tests the rules.
 groups:
   - name: auto-cluster-sync
     rules:
