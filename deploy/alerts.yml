@@ -197,7 +197,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Tombstones have waited for {{ $labels.peer }} for {{ $value | humanizeDuration }}."
-          description: Deleted records keep their disk space until all members run at the same time. Start this one, or evict it if it is gone for good.
+          description: Deleted records keep their disk space until one node has met all members. Start this one, or evict it if it is gone for good.
 
       - alert: MajorityUnreachable
         expr: acs_replication_stalled{work="majority"} > 0
