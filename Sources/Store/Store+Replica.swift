@@ -25,8 +25,8 @@ extension Store {
     /// Read from memory in one step. An older root with a newer `damageCount` would pass for the repair of the damage.
     package var replicaState: ReplicaState { rows.shared.replicaState }
 
-    /// Writes more than 2,000 rows or 4 MiB in several transactions, so that other writes need not wait for all of
-    /// them. If it fails, some of these may be committed. Merging the rows again is harmless.
+    /// A transaction takes up to 16,000 rows or 4 MiB, and ends within 2,000 rows when a client's write arrives. If the
+    /// merge fails, some of its transactions may be committed. Merging the rows again is harmless.
     /// `isBulk`: see `StoreQuestion.bulkLoad`.
     package func merge(_ rows: [EncodedRow], from floor: Watermark = Watermark(), isBulk: Bool = false)
         async throws(StoreError)

@@ -36,6 +36,26 @@ struct WholeMergeTests {
         #expect(counts == [6, 12, 17, 27, 30])
     }
 
+    @Test("A long merge has few commits, unless a client's write waits")
+    func largeCommits() throws {
+        let store = try SteppedStore(.test(directory.file(), clock: clock))
+        defer { store.close() }
+        var counts: [Int] = []
+        var mergedCounts: [Int?] = []
+        for name in ["a", "b"] {
+            let rows: [EncodedRow] = (0..<1_000).flatMap { message("\(name)\($0)-", rowCount: 7) }
+            store.merge(rows) { mergedCounts.append(try? $0.get().isNews.count) }
+            while store.beginTransaction() {
+                if counts.count == 1 { store.write([product(.create, "tea")]) { _, _ in } }
+                store.commitTransaction()
+                counts.append(Int(store.summary.count))
+            }
+        }
+        // The second merge stops at the end of a message, and shares the next commit with the write.
+        #expect(counts == [7_000, 9_002, 10_998, 14_001])
+        #expect(mergedCounts == [7_000, 7_000] && !store.isBusy)
+    }
+
     @Test("The requests of one commit are separate batches")
     func groupCommit() async throws {
         let store = try Store.open(.test(directory.file(), clock: clock))

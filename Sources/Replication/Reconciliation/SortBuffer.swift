@@ -14,8 +14,8 @@ struct SortBuffer: Sendable {
         let keyEnd: Int32
     }
 
-    /// The limits of one merge. Broadcasts are merged between two of them.
-    private static let slice: (rowCount: Int, bytes: Int) = (2_000, 512 << 10)
+    /// The limit of one merge, whose rows are decoded. Broadcasts are merged between two of them.
+    private static let sliceBytes: Int = ReadLimit().maxBytes
 
     private let pageBytes: Int
     private let maxMemoryBytes: Int
@@ -58,7 +58,7 @@ struct SortBuffer: Sendable {
     mutating func take(from watermark: Watermark) -> StoreQuestion {
         if sorted.isEmpty { sorted = sortedPlaces()[...] }
         var (rows, bytes): ([EncodedRow], Int) = ([], 0)
-        while rows.count < Self.slice.rowCount, bytes < Self.slice.bytes, let place = sorted.popFirst() {
+        while bytes < Self.sliceBytes, let place = sorted.popFirst() {
             let row: EncodedRow = decodedRow(at: place)
             rows.append(row)
             bytes += row.bytes.count

@@ -30,12 +30,23 @@ final class MergeRequest {
     /// Number of rows that are committed.
     var doneCount: Int { outcome.isNews.count }
 
-    /// Merges the rows of `range`, which follow the committed ones. May be called again after
-    /// the transaction was rolled back.
+    /// Merges the rows of `range`, which follow the committed ones. If a local request waits, it stops after
+    /// `WriteQueue.maxMergeRows` further rows. May be called again after the transaction was rolled back.
     func run(_ range: Range<Int>, _ transaction: inout Transaction) throws(StoreError) {
         part = MergeOutcome(isNews: [])
-        let isBulk: Bool = self.isBulk && refusal == nil && transaction.room?.admitsMerges != false
         part.isNews.reserveCapacity(range.count)
+        var rest: Range<Int> = range
+        repeat {
+            let usual: Range<Int> = rest.prefix(WriteQueue.maxMergeRows)
+            let lastOfBatch: Int? = rows[rest].dropFirst(max(usual.count - 1, 0)).firstIndex { !$0.isJoinedToNext }
+            let end: Int = lastOfBatch.map { $0 + 1 } ?? rest.upperBound
+            try merge(rest.lowerBound..<end, &transaction)
+            rest = end..<rest.upperBound
+        } while !rest.isEmpty && !transaction.context.queue.hasLocalRequests
+    }
+
+    private func merge(_ range: Range<Int>, _ transaction: inout Transaction) throws(StoreError) {
+        let isBulk: Bool = self.isBulk && refusal == nil && transaction.room?.admitsMerges != false
         let (wall, trust) = (transaction.wallReading, transaction.state.fence.trust(in: floor))
         if isBulk, let last = range.last { transaction.changes.lastBulkKey = rows[last].key }
         let storedKeys: Set<ByteString>? = isBulk ? try transaction.storedKeys(among: rows[range]) : nil

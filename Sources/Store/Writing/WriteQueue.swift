@@ -14,8 +14,9 @@ final class WriteQueue: @unchecked Sendable {
     static let maxLocalRequests = 1_024
     static let maxMergeRows = 2_000
     static let maxMergeBytes = 4 << 20
-    /// No client waits for the writer during a bulk load, so its transactions may have more rows.
-    private static let bulkRowsFactor: Int = 4
+    /// The rows of a merge that has its transaction to itself. Each commit writes much of an index again, so large ones
+    /// write less. `MergeRequest` ends such a part early when a local request arrives.
+    private static let maxLoneMergeRows: Int = 16_000
 
     /// One piece of the work of a transaction.
     enum Work {
@@ -115,6 +116,8 @@ final class WriteQueue: @unchecked Sendable {
     /// Number of waiting requests. A merge counts as one.
     var waitingCount: Int { condition.withLock { locals.count + merges.count } }
 
+    var hasLocalRequests: Bool { condition.withLock { !locals.isEmpty } }
+
     /// Call this as a part of upkeep begins. The result tells whether the part has to end: see `Pace`. Without a writer
     /// thread it never does, so the simulator does not depend on the processor.
     func beginPart(at start: ContinuousClock.Instant = .now) -> () -> Bool {
@@ -178,7 +181,7 @@ final class WriteQueue: @unchecked Sendable {
             condition.wait()
             isWriterWaiting = false
         }
-        taken = take(min(maxCount, Self.maxLocalRequests), min(maxCount, Self.maxMergeRows))
+        taken = take(min(maxCount, Self.maxLocalRequests), maxCount)
         return taken
     }
 
@@ -186,7 +189,7 @@ final class WriteQueue: @unchecked Sendable {
     func takeNow(maxLocalRequests: Int, maxMergeRows: Int) -> [Work] {
         condition.lock()
         defer { condition.unlock() }
-        let work = take(min(maxLocalRequests, Self.maxLocalRequests), min(maxMergeRows, Self.maxMergeRows))
+        let work = take(min(maxLocalRequests, Self.maxLocalRequests), maxMergeRows)
         if !work.isEmpty { taken = work }
         return work
     }
@@ -204,6 +207,7 @@ final class WriteQueue: @unchecked Sendable {
         condition.lock()
         let finished = taken
         (taken, stall) = (nil, StallWatch())
+        if merges.first?.request.isFinished == true { dropFirstMerge() }
         condition.unlock()
         // A request may hold the last reference to the store, which closes this queue.
         withExtendedLifetime(finished) {}
@@ -235,7 +239,7 @@ final class WriteQueue: @unchecked Sendable {
             let start = merge.doneCount
             var end = start
             let isFirst: Bool = rowCount == 0
-            let limit: Int = merge.isBulk ? maxMergeRows * Self.bulkRowsFactor : maxMergeRows
+            let limit: Int = min(maxMergeRows, work.isEmpty ? Self.maxLoneMergeRows : Self.maxMergeRows)
             while end < merge.rows.count, rowCount < limit, byteCount < Self.maxMergeBytes {
                 byteCount += merge.rows[end].bytes.count
                 rowCount += 1
@@ -247,7 +251,8 @@ final class WriteQueue: @unchecked Sendable {
                 end = last.map { $0 + 1 } ?? (isFirst ? end : start)
             }
             if end > start || isLast { work.append(.merge(merge, start..<end)) }
-            guard isLast else { return }
+            // A long part may end early.
+            guard isLast, end - start <= Self.maxMergeRows else { return }
             dropFirstMerge()
         }
     }
