@@ -161,7 +161,7 @@ struct GuestTests {
         for part in GCState.Part.allCases.reversed() { try read.decode(part, from: state.stored(part)) }
         read = Fence(read).state
         #expect(read.round?.visited == [guest.nodeID] && read.round == state.round && read.digest == state.digest)
-        #expect(read.awaitsMeeting && read.offlineCreates == state.offlineCreates)
+        #expect(read.awaitsMeeting && read.offlineWrites == state.offlineWrites)
     }
 
     @Test("an old image keeps the creates of its earlier starts, whoever leads first", arguments: [false, true])

@@ -39,6 +39,12 @@ extension Script {
         Script(.offlineStarts, nodes: 2, "it also keeps those of its earlier starts") { world in
             world.keepsSalesOfImage(startCount: 3)
         },
+        Script(.offlineEntries, nodes: 2, "its increments count after twelve starts of its original") { world in
+            world.keepsIncrementsOfImage()
+        },
+        Script(.offlineEntries, nodes: 2, "its element stays after a compaction of the original's") { world in
+            world.keepsElementOfImage()
+        },
     ]
 }
 
@@ -89,5 +95,55 @@ extension World {
         require("equal replicas") { $0.isWhole && $0.areEqual }
         return (1...startCount).allSatisfy { nodes[0].replica.visible(ByteString("things/sale-\($0)")) != nil }
             && stats.rescued == 0
+    }
+
+    fileprivate func keepsIncrementsOfImage() -> Bool {
+        let image = imageWithRecord()
+        for _ in 0..<12 {
+            kill(1)
+            start(1)
+            require("the sale") { $0.write(.update(text: "y", completed: nil), key: "things/one", on: 1) }
+            run(seconds: 1)
+        }
+        require("a sum") { $0.record(on: 0)?.entries.contains(where: \.dropsEntries) == true }
+        sellOffline(with: image) { $0.write(.update(text: "z", completed: nil), key: "things/one", on: 1) }
+        return counts(increments: 15, of: "things/one")
+    }
+
+    fileprivate func keepsElementOfImage() -> Bool {
+        let image = imageWithRecord()
+        for number in 0..<RecordLimits.standard.crowdedCount { edit("\(number)", isAdded: false, on: 1) }
+        require("a cut") { $0.record(on: 0)?.entries.contains(where: \.isCut) == true }
+        var names = ["first", "second"]
+        sellOffline(with: image) { world in
+            guard world.isServing(1) else { return false }
+            world.edit(names.removeFirst(), isAdded: true, on: 1)
+            return true
+        }
+        return record(on: 0)?[Things.tags] == StringSet(["first", "second"]).value
+    }
+
+    private func imageWithRecord() -> any NodeDatabase {
+        found(0..<2)
+        write(.create(text: "x"), key: "things/one", on: 0)
+        run(seconds: 1)
+        defer { run(seconds: 60) }
+        return copyDisk(of: nodes[1])
+    }
+
+    /// The image boots twice in 1970 without a link, and writes each time. Then it meets the cluster.
+    private func sellOffline(with image: any NodeDatabase, _ sell: (World) -> Bool) {
+        cut([1])
+        discardDatabase(of: 1, for: image)
+        for _ in 0..<2 {
+            end(1, .powerCut)
+            nodes[1].clock.bootMilliseconds = 0
+            start(1)
+            require("an open node") { $0.isServing(1) }
+            require("the sale", sell)
+            run(seconds: 1)
+        }
+        mend([1])
+        require("equal replicas") { $0.isWhole && $0.areEqual }
     }
 }

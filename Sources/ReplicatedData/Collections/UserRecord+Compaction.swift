@@ -40,7 +40,7 @@ extension UserRecord {
     }
 
     /// The sets whose cut of `node` is later than that node's last write here. So a copy of its database has written too.
-    private func setsCutByCopy(of node: NodeID, in merged: UserRecord) -> [ArraySlice<UInt8>] {
+    func setsCutByCopy(of node: NodeID, in merged: UserRecord) -> [ArraySlice<UInt8>] {
         merged.notes.compactMap { (entry: Field) -> ArraySlice<UInt8>? in
             guard let note = EntryNote(entry), note.kind == .cut, note.node == node, !notes.contains(entry) else {
                 return nil

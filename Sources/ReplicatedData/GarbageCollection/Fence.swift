@@ -38,6 +38,9 @@ package struct Fence: Sendable {
         fileprivate let hasAwaited: Bool
         /// The sender's watermark, unless this replica is known to have it.
         fileprivate let lacked: Watermark?
+
+        /// Whether the rows have come without their sender's state of garbage collection.
+        package var isBroadcast: Bool { lacked?.isUnknown == true }
     }
 
     /// What a store does with a row of a peer.
@@ -75,9 +78,9 @@ package struct Fence: Sendable {
     private var removableCount: Int = .max
     /// The `OfflineStarts` of this process. Mostly there is one at most.
     private var ownStarts: [HybridTime] = []
-    /// The offline creates that peers may have taken by now. Each round waits for this node, so it gets their deletes.
+    /// The offline writes that peers may have taken by now. Each round waits for this node, so it gets their deletes.
     /// That holds neither for a later process, whose file may have gone back, nor after an eviction.
-    private var sharedCreates = OfflineCreates()
+    private var sharedWrites = OfflineWrites()
 
     /// The fence at the start of a process.
     package init(_ state: GCState = GCState()) {
@@ -97,20 +100,28 @@ package struct Fence: Sendable {
         return isWrong(state.proposed) ? time : max(time, state.proposed)
     }
 
-    /// The time that a client's create has to follow: `least`, or without peers the next one with this process's tag.
+    /// The time that a client's write has to follow: `least`, or without peers the next one with this process's tag.
     /// `writer`: see `WriteTerms`.
     package func tagging(_ least: HybridTime, clock: HybridTime, writer: UInt64, by node: NodeID, at wall: WallReading)
         -> HybridTime
     {
         guard isOffline(node), !wall.isAhead(max(least, clock)) else { return least }
         let now = HybridTime(milliseconds: min(wall.stampMilliseconds, Stamp.maxMilliseconds - 1))
-        return OfflineCreates.tagged(from: max(least, clock, now), writer: writer)
+        return OfflineWrites.tagged(from: max(least, clock, now), writer: writer)
     }
 
-    /// Notes that this node has created a row. A stamp beyond the `clock` follows a stored one, and no forgotten one.
-    package mutating func noteCreate(_ stamp: Stamp, clock: HybridTime) {
+    /// Notes that this node has written a row. Only a create, an increment or an element can be taken for a collected one.
+    package mutating func noteWrite(of row: EncodedRow, over old: EncodedRow?, by node: NodeID, clock: HybridTime) {
+        guard isOffline(node), case let header = row.header, !header.isDeleted else { return }
+        if old?.header.presenceStamp != header.presenceStamp { noteWrite(header.presenceStamp, clock: clock) }
+        let hasNewEntry: Bool = row.record?.entries.contains { $0.stamp == header.latestStamp } == true
+        if hasNewEntry, header.latestStamp.origin == node { noteWrite(header.latestStamp, clock: clock) }
+    }
+
+    /// The same for the stamp of such a write. A stamp beyond the `clock` follows a stored one, and no forgotten one.
+    package mutating func noteWrite(_ stamp: Stamp, clock: HybridTime) {
         guard isOffline(stamp.origin), stamp.time <= clock else { return }
-        let start: HybridTime = state.offlineCreates.note(stamp, ownStarts: ownStarts)
+        let start: HybridTime = state.offlineWrites.note(stamp, ownStarts: ownStarts)
         if !ownStarts.contains(start) { ownStarts = ownStarts.suffix(OfflineStarts.maxCount - 1) + [start] }
     }
 
@@ -164,10 +175,21 @@ package struct Fence: Sendable {
         return isDoubtful ? .postpone : .merge
     }
 
+    /// Whether a merge has to ask for `endangeredEntries`.
+    package var hasOfflineWrites: Bool { !state.offlineWrites.isEmpty || !sharedWrites.isEmpty }
+
+    /// See `UserRecord.endangeredEntries`.
+    package func endangeredEntries(of stored: EncodedRow?, in merged: EncodedRow, on node: NodeID) -> [UserRecord.Field] {
+        guard let stored = stored?.record, let merged = merged.record else { return [] }
+        return stored.endangeredEntries(in: merged, on: node) {
+            state.offlineWrites.contains($0) || sharedWrites.contains($0)
+        }
+    }
+
     /// Whether a row of a reconciliation, which `judge` admits, has a life that may be deleted. Only `stored` ends that
     /// life then, so the sender must not take the watermark before it has that version.
     package func isOutlived(_ row: EncodedRow, by stored: EncodedRow?, _ trust: Trust) -> Bool {
-        guard !trust.hasWatermark, trust.lacked?.isUnknown != true, let stored, !row.header.isDeleted else {
+        guard !trust.hasWatermark, !trust.isBroadcast, let stored, !row.header.isDeleted else {
             return false
         }
         if row.header.presenceStamp < stored.header.presenceStamp, state.watermark.covers(row.header) { return true }
@@ -306,22 +328,22 @@ package struct Fence: Sendable {
         // The retention of a replica that this node has never met counts from the peer's time.
         state.absences.join(peer.absences.filter { !state.roster.knows($0.origin) })
         join(peer.roster)
-        if !peer.roster.has(sharedCreates.node), !awaited.includes(peer.watermark) { sharedCreates = OfflineCreates() }
+        if !peer.roster.has(sharedWrites.node), !awaited.includes(peer.watermark) { sharedWrites = OfflineWrites() }
         expect(peer.watermark)
         state.hasHadPeer = true
         var starts: OfflineStarts = state.offlineStarts ?? OfflineStarts()
         starts.join(peer.offlineStarts ?? OfflineStarts())
         let isTrusted: Bool = state.watermark.includes(peer.watermark) || state.prepared == peer.watermark
-        state.offlineCreates.meet(
-            peer, ownStarts: ownStarts, isTrusted: isTrusted, listingIn: &starts, shared: &sharedCreates)
+        state.offlineWrites.meet(
+            peer, ownStarts: ownStarts, isTrusted: isTrusted, listingIn: &starts, shared: &sharedWrites)
         if !starts.isEmpty { state.offlineStarts = starts }
     }
 
     private mutating func join(_ roster: Roster) {
-        let node: NodeID = sharedCreates.node
+        let node: NodeID = sharedWrites.node
         let wasIn: Bool = state.roster.has(node)
         state.roster.join(roster)
-        if wasIn, !state.roster.has(node) { sharedCreates = OfflineCreates() }
+        if wasIn, !state.roster.has(node) { sharedWrites = OfflineWrites() }
     }
 
     /// A replica that is back gets this node's deletes only now.
@@ -417,7 +439,7 @@ package struct Fence: Sendable {
 
     /// Whether this row stays although a donor refuses it.
     private func spares(_ row: EncodedRow) -> Bool {
-        isPrepared && !row.header.isDeleted || state.offlineCreates.contains(row) || sharedCreates.contains(row)
+        isPrepared && !row.header.isDeleted || state.offlineWrites.contains(row) || sharedWrites.contains(row)
     }
 
     /// Refused tombstones go with the watermark, unless they are more than two pages. The others go at once.

@@ -34,7 +34,7 @@ package struct GCState: Hashable, Sendable {
     package internal(set) var round: Round?
     /// `nil` in a message that has no such list, and in a file that has never had a start to list.
     package var offlineStarts: OfflineStarts? { didSet { if offlineStarts != oldValue { rehash() } } }
-    var offlineCreates = OfflineCreates()
+    var offlineWrites = OfflineWrites()
     /// Whether this process has had a peer. It is neither stored nor sent.
     package internal(set) var hasHadPeer: Bool = false
     /// Whether the last look has found a tombstone beyond its retention. It is neither stored nor sent.
@@ -44,7 +44,7 @@ package struct GCState: Hashable, Sendable {
     /// A hash of roster and watermark.
     package private(set) var base: UInt64 = 0
     /// A hash of these and the offline starts. Reconciliations exchange the states only if their digests differ.
-    package var digest: UInt64 { listedDigest ^ offlineCreates.salt }
+    package var digest: UInt64 { listedDigest ^ offlineWrites.salt }
     private var listedDigest: UInt64 = 0
     /// A hash of the watermark and the roster's amendments, for heartbeats; 0: there are none.
     package private(set) var mark: UInt32 = 0
@@ -64,10 +64,10 @@ package struct GCState: Hashable, Sendable {
     package var isFull: Bool { roster.isFull || buried.isFull }
 
     /// Whether this node has created rows without peers, and has yet to tell one of them.
-    package var awaitsMeeting: Bool { offlineCreates.awaitsMeeting }
+    package var awaitsMeeting: Bool { offlineWrites.awaitsMeeting }
 
     /// Whether no peer may get this row before a meeting, which lists the start that has created it.
-    package func withholds(_ row: EncodedRow) -> Bool { offlineCreates.contains(row) }
+    package func withholds(_ row: EncodedRow) -> Bool { offlineWrites.contains(row) }
 
     /// The file may have lost rows that comparisons and rounds have brought.
     package mutating func forgetProofs() { (comparisons, prepared, round) = (SavedComparisons(), nil, nil) }
@@ -76,7 +76,7 @@ package struct GCState: Hashable, Sendable {
     package mutating func moveTimes(_ move: (HybridTime) -> HybridTime) {
         watermark.moveTimes(move)
         (buried, proposed) = (buried.mapTimes(move), move(proposed))
-        (time, offlineCreates) = (SavedTime(), OfflineCreates())
+        (time, offlineWrites) = (SavedTime(), OfflineWrites())
         forgetProofs()
     }
 
@@ -90,7 +90,7 @@ package struct GCState: Hashable, Sendable {
         case .proposed:
             proposed != other.proposed || delays != other.delays || time != other.time || prepared != other.prepared
                 || round != other.round || offlineStarts != other.offlineStarts
-                || offlineCreates != other.offlineCreates
+                || offlineWrites != other.offlineWrites
         }
     }
 
@@ -117,14 +117,14 @@ package struct GCState: Hashable, Sendable {
         }
     }
 
-    /// Flags u8 for the three optional values, these values, and the offline creates. Release 0.7.0 drops them when it next
+    /// Flags u8 for the three optional values, these values, and the offline writes. Release 0.7.0 drops them when it next
     /// writes this part, which ends the round.
     private var encodedProgress: [UInt8] {
         var bytes: [UInt8] = [UInt8(bits: prepared != nil, round != nil, offlineStarts != nil)]
         prepared?.append(to: &bytes)
         round?.append(to: &bytes)
         offlineStarts?.append(to: &bytes)
-        offlineCreates.append(to: &bytes)
+        offlineWrites.append(to: &bytes)
         return bytes
     }
 
@@ -133,7 +133,7 @@ package struct GCState: Hashable, Sendable {
         prepared = flags & 1 == 0 ? nil : try Watermark(from: &reader)
         round = flags & 2 == 0 ? nil : try Round(from: &reader)
         offlineStarts = flags & 4 == 0 ? nil : try OfflineStarts(from: &reader)
-        offlineCreates = try OfflineCreates(from: &reader)
+        offlineWrites = try OfflineWrites(from: &reader)
     }
 
     /// Replaces one part. Throws for bytes that neither `encoded` nor `stored` has made.

@@ -1,6 +1,6 @@
 package import Transport
 
-/// For each node, its latest starts that have created rows before they met a peer. A time stands for the creates of its
+/// For each node, its latest starts that have `OfflineWrites`. A time stands for the writes of its
 /// start from then on. Reconciliations spread these lists, so they reach every replica before a delete of such a row is collected.
 ///
 ///     count u16, then count x (node u64, count u8, count x time u64), each ascending

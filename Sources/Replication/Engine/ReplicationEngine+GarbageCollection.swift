@@ -30,7 +30,7 @@ extension ReplicationEngine {
         return ledger.members.departed(from: old.roster, in: new.roster).map { .emit(.leftRoster($0)) }
     }
 
-    /// Tells the store of the first peer: see `OfflineCreates`.
+    /// Tells the store of the first peer: see `OfflineWrites`.
     func notePeer() -> [Effect] { store.gc.hasHadPeer || table.isEmpty ? [] : [.collect(.notePeer)] }
 
     /// Reconciles if a heartbeat shows another watermark or roster, or if this node has to get back into the roster. So it

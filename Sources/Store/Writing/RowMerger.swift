@@ -24,6 +24,8 @@ package protocol RowMerger {
     mutating func note(_ version: EncodedRow, replacedBy result: EncodedRow)
     /// See `HybridClock.observe`.
     mutating func observe(_ time: HybridTime, at wall: WallReading)
+    /// The record with these entries written again: see `UserRecord.rewriting`.
+    mutating func rewrite(_ entries: [UserRecord.Field], in record: UserRecord) throws(Failure) -> UserRecord
     /// Keeps a rescued copy.
     mutating func rescue(_ row: Stored) throws(Failure)
     /// Stores the result of a merge with a row whose latest write is from `origin`.
@@ -70,11 +72,20 @@ extension RowMerger {
         guard !fence.refuses(header, over: stored?.header, trust) else { return .refused }
         let plan: MergePlan = plan(merging: row, over: stored, trust, at: wall)
         guard plan.verdict == .merge else { return plan.verdict == .refuse ? .refused : .postponed }
-        let merged: EncodedRow = plan.merged
+        var merged: EncodedRow = plan.merged
         guard limits.admits(merged, over: stored) else { return .passedOver }
         let isNews: Bool = merged != stored
         // A full node goes on serving reads, so it has to learn of a withdrawn right.
         if isNews, !hasRoomForMerges, !merged.header.isDeleted, header.key != .sharedDeclarations { return .lacksRoom }
+        var isWritten: Bool = plan.isWritten
+        if isNews, fence.hasOfflineWrites, let record = merged.record,
+            case let endangered = fence.endangeredEntries(of: stored, in: merged, on: nodeID), !endangered.isEmpty
+        {
+            // Only a reconciliation tells whether the image's original has delivered these entries.
+            guard !trust.isBroadcast else { return .postponed }
+            merged = EncodedRow(try rewrite(endangered, in: record))
+            isWritten = true
+        }
         if let ours = stored?.record, let theirs = plan.theirs.record, let both = merged.record,
             !both.marks.isEmpty
         {
@@ -92,7 +103,7 @@ extension RowMerger {
         if let old, let stored, fence.rescues(stored, endedBy: plan.theirs, in: merged, on: nodeID, at: wall) {
             try rescue(old)
         }
-        let broadcasts: Bool = plan.isWritten || merged.joinsSums(of: stored, and: plan.theirs)
+        let broadcasts: Bool = isWritten || merged.joinsSums(of: stored, and: plan.theirs)
         try store(merged: merged, over: old, from: header.latestStamp.origin, broadcasts: broadcasts)
         return isOutlived ? .outlived(isNews: true) : .news(over: stored?.header.latestStamp)
     }

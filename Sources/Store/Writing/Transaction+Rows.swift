@@ -105,16 +105,14 @@ extension Transaction {
         let wall = wallReading
         let shown = min(
             max(atMilliseconds ?? wall.milliseconds, Row.createdRange.lowerBound), Row.createdRange.upperBound)
-        let (least, arrived): (HybridTime, WallReading) = (
-            max(earlier ?? .zero, state.fence.timeBeforeCreate(by: nodeID, at: wall)), wall.forWrite(arrivedAt: arrival)
-        )
-        let time: HybridTime = state.fence.tagging(
-            least, clock: context.clock.latest, writer: context.shareWriter, by: nodeID, at: arrived)
-        return (shown, try stamp(context.clock.next(arrived, after: time)))
+        return (shown, try stamp(after: max(earlier ?? .zero, state.fence.timeBeforeCreate(by: nodeID, at: wall))))
     }
 
     func stamp(after earlier: HybridTime) throws(StoreError) -> Stamp {
-        try stamp(context.clock.next(wallReading.forWrite(arrivedAt: arrival), after: earlier))
+        let arrived: WallReading = wallReading.forWrite(arrivedAt: arrival)
+        let time: HybridTime = state.fence.tagging(
+            earlier, clock: context.clock.latest, writer: context.shareWriter, by: nodeID, at: arrived)
+        return try stamp(context.clock.next(arrived, after: time))
     }
 
     /// The stamp of a write that another program has made at this time: see `EditTimes`.
@@ -139,19 +137,12 @@ extension Transaction {
             state.fence.bury(old, at: wallReading)
             changes.ended.append(old)
         }
-        if !state.fence.state.hasHadPeer { noteCreate(of: row, over: old?.encoded) }
+        state.fence.noteWrite(of: row, over: old?.encoded, by: nodeID, clock: context.clock.latest)
         if broadcasts {
             let sent: EncodedRow = maySendDelta(of: row) ? row.withDelta(from: old?.encoded) : row
             changes.local.append(changes.packsRows ? sent.packed : sent)
         }
         return reference
-    }
-
-    private mutating func noteCreate(of row: EncodedRow, over old: EncodedRow?) {
-        let header: RowHeader = row.header
-        guard !header.isDeleted, state.fence.isOffline(nodeID), old?.header.presenceStamp != header.presenceStamp
-        else { return }
-        state.fence.noteCreate(header.presenceStamp, clock: context.clock.latest)
     }
 
     /// Writes many new, living rows of one kind together, for a bulk load or for an import.
@@ -164,7 +155,7 @@ extension Transaction {
             try state.search.show(row.record, after: nil, id: id, database.connection)
             let stored: StoredRow = StoredRow(
                 reference: RowReference(RowSpace(kind, isDeleted: false), id), encoded: row)
-            if areLocal, !state.fence.state.hasHadPeer { noteCreate(of: row, over: nil) }
+            if areLocal { state.fence.noteWrite(of: row, over: nil, by: nodeID, clock: context.clock.latest) }
             if areLocal { try keepHistory(from: nil, to: row, origin: nil) }
             noteChange(from: nil, to: stored, origin: areLocal ? nil : row.header.latestStamp.origin)
         }
@@ -261,6 +252,10 @@ extension Transaction: RowMerger {
     func note(_ version: EncodedRow, replacedBy result: EncodedRow) { context.note(version, replacedBy: result) }
 
     func observe(_ time: HybridTime, at wall: WallReading) { context.clock.observe(time, at: wall) }
+
+    func rewrite(_ entries: [UserRecord.Field], in record: UserRecord) throws(StoreError) -> UserRecord {
+        record.rewriting(entries, at: try stamp(after: record.latestStamp.time), writer: context.shareWriter)
+    }
 
     mutating func store(merged: EncodedRow, over old: StoredRow?, from origin: NodeID, broadcasts: Bool)
         throws(StoreError)

@@ -134,6 +134,8 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case offlineCreates
     /// The replicas list the starts with such creates, so that a node also keeps those of its earlier starts.
     case offlineStarts
+    /// It also writes those increments and elements again that a compaction would drop unseen, with `StoreKind.memory`.
+    case offlineEntries
     /// Old copies of collected rows are refused.
     case fence
     /// A guest gives up the rows that its donor refuses.

@@ -105,11 +105,10 @@ package struct MemoryReplica: Replica, Sendable {
     package mutating func create(_ key: ByteString, text: ByteString, at wall: WallReading) -> EncodedRow? {
         guard visible(key) == nil else { return nil }
         let earlier = max(rows[key]?.row.latestStamp.time ?? .zero, fence.timeBeforeCreate(by: nodeID, at: wall))
-        let tagged = fence.tagging(earlier, clock: clock.latest, writer: shareWriter, by: nodeID, at: wall)
-        let stamp = Stamp(time: clock.next(wall, after: tagged), origin: nodeID)
+        let stamp: Stamp = nextStamp(after: earlier, at: wall)
         var row = Row.created(key: key, text: text, atMilliseconds: wall.milliseconds, stamp: stamp)
         if let old = rows[key]?.row { row = old.merged(with: row) }
-        noteCreate(stamp)
+        noteWrite(of: EncodedRow(row), over: nil)
         return put(EncodedRow(row))
     }
 
@@ -119,7 +118,7 @@ package struct MemoryReplica: Replica, Sendable {
     ) -> EncodedRow? {
         guard var row = visible(key) else { return nil }
         guard text != nil || completed != nil else { return rows[key] }
-        let stamp = nextStamp(after: row, at: wall)
+        let stamp = nextStamp(after: row.latestStamp.time, at: wall)
         if let text { row.text = Register(text, stamp) }
         if let completed { row.completed = Register(completed, stamp) }
         return put(EncodedRow(row))
@@ -129,7 +128,7 @@ package struct MemoryReplica: Replica, Sendable {
     package mutating func delete(_ key: ByteString, at wall: WallReading) -> EncodedRow? {
         guard let row = visible(key) else { return nil }
         fence.bury(row.header, at: wall)
-        return put(EncodedRow(row.deleted(at: nextStamp(after: row, at: wall))))
+        return put(EncodedRow(row.deleted(at: nextStamp(after: row.latestStamp.time, at: wall))))
     }
 
     /// Carries out the writes as one batch, and gives the rows that have changed.
@@ -168,9 +167,7 @@ package struct MemoryReplica: Replica, Sendable {
         compactions.note(full)
         for (old, new) in planned {
             if let old, old.header.presenceStamp != new.header.presenceStamp { fence.bury(old.header, at: wall) }
-            if !new.header.isDeleted, old?.header.presenceStamp != new.header.presenceStamp {
-                noteCreate(new.header.presenceStamp)
-            }
+            noteWrite(of: new, over: old)
             put(new)
         }
         return (planned.map { ($0.old, $0.new.withDelta(from: $0.old)) }, plan?.outcomes.replays.isEmpty == false)
@@ -247,12 +244,12 @@ package struct MemoryReplica: Replica, Sendable {
         -> MergeOutcome
     {
         let trust = fence.trust(in: floor)
+        correctionTime = wall
         var outcome = MergeOutcome(isNews: [])
         for row in incoming {
             let step: MergeOutcome.Step = merge(row, into: self[row.key], self[row.key], trust, at: wall)
             outcome.note(step, of: row.header, at: wall)
         }
-        correctionTime = wall
         correctRepeats()
         return outcome
     }
@@ -265,12 +262,13 @@ package struct MemoryReplica: Replica, Sendable {
 
     mutating func endBulkLoad() { (resumeKey, isBulkLoadOver) = (nil, true) }
 
-    private mutating func noteCreate(_ stamp: Stamp) {
-        if !without.contains(.offlineCreates) { fence.noteCreate(stamp, clock: clock.latest) }
+    private mutating func noteWrite(of row: EncodedRow, over old: EncodedRow?) {
+        if !without.contains(.offlineCreates) { fence.noteWrite(of: row, over: old, by: nodeID, clock: clock.latest) }
     }
 
-    private mutating func nextStamp(after old: Row?, at wall: WallReading) -> Stamp {
-        Stamp(time: clock.next(wall, after: old?.latestStamp.time ?? .zero), origin: nodeID)
+    private mutating func nextStamp(after earlier: HybridTime, at wall: WallReading) -> Stamp {
+        let tagged: HybridTime = fence.tagging(earlier, clock: clock.latest, writer: shareWriter, by: nodeID, at: wall)
+        return Stamp(time: clock.next(wall, after: tagged), origin: nodeID)
     }
 
     @discardableResult
@@ -329,16 +327,16 @@ private final class Planner: RecordWriter {
     }
 
     func stamp(after earlier: HybridTime) throws(StoreError) -> Stamp {
-        let time: HybridTime = clock.next(wallReading, after: max(earlier, greatest ?? .zero))
+        let least: HybridTime = max(earlier, greatest ?? .zero)
+        let tagged: HybridTime? = fence?.tagging(
+            least, clock: clock.latest, writer: terms.writer, by: node, at: wallReading)
+        let time: HybridTime = clock.next(wallReading, after: tagged ?? least)
         greatest = greatest.map { _ in time }
         return Stamp(time: time, origin: node)
     }
 
     func creation(after earlier: HybridTime?, atMilliseconds: Int64?) throws(StoreError) -> (Int64, Stamp) {
-        let least: HybridTime = max(earlier ?? .zero, timeBeforeCreate)
-        let tagged: HybridTime? = fence?.tagging(
-            least, clock: clock.latest, writer: terms.writer, by: node, at: wallReading)
-        return (atMilliseconds ?? wallReading.milliseconds, try stamp(after: tagged ?? least))
+        (atMilliseconds ?? wallReading.milliseconds, try stamp(after: max(earlier ?? .zero, timeBeforeCreate)))
     }
 
     func tooLarge(bytes: Int, limit: Int) -> StoreError { .tooLarge(bytes: bytes, limit: limit) }
@@ -381,6 +379,13 @@ extension MemoryReplica: RowMerger {
 
     /// See the protocol.
     package mutating func observe(_ time: HybridTime, at wall: WallReading) { clock.observe(time, at: wall) }
+
+    /// See the protocol.
+    package mutating func rewrite(_ entries: [UserRecord.Field], in record: UserRecord) -> UserRecord {
+        guard !without.contains(.offlineEntries) else { return record }
+        let stamp: Stamp = nextStamp(after: record.latestStamp.time, at: correctionTime)
+        return record.rewriting(entries, at: stamp, writer: shareWriter)
+    }
 
     /// See the protocol.
     package mutating func rescue(_ row: EncodedRow) {

@@ -1,39 +1,47 @@
 internal import Transport
 
-/// Creates of this node from before a process's first peer. See DESIGN.md, "Offline creates".
+/// This node's creates, increments and elements from before a process's first peer. See DESIGN.md, "Offline writes".
 ///
-/// An old image stamps its creates at times at which its original has stamped others. So each start puts a *tag* into the
+/// An old image stamps its writes at times at which its original has stamped others. So each start puts a *tag* into the
 /// upper bits of its stamps' counters, and only a stamp with that tag counts as its own.
 ///
 ///     node u64, untold u64, count u8, count x (first u64, last u64)
-struct OfflineCreates: Hashable, Sendable {
-    /// The times of one start's creates. The first one stands for the start, and has its tag.
+struct OfflineWrites: Hashable, Sendable {
+    /// The times of one start's writes. The first one stands for the start, and has its tag.
     private typealias Span = ClosedRange<HybridTime>
 
-    /// A span grows by so much at a time, so that few creates have to store it.
+    /// A span grows by so much at a time, so that few writes have to store it.
     private static let stepMilliseconds: Int64 = 1_000
     /// The bits of a counter below its tag.
     private static let tagShift: UInt16 = 10
 
     private(set) var node = NodeID(0)
     private var spans: [Span] = []
-    /// The last start whose creates peers may take, until one of them is seen to list it.
+    /// The last start whose writes peers may take, until one of them is seen to list it.
     private var untold: HybridTime?
 
-    /// Whether some creates wait for a peer that takes them, or their starts for one that lists them.
+    /// Whether some writes wait for a peer that takes them, or their starts for one that lists them.
     var awaitsMeeting: Bool { !spans.isEmpty || untold != nil }
 
     /// Makes a digest differ from that of any other node while this one awaits a meeting.
     var salt: UInt64 { awaitsMeeting ? node.rawValue << 1 | 2 : 0 }
 
+    var isEmpty: Bool { spans.isEmpty }
+
     /// Whether the row has the life of such a create.
     func contains(_ row: EncodedRow) -> Bool {
         guard !spans.isEmpty, !row.header.isDeleted else { return false }
-        let lives: [Stamp] = [row.header.presenceStamp] + (row.record?.earlierLives ?? [])
-        return lives.contains { life in
-            life.origin == node
-                && spans.contains { $0.contains(life.time) && Self.haveOneTag($0.lowerBound, life.time) }
-        }
+        return contains(row.header.presenceStamp) || row.record?.earlierLives.contains { contains($0) } == true
+    }
+
+    /// Whether such a write has made the entry. One by SQL has no tag, so it cannot be told from those of the original.
+    func contains(_ entry: UserRecord.Field) -> Bool {
+        !Self.haveOneTag(entry.stamp.time, .zero) && contains(entry.stamp)
+    }
+
+    private func contains(_ stamp: Stamp) -> Bool {
+        stamp.origin == node
+            && spans.contains { $0.contains(stamp.time) && Self.haveOneTag($0.lowerBound, stamp.time) }
     }
 
     /// The first time from `least` on whose successor has the tag of this process. `writer` is random for each process.
@@ -44,32 +52,32 @@ struct OfflineCreates: Hashable, Sendable {
         return hasRoom ? least : HybridTime(milliseconds: least.milliseconds + 1, counter: first)
     }
 
-    /// Notes a create. `ownStarts`: what this process has got here before. Returns the start of the create.
+    /// Notes a write. `ownStarts`: what this process has got here before. Returns the start of the write.
     /// A write by SQL has no tag, so a process may have a second span.
-    mutating func note(_ create: Stamp, ownStarts: [HybridTime]) -> HybridTime {
-        if create.origin != node { (node, spans, untold) = (create.origin, [], nil) }
-        let step: Int64 = min(create.time.milliseconds + Self.stepMilliseconds, Stamp.maxMilliseconds)
-        let end: HybridTime = max(HybridTime(milliseconds: step), create.time)
+    mutating func note(_ write: Stamp, ownStarts: [HybridTime]) -> HybridTime {
+        if write.origin != node { (node, spans, untold) = (write.origin, [], nil) }
+        let step: Int64 = min(write.time.milliseconds + Self.stepMilliseconds, Stamp.maxMilliseconds)
+        let end: HybridTime = max(HybridTime(milliseconds: step), write.time)
         let own: Int? = spans.lastIndex { span in
             let start: HybridTime = span.lowerBound
-            return start <= create.time && Self.haveOneTag(start, create.time) && ownStarts.contains(start)
+            return start <= write.time && Self.haveOneTag(start, write.time) && ownStarts.contains(start)
         }
         if let own {
-            if spans[own].upperBound < create.time { spans[own] = spans[own].lowerBound...end }
+            if spans[own].upperBound < write.time { spans[own] = spans[own].lowerBound...end }
             return spans[own].lowerBound
         }
-        spans = spans.suffix(OfflineStarts.maxCount - 1) + [create.time...end]
-        return create.time
+        spans = spans.suffix(OfflineStarts.maxCount - 1) + [write.time...end]
+        return write.time
     }
 
     /// Judges the starts by a peer's list. Those whose rows the peer may take are listed, and move to `shared`.
     /// `ownStarts`: those of this process. `isTrusted`: this node has the peer's watermark.
     ///
-    /// The file may be an image from within an outage, whose original has delivered the creates of the earlier starts.
+    /// The file may be an image from within an outage, whose original has delivered the writes of the earlier starts.
     /// Then the peer lists these starts. A peer up to 0.7.0 has no list, so only this process is beyond doubt.
     mutating func meet(
         _ peer: GCState, ownStarts: [HybridTime], isTrusted: Bool, listingIn starts: inout OfflineStarts,
-        shared: inout OfflineCreates
+        shared: inout OfflineWrites
     ) {
         if let untold, peer.offlineStarts?.mayKnow(untold, of: node) != false { self.untold = nil }
         let refusedUpTo: HybridTime = isTrusted ? .zero : peer.watermark.stamps[node] ?? .zero
@@ -83,7 +91,7 @@ struct OfflineCreates: Hashable, Sendable {
                 spans.append(span)
                 continue
             }
-            // The creates before the peer's watermark still wait, so the list gets a later time with the same tag.
+            // The writes before the peer's watermark still wait, so the list gets a later time with the same tag.
             let tag: UInt16 = (start.counter >> Self.tagShift) << Self.tagShift
             let first: HybridTime = max(
                 start, HybridTime(milliseconds: max(refusedUpTo.milliseconds - 1, 0), counter: tag))
@@ -100,7 +108,7 @@ struct OfflineCreates: Hashable, Sendable {
         untold = time
     }
 
-    /// The creates of an earlier process from before the first one that the peer lists.
+    /// The writes of an earlier process from before the first one that the peer lists.
     private func unseenPart(of span: Span, by peer: GCState) -> Span? {
         guard let starts = peer.offlineStarts, !starts.mayKnow(span.lowerBound, of: node) else { return nil }
         let listed: HybridTime? = starts[node].first { span.contains($0) && Self.haveOneTag($0, span.lowerBound) }
@@ -123,7 +131,7 @@ struct OfflineCreates: Hashable, Sendable {
     }
 }
 
-extension OfflineCreates {
+extension OfflineWrites {
     init(from reader: inout ByteReader) throws {
         func time() throws -> HybridTime { HybridTime(rawValue: try reader.integer()) }
         node = NodeID(try reader.integer())
