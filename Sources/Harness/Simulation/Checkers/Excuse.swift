@@ -17,7 +17,6 @@ package enum Excuse: String, Sendable, CaseIterable {
     case replicaCount = "replica count"
     case forgottenWrite = "forgotten write"
     case forgottenRenewal = "forgotten renewal"
-    case noHistory = "no history"
 
     /// The words of the manual. A test looks for them there.
     package var limit: (page: String, words: String) {
@@ -43,7 +42,6 @@ package enum Excuse: String, Sendable, CaseIterable {
             ("docs/concurrent-writes.md", "can count too many replicas, or take too few for a majority")
         case .forgottenWrite: ("docs/history.md", "can replace a write that it has forgotten without a conflict")
         case .forgottenRenewal: ("docs/collections.md", "can make the cluster miss a renewal")
-        case .noHistory: ("docs/history.md", "on all nodes, or conflicts can be missed")
         case .partOfBatch: ("docs/api.md", "Peers can keep a part of a batch if the node that took it is lost")
         }
     }

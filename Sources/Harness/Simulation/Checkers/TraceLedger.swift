@@ -14,18 +14,11 @@ struct TraceLedger {
     var lostConflicts: Set<ByteString> = []
     /// For each database, its wall times when it entered as a guest.
     var entryTimes: [NodeID: [Int64]] = [:]
-    /// The latest write to each key that kept no marks. It raises no conflict for what it replaces.
-    private(set) var unmarked: [ByteString: (upTo: Stamp, excuse: Excuse)] = [:]
     /// For each database and key, the latest version that the database, or a copy of it, may not know of.
     private(set) var forgotten: [NodeID: [ByteString: Stamp]] = [:]
 
     mutating func noteSeen(_ row: Row?) {
         if let row, let text = row.text { seen.insert(.init(key: row.key, stamp: text.stamp)) }
-    }
-
-    mutating func noteUnmarked(_ row: EncodedRow, _ excuse: Excuse) {
-        let stamp: Stamp = row.header.latestStamp
-        if stamp > unmarked[row.key.text]?.upTo ?? .least { unmarked[row.key.text] = (stamp, excuse) }
     }
 
     mutating func noteForgotten(_ row: EncodedRow, by node: NodeID) {
@@ -116,7 +109,6 @@ extension World {
         if !astray.isEmpty, traces.backdated.contains(.init(key: key, stamp: text.stamp)) { return .wrongClock }
         // A delete ends later writes too. Any other write replaces only earlier ones.
         let reach: Stamp = text.life < ledger.todos[key]?.ends.possible ?? .least ? text.life : text.stamp
-        if let unmarked = traces.unmarked[key], reach <= unmarked.upTo { return unmarked.excuse }
         let origin: NodeID = text.stamp.origin
         if excuses.unreliable[origin] != nil, reach <= traces.forgotten[origin]?[key] ?? .least {
             return .forgottenWrite

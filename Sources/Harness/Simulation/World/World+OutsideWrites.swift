@@ -118,7 +118,6 @@ extension World {
             violate(.store, "\(node.name) has read all rows for a write of another program")
         }
         for write in writes {
-            if node.declaration == .none, let row = database.rows[write.key] { traces.noteUnmarked(row, .noHistory) }
             // A merge or a client may have written in the same transaction, and a guest may have given the row up.
             guard let row = database.rows[write.key]?.todo, row != write.before else {
                 // The rest of the transaction is noted first.
