@@ -12,6 +12,20 @@ extension Script {
             return (0..<8).allSatisfy { world.sells(on: 1 + $0 % 4, within: .seconds(5)) }
                 && world.stats.walks == walks && world.pullCount == pulls
         },
+        Script(.repeatedHeads, nodes: 5, "a site that has lost a batch gets it with the next one") { world in
+            world.foundStar()
+            return (0..<4).allSatisfy { _ in
+                world.run(seconds: 11)
+                return world.sellsBehindCut(for: 0.5, within: .seconds(4.5))
+            }
+        },
+        Script(.overdueBatches, nodes: 5, "one that loses that too asks the hub") { world in
+            world.foundStar()
+            world.write(.create(text: "x"), key: "first", on: 3)
+            world.require("a batch") { $0.nodes[4].replica.visible("first") != nil }
+            world.run(seconds: 0.2)
+            return world.sellsBehindCut(for: 4.3, within: .seconds(2))
+        },
         Script(.hubFallback, nodes: 5, "sites talk directly within a minute while the hub's disk hangs") { world in
             world.foundStar()
             world.nodes[0].disk.hangsUntil = world.now + .seconds(600)
@@ -58,6 +72,17 @@ extension World {
     var areAttached: Bool { nodes.dropFirst().allSatisfy { $0.process?.core.replication.star.isAttached ?? true } }
 
     var pullCount: Int { nodes.reduce(0) { $0 + ($1.process?.core.replication.stats.sentPulls ?? 0) } }
+
+    /// The last node hears nothing of the hub for some seconds after a sale. Whether it has the sale in time after that.
+    func sellsBehindCut(for seconds: Double, within limit: Duration) -> Bool {
+        writeCount += 1
+        let key = "sale-\(writeCount)"
+        network.cut(0, 4)
+        write(.create(text: "x"), key: key, on: 3)
+        run(seconds: seconds)
+        network.mend(0, 4, at: now)
+        return reach(within: limit) { $0.nodes[4].replica.visible(ByteString(key)) != nil }
+    }
 
     /// Whether a new write is on all running nodes in time.
     func sells(on index: Int, within limit: Duration) -> Bool {

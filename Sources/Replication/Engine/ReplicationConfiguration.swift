@@ -108,7 +108,7 @@ package struct ReplicationConfiguration: Hashable, Sendable {
         case floorDoubt, witnesses, copyWatch, toldHeads, firstPeer, emptyStart, bulkLoad, resume, loneLoad
         case tokenWait, tokenWalks, catchUp, confirmations, sweep, sweepProof, clockHold, comparedUntil
         case knownCluster, wholeLoad, earlierStarts, commonVersion, fragments, confirmingWalks, relayedConfirmations
-        case hubForwarding, hubDoubts, hubFallback, hubBypass, batchCommits
+        case hubForwarding, hubDoubts, hubFallback, hubBypass, batchCommits, repeatedHeads, overdueBatches
     }
 
     /// See `Round.Plan.pageSize`.

@@ -19,7 +19,6 @@ extension ReplicationEngine {
     /// The heartbeat that is due, unless `HeartbeatTimer` leaves it out.
     mutating func regularHeartbeat(at now: EngineInstant) -> [Effect] {
         compareWithSilent(at: now)
-        compareWithHub(at: now)
         let new: ReplicationMessage.Heartbeat = describeSelf(at: now)
         guard lifecycle.isOpen, let unequal = own.heartbeats.leaveOut(new, ledger, table, at: now) else {
             return broadcast(new, at: now)

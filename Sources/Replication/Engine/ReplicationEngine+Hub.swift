@@ -24,13 +24,16 @@ extension ReplicationEngine {
             return []
         }
         var heartbeat: ReplicationMessage.Heartbeat = describeSelf(telling: [], at: now)
-        guard let entries = forwarding.outbox.take(heartbeat, table, at: now) else { return [] }
-        let origins: [NodeID] = Set(entries.map(\.origin)).sorted().shuffled(using: &generator)
+        guard let batch = forwarding.outbox.take(heartbeat, table, at: now) else { return [] }
+        let writers: Set<NodeID> = Set(batch.entries.map(\.origin))
+        let origins: [NodeID] = [writers, batch.earlierOrigins.subtracting(writers)].flatMap {
+            $0.sorted().shuffled(using: &generator)
+        }
         heartbeat.others = streams.headsToTell(
             of: Array(origins.prefix(HubOutbox.maxHeads)), ledger, using: &generator, at: now)
         forwarding.noteTold(heartbeat.summary)
-        stats.relayedMessages += entries.count
-        let changes: [Effect] = own.sender.forward(entries, mayShorten: sendsDeltas, table)
+        stats.relayedMessages += batch.entries.count
+        let changes: [Effect] = own.sender.forward(batch.entries, mayShorten: sendsDeltas, table)
         return changes + [
             .addressedHeartbeat(heartbeat, version: table.versions.spoken, to: table.star.spokes.map(\.address))
         ]
@@ -103,6 +106,8 @@ extension ReplicationEngine {
             table.noteUnvouched()
         }
         guard table.star.isAttached else { return reviewAttachment(at: now) }
+        forwarding.noteBatch(heartbeat.summary, table, at: now)
+        compareWithHub(at: now)
         for told in heartbeat.others where told.stream == own.id {
             forwarding.noteForwarded(upTo: min(told.head, own.head))
         }
@@ -115,12 +120,16 @@ extension ReplicationEngine {
         return []
     }
 
-    /// Reconciles with the hub if no write of this node explains its other root. The hub forwards no rows that a reconciliation
-    /// has brought it, and its next heartbeat may be 10 s away.
+    /// Reconciles with the hub if a batch is overdue, or if no write of this node explains its other root. The hub forwards no
+    /// rows that a reconciliation has brought it, and its next heartbeat may be 10 s away.
     mutating func compareWithHub(at now: EngineInstant) {
-        guard table.star.isAttached, let hub = table.star.hub?.nodeID, ledger.unshared.count == 0 else { return }
-        guard let since = table[report: hub].differsSince, now - since >= configuration.pullTimeout else { return }
-        enqueue(.comparison, with: hub, at: now)
+        guard table.star.isAttached, let hub = table.star.hub?.nodeID else { return }
+        let differsSince: EngineInstant? = ledger.unshared.count == 0 ? table[report: hub].differsSince : nil
+        let times: [EngineInstant?] = [forwarding.batchDue, differsSince.map { $0 + configuration.pullTimeout }]
+        guard let due = times.compactMap(\.self).min() else { return }
+        guard now >= due else { return reconciliations.wake(at: due) }
+        forwarding.forgetBatch()
+        enqueue(.batch, with: hub, at: now)
     }
 
     // MARK: Requests that wait for no batch

@@ -46,7 +46,7 @@ extension ReplicationEngine {
             // The peer may have moved since.
             guard let node = queued.candidates.first?.nodeID, let peer = table[node] else { continue }
             let mayDiffer: Bool = table[report: node].summary != store.summary || table.isQuiet(node, at: now)
-            let needsComparison: Bool = mayDiffer && queued.reason != .gap
+            let needsComparison: Bool = queued.reason == .batch || mayDiffer && queued.reason != .gap
             guard needsComparison || streams[node]?.window.hasGap == true else {
                 reconciliations.dequeue(queued.reason, with: node)
                 continue

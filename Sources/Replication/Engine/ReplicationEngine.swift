@@ -82,6 +82,7 @@ package struct ReplicationEngine: Sendable {
             effects += advanceGC(at: now) + askCopy(at: now) + advanceComparisons(at: now)
             effects += reportProgress(at: now)
         }
+        compareWithHub(at: now)
         effects += advanceFirstSync(at: now) + judgeProof()
         effects += advanceGaps(at: now) + advanceQueue(at: now) + askTellers(at: now)
         return effects + advanceOutbox(at: now) + advanceHandOver(at: now)

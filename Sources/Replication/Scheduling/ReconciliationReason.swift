@@ -11,6 +11,8 @@ enum ReconciliationReason: Hashable, Sendable, CaseIterable {
     case witness
     /// The peer tells of changes of a third node that do not arrive.
     case toldHead
+    /// A batch of the hub is lost, or has not brought all its rows.
+    case batch
     case handOver
     /// A round of garbage collection.
     case round
@@ -30,13 +32,14 @@ enum ReconciliationReason: Hashable, Sendable, CaseIterable {
     case confirmation
 
     /// Whether a peer that still fetches its data is left alone. See `PeerTable.isLoading`.
-    var sparesLoadingPeers: Bool { [.comparison, .round, .sweep, .visit, .confirmation].contains(self) }
+    var sparesLoadingPeers: Bool { [.comparison, .batch, .round, .sweep, .visit, .confirmation].contains(self) }
 
     /// Whether a reconciliation has done its job, or is a miss. `outcome` is `nil` after a failure.
     func isServed(by outcome: ReconciliationOutcome?) -> Bool {
         guard let outcome else { return false }
         switch self {
         case .firstSync, .comparison, .witness, .toldHead, .copy: return true
+        case .batch: return outcome.isWhole
         case .gap: return outcome.isProductive
         case .handOver: return outcome.isHandedOver
         case .round: return outcome.isProof
@@ -83,6 +86,9 @@ extension ReconciliationReason {
             ReconciliationRule(
                 maxReconciliations: limit, isBackground: true, pause: short, backoff: short...max(short, long))
         case .comparison: ReconciliationRule(maxReconciliations: limit, isBackground: true, pause: long)
+        case .batch:
+            ReconciliationRule(
+                maxReconciliations: limit, isBackground: true, pause: short, backoff: max(short, long)...max(short, long))
         case .witness: ReconciliationRule(maxReconciliations: limit, isBackground: true)
         case .toldHead: ReconciliationRule(maxReconciliations: 3, stagger: .milliseconds(250), interval: .seconds(1))
         case .handOver:

@@ -19,6 +19,9 @@ struct Forwarding: Sendable {
     var waiting: Arrived?
     /// When a heartbeat of this node last had the hub's root.
     var agreedAt: EngineInstant = .zero
+    /// When a batch that the hub owes counts as lost. See `HubOutbox`.
+    private(set) var batchDue: EngineInstant?
+    private var hubRoot: TreeSummary?
     /// The other sites have been sent this node's stream up to this number, by the hub or directly.
     private var sentHead: UInt64 = 0
     /// The roots in this node's latest heartbeats.
@@ -35,6 +38,18 @@ struct Forwarding: Sendable {
 
     /// Rows may have left the store.
     mutating func forgetRoots() { roots = [] }
+
+    // MARK: Lost batches
+
+    /// A batch with this root has come. With the profile `lan`, the next one would tell of a loss as soon as this timer.
+    mutating func noteBatch(_ root: TreeSummary, _ table: PeerTable, at now: EngineInstant) {
+        let isOwed: Bool = exchange(&hubRoot, with: root) != root && table.idleInterval != nil
+        let wait: Duration = table.batchInterval + HubOutbox.mergePatience + table.configuration.pullTimeout
+        batchDue = isOwed && table.configuration.uses(.overdueBatches) ? now + wait : nil
+    }
+
+    /// A reconciliation takes the place of the batch.
+    mutating func forgetBatch() { batchDue = nil }
 
     // MARK: Writes that cannot wait
 

@@ -18,10 +18,23 @@ extension World {
         let since = ago(Self.settling)
         guard now - .zero > Self.settling else { return }
         let peers = nodes.indices.map(peerIndices)
-        let soon: Duration = options.hasHub ? soonWithHub : Self.soon
+        let near: [SimulatedNode] = nodes.filter { !options.hasHub || isNear($0, nodes[writer]) }
+        expect(rows, from: writer, on: near, within: Self.soon, peers, since: since, throughOthers: !options.hasHub)
+        if options.hasHub { expect(rows, from: writer, on: nodes, within: soonWithHub, peers, since: since) }
+    }
+
+    /// Whether a write goes from one node to the other without waiting for a batch of the hub.
+    private func isNear(_ one: SimulatedNode, _ other: SimulatedNode) -> Bool {
+        one.name == one.hub || other.name == other.hub || one.site != nil && one.site == other.site
+    }
+
+    private func expect(
+        _ rows: [EncodedRow], from writer: Int, on readers: [SimulatedNode], within soon: Duration, _ peers: [Set<Int>],
+        since: EngineInstant, throughOthers: Bool = true
+    ) {
         perform(in: soon) { world in
-            for reader in world.nodes where reader.index != writer {
-                let hasWay = world.nodes.indices.contains { middle in
+            for reader in readers where reader.index != writer {
+                let hasWay = (throughOthers ? Array(world.nodes.indices) : [writer]).contains { middle in
                     world.isWay(writer, middle, reader.index, peers, since: since)
                 }
                 guard hasWay else { continue }

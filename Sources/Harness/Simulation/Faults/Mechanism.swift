@@ -92,6 +92,10 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case hubBypass
     /// An attached node stores a batch of its hub in one commit.
     case batchCommits
+    /// A hub follows each batch with another, which repeats its heads.
+    case repeatedHeads
+    /// An attached node reconciles with its hub if that other batch does not come.
+    case overdueBatches
     /// A node probes less and waits longer while it meets the members of a large cluster.
     case joinRush
     /// A node does not start while another one has its name or its id.
