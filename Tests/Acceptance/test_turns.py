@@ -135,12 +135,12 @@ def test_the_shares_of_daily_starts_do_not_pile_up(sites):
     first = sites.size("products")
     sites.pass_day()
     growth = sites.size("products") - first
-    # Besides its eight latest shares, a shop has two notes, and up to two shares that wait for a sweep.
+    # Besides its nine latest shares, a shop has two notes, and up to two shares that wait for a sweep.
     for _ in range(14):
         # A sweep stays 5 s behind the clocks. If a day took less, the shares of several days would wait for it.
         time.sleep(6)
         sites.pass_day()
-        assert sites.size("products") <= first + 11 * growth
+        assert sites.size("products") <= first + 12 * growth
     assert sites.office.ask("GET", "/api/products/tea")["sold"] == sites.sold
 
 

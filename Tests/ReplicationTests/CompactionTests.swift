@@ -126,7 +126,7 @@ struct CompactionTests {
         #expect(summed.merged(with: stale) == summed)
     }
 
-    @Test("a copy of a disk counts once, whatever its clock, until its twin has eight later shares", arguments: [8, 9])
+    @Test("a copy of a disk counts once, whatever its clock, until its twin has nine later shares", arguments: [8, 9])
     func copiedDisk(startCount: Int) throws {
         let created: UserRecord = try Self.writer(1, at: 1).create()
         let image: UserRecord = try Self.writer(1, at: 2, process: 100).write(.add(1), to: created)
@@ -136,17 +136,27 @@ struct CompactionTests {
         }
         var rule: Compaction = .standard
         rule.minShareCount = 1
-        let swept: UserRecord = try #require(twin.compacted(upTo: Self.always, rule))
+        let swept: UserRecord = twin.compacted(upTo: Self.always, rule) ?? twin
         let reverted: UserRecord = try Self.writer(1, at: 3, process: 200).write(.add(1_000), to: image)
-        #expect(swept.entryCount == 8)
+        #expect(swept.entryCount == 9)
         // The second history is the manual's exception. The sum cannot tell this share from one that it contains.
         #expect(swept.merged(with: reverted).stock == (startCount == 8 ? 1_009 : 10))
     }
 
-    @Test("a record with many writers keeps fewer shares of each", arguments: [(64, 8), (65, 7)])
+    @Test("a later version of a share, which its writer has lost, does not count beside the sum")
+    func forgottenShare() throws {
+        let created: UserRecord = try Self.writer(1, at: 1).create()
+        let durable: UserRecord = try Self.writer(1, at: 2, process: 100).write(.add(100), to: created)
+        let sent: UserRecord = try Self.writer(1, at: 3, process: 100).write(.add(1), to: durable)
+        let restarted: UserRecord = try Self.writer(1, at: 4, process: 101).write(.add(10), to: durable)
+        let swept: UserRecord = try #require(restarted.compacted(upTo: Self.always, .eager))
+        #expect(swept.merged(with: sent).stock == 110)
+    }
+
+    @Test("a record with many writers keeps fewer shares of each", arguments: [(56, 9), (57, 8)])
     func manyWriters(nodeCount: Int, kept: Int) throws {
         var record: UserRecord = try Self.writer(1, at: 1).create()
-        for number in 0..<9 * nodeCount {
+        for number in 0..<10 * nodeCount {
             let writer: Writer = Self.writer(
                 1 + number % nodeCount, at: Int64(2 + number), process: UInt64(100 + number))
             record = try writer.write(.add(1), to: record)

@@ -16,7 +16,7 @@ package struct Compaction: Hashable, Sendable {
     package var minShareCount: Int?
     /// So many of a node's latest shares in a counter stay out of its sum. A copy of its disk may still add to those, or
     /// bring earlier ones. That covers a week of daily starts.
-    package var keptShareCount: Int = 8
+    package var keptShareCount: Int = 9
     /// A removal is a delete, and stays for so long unless its record is crowded. It has to beat the earlier additions of
     /// nodes that are no replicas now.
     package var retention: Duration = .zero

@@ -199,17 +199,29 @@ extension UserRecord {
     }
 
     /// The total follows from the stamp, so nodes that compact at once agree.
+    ///
+    /// A sum reaches up to its node's next share. A node outside the replica set may have a later version of the last one
+    /// in it, which its writer has lost in a power cut. That version would otherwise count beside the sum.
     private func sums(upTo time: HybridTime, _ compaction: Compaction) -> [Field] {
-        let closed: [Field] = closedShares(compaction).filter { $0.at <= time }.map { $0.share }
-        let groups: [Field: [Field]] = Dictionary(grouping: closed) {
+        let closed: [(share: Field, at: HybridTime)] = closedShares(compaction).filter { $0.at <= time }
+        let groups: [Field: [Field]] = Dictionary(grouping: closed.map(\.share)) {
             EntryNote(.sum, $0.fieldName, $0.stamp.origin).entry(stamp: .least, life: $0.life)
         }
         return groups.map { (sum: Field, shares: [Field]) -> Field in
             let all: [Field] = shares + entries.all(named: sum.name).filter { $0.life == sum.life }
             let total: Int64 = all.reduce(0) { $0 &+ $1.value.count }
-            let stamp: Stamp = all.reduce(.least) { max($0, $1.stamp) }
+            var stamp: Stamp = all.reduce(.least) { max($0, $1.stamp) }
+            // A correction has a single version, and a later one may still come for an earlier time.
+            if !shares[0].isCorrection, let next = nextShare(of: shares[0].fieldName, after: stamp) {
+                stamp = Stamp(time: HybridTime(rawValue: next.rawValue - 1), origin: stamp.origin)
+            }
             return Field(name: sum.name, value: FieldValue(.integer(total)), stamp: stamp, life: sum.life)
         }
+    }
+
+    private func nextShare(of name: ArraySlice<UInt8>, after stamp: Stamp) -> HybridTime? {
+        entries[entries.range(of: .share, name)].lazy
+            .filter { $0.isTemporaryShare && $0.stamp.origin == stamp.origin && $0.stamp > stamp }.map(\.stamp.time).min()
     }
 
     // MARK: Sums
