@@ -16,6 +16,8 @@ package struct StoreConfiguration: Sendable {
     package var path: String
     /// How durable writes are when they are acknowledged.
     package var synchronous: Synchronous = .full
+    /// Off only in the simulator: see `Mechanism.syncedPromises`.
+    package var syncsPromises: Bool = true
     /// The cluster that the node is started for; `nil`: it stands alone.
     package var place: ClusterPlace?
     /// The collections that get a table. Records of all others are stored too.

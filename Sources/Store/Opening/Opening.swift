@@ -47,6 +47,7 @@ struct Opening {
             opening.streamStart = try Self.nextStreamStart(connection, wall.milliseconds)
             try Self.note(streamStart: opening.streamStart, connection)
         }
+        connection.syncPromise(configuration)
         self = opening
     }
 
@@ -88,6 +89,7 @@ struct Opening {
             _ = try ClusterRecord.open(connection, configuration)
             try note(streamStart: streamStart, connection)
         }
+        connection.syncPromise(configuration)
     }
 
     @inline(never)  // Swift 6.3 crashes when it inlines this.

@@ -90,6 +90,9 @@ struct Transaction {
         try database.checkLogLength()
         if let room { try database.checkRoomForCommit(after: room, logBytes: start.logBytes) }
         try database.commit.run()
+        if context.configuration.synchronous == .normal, makesPromise(over: committed) {
+            database.connection.syncPromise(context.configuration)
+        }
         database.clockBound.durable = bound
         database.dataVersion.known = start.dataVersion
         context.compactions.note(changes.compactions)
@@ -97,6 +100,12 @@ struct Transaction {
         news.nextCompaction = context.compactions.earliest
         news.duration = .now - start.time
         return news
+    }
+
+    /// Whether peers will rely on more than the rows: that no stamp is given again, or on what a round was told.
+    private func makesPromise(over committed: WriterState) -> Bool {
+        context.clock.bound != database.clockBound.durable || state.cluster != committed.cluster
+            || GCState.Part.allCases.contains { state.fence.state.differs(from: committed.fence.state, in: $0) }
     }
 
     /// Reads the figures that may have changed.

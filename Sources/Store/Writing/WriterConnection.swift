@@ -280,6 +280,16 @@ extension Connection {
             - Int(header.load(fromByteOffset: 96, as: UInt32.self))
     }
 
+    /// With `synchronous: normal`, makes the commits so far durable. Call this after one on which peers rely.
+    ///
+    /// The commit stands whatever happens here, so a failure is left to the next checkpoint.
+    func syncPromise(_ configuration: StoreConfiguration) {
+        guard configuration.synchronous == .normal, configuration.syncsPromises else { return }
+        var log: UnsafeMutablePointer<sqlite3_file>?
+        guard sqlite3_file_control(handle, "main", SQLITE_FCNTL_JOURNAL_POINTER, &log) == SQLITE_OK else { return }
+        _ = log?.pointee.pMethods?.pointee.xSync(log, SQLITE_SYNC_NORMAL)
+    }
+
     /// Applies the settings of the writer. Throws `cannotOpen` for a file that is read-only.
     func prepareForWriting(_ configuration: StoreConfiguration, path: String) throws(StoreError) {
         guard !isReadOnly else { throw .cannotOpen(path: path, reason: "the file is read-only") }

@@ -111,9 +111,26 @@ extension World {
     func exempt(_ lost: any Replica, of index: Int, replacement: (any Replica)? = nil) {
         let node: SimulatedNode = nodes[index]
         node.discardedAt = now
-        let others: [any Replica] = nodes.filter { $0.index != index && !$0.isLost }.map(\.replica)
         noteLoss(of: node)
         noteRescues(among: lost.sortedRows, on: node)
+        excuses.lost.insert(node.nodeID)
+        (lastTimes[index], lastStarts[index]) = (nil, nil)
+        exemptRows(of: lost, on: node, replacement: replacement)
+    }
+
+    /// A power cut has taken the last commits of a node with `synchronous: normal`. Only their rows are excused. Its
+    /// stamps and starts still have to grow, and garbage collection has to hold.
+    func exempt(unsynced committed: any Replica, of node: SimulatedNode) {
+        let kept: [ByteString: EncodedRow] = node.replica.rows
+        let taken: [ByteString] = committed.rows.compactMap { kept[$0]?.includes($1) == true ? nil : $0 }
+        guard !taken.isEmpty else { return }
+        node.discardedAt = now
+        for key in taken { node.view.forget(key) }
+        exemptRows(of: committed, on: node, replacement: node.replica)
+    }
+
+    private func exemptRows(of lost: any Replica, on node: SimulatedNode, replacement: (any Replica)?) {
+        let others: [any Replica] = nodes.filter { $0 !== node && !$0.isLost }.map(\.replica)
         exemptTraces(in: lost, survivors: (others + [replacement].compactMap { $0 }).map(\.rows))
         if !repeats.entries.isEmpty {
             repeats.noteLoss(of: lost.rows, survivors: (others + [replacement].compactMap { $0 }).map(\.rows))
@@ -121,7 +138,6 @@ extension World {
         for write in ledger.exempt(lost, survivors: others + [replacement].compactMap { $0 }) {
             excuses.exempt(write, .lostDisk)
         }
-        excuses.lost.insert(node.nodeID)
         let (copies, kept): ([[ByteString: EncodedRow]], [ByteString: EncodedRow]?) = (
             others.map(\.rows), replacement?.rows
         )
@@ -133,6 +149,5 @@ extension World {
             if node.disk.isDamaged { excuses.forgottenKeys[key] = .damage }
             if kept != nil, !node.disk.isDamaged { excuses.forgottenKeys[key] = .oldFile }
         }
-        (lastTimes[index], lastStarts[index]) = (nil, nil)
     }
 }

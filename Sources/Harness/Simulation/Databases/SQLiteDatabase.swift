@@ -22,6 +22,7 @@ final class SQLiteDatabase: NodeDatabase {
     private let clusterName: String
     private let wall = LockedBox(WallReading(milliseconds: 0))
     private let checkpointPages: Int
+    let synchronous: StoreConfiguration.Synchronous
     /// The mechanisms that are off. Without `checksums`, each process finds the rows without them.
     private let without: Set<Mechanism>
     /// What the next process declares, and what the last one has made the table for.
@@ -50,8 +51,9 @@ final class SQLiteDatabase: NodeDatabase {
     /// `disk`.
     init(
         nodeID: NodeID, cluster: ClusterIdentity, of clusterName: String, on disk: VirtualDisk, checkpointPages: Int,
-        without: Set<Mechanism> = []
+        synchronous: StoreConfiguration.Synchronous = .full, without: Set<Mechanism> = []
     ) {
+        self.synchronous = synchronous
         (firstCluster, self.clusterName) = (cluster, clusterName)
         self.without = without
         self.nodeID = nodeID
@@ -145,6 +147,8 @@ final class SQLiteDatabase: NodeDatabase {
         configuration.newCluster = { [firstCluster] _ in firstCluster }
         configuration.place = ClusterPlace(name: clusterName, leads: "")
         configuration.checkpointPages = checkpointPages
+        configuration.synchronous = synchronous
+        configuration.syncsPromises = !without.contains(.syncedPromises)
         configuration.collections = declaration.next.layouts(historyMilliseconds: historyMilliseconds)
         configuration.commonVersion = { [told] in told.value.commonVersion }
         configuration.newShareWriter = { [shareWriter] in
@@ -181,13 +185,13 @@ final class SQLiteDatabase: NodeDatabase {
     func copy(seed: UInt64) -> any NodeDatabase {
         SQLiteDatabase(
             nodeID: nodeID, cluster: firstCluster, of: clusterName, on: disk.copy(seed: seed),
-            checkpointPages: checkpointPages, without: without)
+            checkpointPages: checkpointPages, synchronous: synchronous, without: without)
     }
 
     func restored(as id: NodeID, seed: UInt64) -> any NodeDatabase {
         let copy = SQLiteDatabase(
             nodeID: id, cluster: firstCluster, of: clusterName, on: disk.copy(seed: seed),
-            checkpointPages: checkpointPages, without: without)
+            checkpointPages: checkpointPages, synchronous: synchronous, without: without)
         let isDone: Bool = copy.disk.take() && copy.run("UPDATE node SET node_id = \(Int64(bitPattern: id.rawValue))")
         precondition(isDone, "the copy of \(nodeID) does not take a new id")
         copy.disk.endProcess()

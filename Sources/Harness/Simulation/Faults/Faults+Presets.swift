@@ -7,7 +7,7 @@ extension Faults {
         "donors": donors, "bridges": bridges,
         "disks": disks, "names": names, "farewells": farewells, "moves": moves, "guests": guests,
         "hangs": hangs, "versions": versions, "procedures": procedures, "outside": outside, "records": records,
-        "sessions": sessions, "loads": loads, "repeats": repeats, "chaos": chaos,
+        "sessions": sessions, "loads": loads, "repeats": repeats, "unsynced": unsynced, "chaos": chaos,
     ]
 
     private static let loss = Faults {
@@ -245,6 +245,22 @@ extension Faults {
         $0.crashes = 8
         $0.slowDisks = 2
         $0.loss = 0.05
+    }
+
+    /// Power cuts take commits that peers have already, under clocks that may go back.
+    private static let unsynced: Faults = Faults {
+        $0.unsyncedCommits = 1
+        $0.crashes = 12
+        $0.powerLosses = 1
+        $0.clockBoots = 1
+        $0.downTime = .milliseconds(100)...(.seconds(5))
+        $0.records = 0.5
+        $0.sets = 0.5
+        $0.sessions = 120
+        $0.repeats = 60
+        $0.quickGC = 0.7
+        $0.splits = 2
+        $0.loss = 0.02
     }
 
     /// Empty nodes get their data by bulk loads, during which they and their donors die.

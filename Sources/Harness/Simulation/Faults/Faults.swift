@@ -94,8 +94,10 @@ package struct Faults: Hashable, Sendable {
     package var hangingDisks = 0.0
     /// A disk is full for a while, so that commits fail.
     package var fullDisks = 0.0
-    /// Some reads, writes and syncs of a disk fail for a while. This and the next three faults need `StoreKind.sqlite`.
+    /// Some reads, writes and syncs of a disk fail for a while. This and the next four faults need `StoreKind.sqlite`.
     package var badDisks = 0.0
+    /// Probability for each run that the nodes have `synchronous: normal`, so that a power cut takes their last commits.
+    package var unsyncedCommits: Double = 0
     /// A bit of the stored files is flipped.
     package var bitFlips = 0.0
     /// A bit in the text of a todo is flipped on a disk. SQLite's integrity check does not notice it.
@@ -228,6 +230,7 @@ package struct Faults: Hashable, Sendable {
         "snapshots": \.snapshots, "silent-seeds": \.silentSeeds, "replacements": \.replacements,
         "key-rotations": \.keyRotations, "records": \.records, "sessions": \.sessions, "repeats": \.repeats,
         "small-pages": \.smallPages, "load-crashes": \.loadCrashes, "sets": \.sets, "small-limits": \.smallLimits,
+        "unsynced-commits": \.unsyncedCommits,
     ]
 
     /// Names of rates that are shares or probabilities. The other rates are per minute and cluster.
@@ -235,7 +238,7 @@ package struct Faults: Hashable, Sendable {
         "loss", "duplication", "corruption", "tails", "donor-deaths", "early-splits", "host-names", "short-memory",
         "gone-seeds", "old-versions", "records", "small-pages", "load-crashes", "sets", "small-limits",
         "closing-times", "wrong-clocks", "any-clock", "quick-collection", "short-retention", "late-changes",
-        "kept-deletes",
+        "kept-deletes", "unsynced-commits",
     ]
 
     init(_ set: (inout Faults) -> Void) { set(&self) }

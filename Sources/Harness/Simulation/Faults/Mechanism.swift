@@ -12,6 +12,8 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case durableClock
     /// Acknowledged writes are on the disk, with `StoreKind.sqlite`.
     case sync
+    /// With `synchronous: normal`, a start, the bound of the clock and garbage collection still wait for the disk.
+    case syncedPromises
     /// A write is stamped with the time of its arrival, however long it waits for its commit.
     case arrivalStamps
     /// Work that waits for a hanging commit fails after seconds.

@@ -384,7 +384,7 @@ extension World {
             disk.faults.ignoresSync = options.without.contains(.sync)
             return SQLiteDatabase(
                 nodeID: nodeID, cluster: cluster, of: clusterName, on: disk, checkpointPages: diskPick(8..<200),
-                without: options.without)
+                synchronous: synchronous, without: options.without)
         }
     }
 }

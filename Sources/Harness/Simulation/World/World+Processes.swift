@@ -197,12 +197,15 @@ extension World {
         // The commit under way is complete, not begun, or torn. Its callers were not told, nor were those of finished
         // commits in `unanswered`.
         let rest = lastCommit ?? (diskChance(0.5) ? .whole : diskChance(0.5) ? .notBegun : .after(diskPick(0..<12)))
+        let isUnsynced: Bool = end == .powerCut && node.files?.synchronous == .normal
+        let committed: ReplicaContents? = isUnsynced ? ReplicaContents(node.replica) : nil
         let last = node.replica.end(end, rest, at: reading(node))
         for result in process.unanswered.joined() { note(result, isAcknowledged: false, on: node) }
         for result in last {
             note(result, isAcknowledged: false, on: node)
             noteGC(result, on: node)
         }
+        if let committed { exempt(unsynced: committed, of: node) }
         failedViews = failedViews.filter { $0.key.observer != index && $0.key.member != index }
         breakExchanges(of: index)
         breakConnections(of: index)

@@ -2,6 +2,7 @@ internal import ACSCluster
 package import ACSMembership
 internal import ACSReplicatedData
 package import ACSReplication
+internal import ACSStore
 package import Transport
 
 /// What a simulated cluster consists of.
@@ -142,6 +143,8 @@ package final class World {
     var tombstoneRetention: Duration?
     /// See `Faults.smallPages`.
     var hasSmallPages: Bool = false
+    /// See `Faults.unsyncedCommits`.
+    let synchronous: StoreConfiguration.Synchronous
     /// See `Faults.smallLimits`.
     var limits: RecordLimits = .standard
 
@@ -155,6 +158,8 @@ package final class World {
         sessions = SessionLedger(generator: SeededGenerator(seed: seed ^ 0x7365_7373_696f_6e73))
         tallies = TallyLedger(generator: SeededGenerator(seed: seed ^ 0x7461_6c6c_6965_7321))
         repeats = RepeatLedger(generator: SeededGenerator(seed: seed ^ 0x7265_7065_6174_7321))
+        var syncs = SeededGenerator(seed: seed ^ 0x756e_7379_6e63)
+        synchronous = Double.random(in: 0..<1, using: &syncs) < options.faults.unsyncedCommits ? .normal : .full
         network = Network(count: options.nodeCount, hasConnections: options.transport == .zmq)
         for index in 0..<options.nodeCount {
             let name = options.clusterNames[index % options.clusterNames.count]
