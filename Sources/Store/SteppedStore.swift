@@ -118,10 +118,10 @@ package final class SteppedStore {
 
     /// See `Store.merge`.
     package func merge(
-        _ rows: [EncodedRow], from floor: Watermark = Watermark(), isBulk: Bool = false,
+        _ rows: [EncodedRow], from floor: Watermark = Watermark(), mode: MergeMode = .ordinary,
         then reply: @escaping (Result<MergeOutcome, StoreError>) -> Void
     ) {
-        opened.queue.submit(MergeRequest(rows: rows, from: floor, isBulk: isBulk, reply: reply))
+        opened.queue.submit(MergeRequest(rows: rows, from: floor, mode: mode, reply: reply))
     }
 
     /// See `Store.endBulkLoad`.

@@ -27,14 +27,13 @@ extension Store {
 
     /// A transaction takes up to 16,000 rows or 4 MiB, and ends within 2,000 rows when a client's write arrives. If the
     /// merge fails, some of its transactions may be committed. Merging the rows again is harmless.
-    /// `isBulk`: see `StoreQuestion.bulkLoad`.
-    package func merge(_ rows: [EncodedRow], from floor: Watermark = Watermark(), isBulk: Bool = false)
+    package func merge(_ rows: [EncodedRow], from floor: Watermark = Watermark(), mode: MergeMode = .ordinary)
         async throws(StoreError)
         -> MergeOutcome
     {
         let result: Result<MergeOutcome, StoreError> = await withCheckedContinuation { continuation in
             writer.queue.submit(
-                MergeRequest(rows: rows, from: floor, isBulk: isBulk, reply: FirstAnswer(continuation).take))
+                MergeRequest(rows: rows, from: floor, mode: mode, reply: FirstAnswer(continuation).take))
         }
         return try result.get()
     }
@@ -58,7 +57,9 @@ extension Store {
     package func answer(_ question: StoreQuestion) async throws(StoreError) -> StoreAnswer {
         switch question {
         case .merge(let rows, let floor): return .merge(try await merge(rows, from: floor))
-        case .bulkLoad(let rows, let floor): return .merge(try await merge(rows, from: floor, isBulk: true))
+        case .bulkLoad(let rows, let floor): return .merge(try await merge(rows, from: floor, mode: .bulkLoad))
+        case .backfill(let rows, let floor, let isLast):
+            return .merge(try await merge(rows, from: floor, mode: .backfill(isLast: isLast)))
         case .collect(let request): return .collect(try await collect(request))
         case .adopt(let cluster):
             try await adopt(cluster)

@@ -124,7 +124,7 @@ extension World {
         require("an idle disk") { !$0.nodes[to].replica.isBusy }
         let (database, rows) = (nodes[to].replica, [nodes[from].replica.rows[key]].compactMap(\.self))
         let walk = ExchangeID.accepted(.max, on: .replication)
-        _ = database.submit(.walkMerge(walk, rows, from: nodes[from].replica.gc.state.watermark, isBulk: false))
+        _ = database.submit(.walkMerge(walk, rows, from: nodes[from].replica.gc.state.watermark, mode: .ordinary))
         _ = database.beginTransaction(TransactionSize(localRequests: .max, mergeRows: .max))
         _ = database.commitTransaction(at: reading(nodes[to]))
         repeats.note(merged: rows, in: database)

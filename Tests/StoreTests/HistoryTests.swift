@@ -214,7 +214,7 @@ struct StoreHistoryTests {
         let donor = try shop()
         let shop = try Shop(donor.layout, clock: clock) { $0.place = ClusterPlace(name: "one", leads: "") }
         try await put(["loaded"], in: donor)
-        _ = try await shop.store.merge([donor.row("tea")], isBulk: true)
+        _ = try await shop.store.merge([donor.row("tea")], mode: .bulkLoad)
         clock.milliseconds += 10
         await expectReach(start + 11, in: shop)
         clock.milliseconds += 10

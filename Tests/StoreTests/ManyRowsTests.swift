@@ -37,7 +37,7 @@ struct ManyRowsTests {
         let (bulk, plain) = (try Shop(layout), try Shop(layout))
         for part in [rows.prefix(1_500), rows.dropFirst(1_500)].map(Array.init) {
             for shop in [bulk, plain] { _ = try await shop.store.merge([part[100], part[900]]) }
-            #expect(try await bulk.store.merge(part, isBulk: true).isNews == plain.store.merge(part).isNews)
+            #expect(try await bulk.store.merge(part, mode: .bulkLoad).isNews == plain.store.merge(part).isNews)
         }
         #expect(bulk.store.summary == plain.store.summary && bulk.store.summary.count == rows.count)
         #expect(

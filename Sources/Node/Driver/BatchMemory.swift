@@ -15,9 +15,11 @@ struct BatchMemory {
 
     /// Call this before each step of an exchange. A batch is stored by merges in a row, so any other step follows its end.
     mutating func note(_ step: ExchangeStep) {
-        if case .ask(.merge(let rows, _)) = step.next {
+        switch step.next {
+        case .ask(.merge(let rows, _)), .ask(.backfill(let rows, _, _)):
             mergedBytes += rows.reduce(0) { $0 + $1.bytes.count }
-        } else if mergedBytes >= Self.leastBytes {
+        case .ask, .receive, .close:
+            guard mergedBytes >= Self.leastBytes else { return }
             mergedBytes = 0
             Allocator.releaseFreeMemory()
         }

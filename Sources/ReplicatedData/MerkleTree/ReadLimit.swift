@@ -14,7 +14,8 @@ package struct ReadLimit: Hashable, Sendable {
     package var maxBytes = 2 * 1024 * 1024
     /// Bytes of one page of rows in key order.
     package var pageBytes: Int = ReadLimit.usualPageBytes
-    /// Bytes of the pages that a donor reads at once. The more rows it reads, the more of them are neighbours in its file.
+    /// Bytes of the pages that a donor reads at once, and that a backfill stores at once.
+    /// The more rows a donor reads, the more of them are neighbours in its file.
     package var readAheadBytes: Int = 32 * ReadLimit.usualPageBytes
     /// The memory for the rows of a comparison that an initiator gathers and sorts. A donor takes a quarter of it, since it
     /// cannot keep its peer patient while it stores them.

@@ -1,13 +1,16 @@
 /// What replication asks of the rows of one node. A reconciliation is without I/O, so its driver puts the question to
 /// the store. `Store` answers with SQLite, the simulator's model from memory. Both pass the same tests.
 ///
-/// The first four change the store, and are durable before the answer.
+/// The first five change the store, and are durable before the answer.
 package enum StoreQuestion: Hashable, Sendable {
     /// Rows, and the watermark of their sender: see `Fence.trust(in:)`. After a failure some rows may be merged.
     case merge([EncodedRow], from: Watermark)
     /// Like `merge`, and answered like it, for rows in key order. The store begins a bulk load or goes on with it: it keeps
     /// no indexes for lists, and notes the last key. After the end of a bulk load this is a `merge` until the next start.
     case bulkLoad([EncodedRow], from: Watermark)
+    /// The same for a node that has data, and may serve clients. Histories stay complete, and the file gets no mark. A
+    /// collection that gains many records does without its indexes for lists until the last batch, which may be empty.
+    case backfill([EncodedRow], from: Watermark, isLast: Bool)
     case collect(GCRequest)
     /// Take over this identity if the store's own gives way to it. With another key all rows are hashed anew.
     case adopt(ClusterIdentity)

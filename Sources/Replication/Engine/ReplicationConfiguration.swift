@@ -64,6 +64,8 @@ package struct ReplicationConfiguration: Hashable, Sendable {
     package var maxServedReconciliations = 8
     /// How much a reconciliation reads and holds at once.
     package var readLimit: ReadLimit = ReadLimit()
+    /// A node that lacks fewer rows makes no `Backfill`. A comparison stores as many in a few commits.
+    package var minBackfillRows: UInt64 = 4_096
     /// How long the first sync may make no progress. After that the node opens and says that it is not synced.
     package var syncTimeout: Duration = .seconds(30)
     /// How long the start of a member with data may take. It then opens, and catches up while it serves. `nil`: it fetches
@@ -106,6 +108,7 @@ package struct ReplicationConfiguration: Hashable, Sendable {
         case turns, savedVisits, offlineStarts
         case deltas, recentRoots, startLimit, quietReceivers, wholeBatches, copyHold
         case floorDoubt, witnesses, copyWatch, toldHeads, firstPeer, emptyStart, bulkLoad, resume, loneLoad
+        case backfill
         case tokenWait, tokenWalks, catchUp, confirmations, sweep, sweepProof, clockHold, comparedUntil
         case knownCluster, wholeLoad, earlierStarts, commonVersion, fragments, confirmingWalks, relayedConfirmations
         case hubForwarding, hubDoubts, hubFallback, hubBypass, batchCommits, repeatedHeads, overdueBatches

@@ -11,7 +11,12 @@ extension ReplicationEngine {
         if request.reason.sparesLoadingPeers {
             request.candidates.removeAll { table.isLoading($0.nodeID, store, ledger, at: now) }
         }
-        let begun: [ReplicationPeer] = reconciliations.begin(request, at: now) { node, isWanted in
+        let begun: [ReplicationPeer] = reconciliations.begin(request, at: now) { node, isWanted, backfill in
+            guard !backfill.holdsBack(request.reason, with: node, store, table) else { return nil }
+            let report: PeerReport = table[report: node]
+            if request.purpose == .repair, backfill.isDue(with: report, ledger[node], store, lifecycle) {
+                backfill.begin(with: node, report)
+            }
             var baseline = ActiveReconciliation.Baseline(
                 stream: streams[node]?.extent, edits: store.edits, ownHead: own.head)
             guard isWanted || waits.needComparisons else { return baseline }
@@ -67,6 +72,7 @@ extension ReplicationEngine {
             donor: led?.namesDonor == true ? peer.nodeID : nil, version: versions.upperBound,
             mayResume: lifecycle.isDonor(peer.nodeID) && configuration.uses(.resume),
             asksForEdits: led?.baseline.isComparison == true && configuration.awaitsEdits)
+        plan.backfillKey = reconciliations.backfill.key(for: peer.nodeID)
         plan.readsStarts = configuration.uses(.offlineStarts)
         plan.expectsWholeRoster = peer.versions.upperBound >= WireVersion.deltas
         return plan
@@ -104,6 +110,9 @@ extension ReplicationEngine {
             return .bulkLoad(rows, from: doubtsAll ? watermark.doubted : watermark)
         case .bulkLoad(let rows, let watermark), .merge(let rows, let watermark):
             return .merge(rows, from: doubtsAll ? watermark.doubted : watermark)
+        case .backfill(let rows, let watermark, let isLast):
+            reconciliations.backfill.note(rows)
+            return .backfill(rows, from: doubtsAll ? watermark.doubted : watermark, isLast: isLast)
         case .collect(.forget(let rows)) where mayDoubt:
             let hasForked: Bool = reconciliations[peer]?.hasForked == true
             let keeps: Bool = lifecycle.keepsRowsRefused(by: peer, hasForked: hasForked, ledger, table, at: now)
@@ -153,6 +162,7 @@ extension ReplicationEngine {
             // A node without peers has no other way to meet its cluster.
             let isStranger: Bool = own.cluster.isStrange(open.cluster.mark, isMember: table.has(initiator))
             if isStranger, !table.isEmpty { return nil }
+            if prefersBackfill(to: open, at: now) { return nil }
         }
         let time: Int64 = Sweeper.sweepableMilliseconds(store, lifecycle, configuration, at: now)
         return ReconciliationDonor(
@@ -213,7 +223,7 @@ extension ReplicationEngine {
         stats.count(end)
         for origin in streams.handle(end, table) { reviewGap(of: origin, at: now) }
         ledger.handle(end, store, at: now)
-        table.handle(end, at: now)
+        if !isRefusedForBackfill(end) { table.handle(end, at: now) }
         gc.handle(end, at: now)
     }
 

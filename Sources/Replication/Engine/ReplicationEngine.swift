@@ -32,7 +32,7 @@ package struct ReplicationEngine: Sendable {
     /// The batches between a hub and the attached nodes.
     var forwarding = Forwarding()
     /// The reconciliations that this node leads.
-    var reconciliations = ReconciliationScheduler()
+    var reconciliations: ReconciliationScheduler
     /// The roster, tombstones and expired records.
     var gc: GarbageCollection
     /// The clients' requests that wait for other nodes.
@@ -49,6 +49,7 @@ package struct ReplicationEngine: Sendable {
         ledger = Ledger(id: nodeID, configuration)
         own = OwnStream(StreamID(origin: nodeID, start: start), configuration)
         streams = Streams(configuration)
+        reconciliations = ReconciliationScheduler(configuration)
         gc = GarbageCollection(id: nodeID, configuration)
         waits = Waits(configuration)
     }

@@ -7,16 +7,23 @@ struct PageBuffer: Sendable {
     /// About 4,000 todos. The donor must find room for as many while the store writes them.
     private static let maxPageCount: Int = 8
 
+    let isBackfill: Bool
     private let pageBytes: Int
+    private let maxBytes: Int
     /// Not one array: the reconciliation is copied with each message, so each page would copy all rows before it.
     private var pages: [[EncodedRow]] = []
     private var byteCount: Int = 0
     private var takenBytes: Int = 0
 
-    init(_ limit: ReadLimit) { pageBytes = limit.pageBytes }
+    /// A backfill keeps some indexes, and each commit writes much of those again. So its batches are larger.
+    init(_ limit: ReadLimit, isBackfill: Bool) {
+        self.isBackfill = isBackfill
+        pageBytes = limit.pageBytes
+        maxBytes = max(Self.maxPageCount * limit.pageBytes, isBackfill ? limit.readAheadBytes : 0)
+    }
 
     var isEmpty: Bool { pages.isEmpty }
-    var isFull: Bool { byteCount > min(max(takenBytes, pageBytes), Self.maxPageCount * pageBytes) }
+    var isFull: Bool { byteCount > min(max(takenBytes, pageBytes), maxBytes) }
 
     /// Whether the pages begin with the `LeadingRow`, or with a part of it, and have other rows too.
     var hasLeadingRow: Bool { pages.count > 1 && pages[0].last?.key == .sharedDeclarations && pages[0].count == 1 }
@@ -24,7 +31,7 @@ struct PageBuffer: Sendable {
     /// The question that stores it alone. Its rights take effect after its commit, so no other row may share that.
     mutating func takeLeadingRow(from watermark: Watermark) -> StoreQuestion {
         let rows: [EncodedRow] = pages.removeFirst()
-        return question(for: rows, from: watermark)
+        return question(for: rows, from: watermark, isLast: false)
     }
 
     mutating func append(_ page: [EncodedRow]) {
@@ -33,16 +40,17 @@ struct PageBuffer: Sendable {
     }
 
     /// The question that stores the rows.
-    mutating func take(from watermark: Watermark) -> StoreQuestion {
+    mutating func take(from watermark: Watermark, isLast: Bool) -> StoreQuestion {
         defer { (pages, byteCount, takenBytes) = ([], 0, takenBytes + byteCount) }
         var rows: [EncodedRow] = []
         rows.reserveCapacity(pages.reduce(0) { $0 + $1.count })
         for page in pages { rows += page }
-        return question(for: rows, from: watermark)
+        return question(for: rows, from: watermark, isLast: isLast)
     }
 
     /// A single page is worth no bulk load.
-    private func question(for rows: [EncodedRow], from watermark: Watermark) -> StoreQuestion {
-        takenBytes + byteCount > pageBytes ? .bulkLoad(rows, from: watermark) : .merge(rows, from: watermark)
+    private func question(for rows: [EncodedRow], from watermark: Watermark, isLast: Bool) -> StoreQuestion {
+        guard !isBackfill else { return .backfill(rows, from: watermark, isLast: isLast) }
+        return takenBytes + byteCount > pageBytes ? .bulkLoad(rows, from: watermark) : .merge(rows, from: watermark)
     }
 }

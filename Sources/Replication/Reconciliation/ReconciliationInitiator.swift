@@ -14,8 +14,8 @@ package struct ReconciliationInitiator: Reconciliation {
         case adopting
         /// The initiator has opened, and the donor has not accepted yet.
         case calling(isEmpty: Bool)
-        /// The initiator has opened with the last key of its bulk load. The rows after that key come, or a reason to
-        /// open again.
+        /// The initiator has opened with the last key of its bulk load or backfill. The rows after that key come, or
+        /// a reason to open again.
         case resuming
         /// `isEmpty`: this node has no row, so rows may come in key order.
         case opened(isEmpty: Bool)
@@ -67,8 +67,9 @@ package struct ReconciliationInitiator: Reconciliation {
 
     /// `node`: this node's id, by which the donor notices a copied database.
     package init(node: NodeID, plan: ReconciliationPlan = ReconciliationPlan(), limit: ReadLimit = ReadLimit()) {
-        (gc, mayResume) = (InitiatorGC(plan), plan.mayResume)
-        pages = PageBuffer(limit)
+        gc = InitiatorGC(plan)
+        mayResume = plan.mayResume || plan.backfillKey != nil
+        pages = PageBuffer(limit, isBackfill: plan.backfillKey != nil)
         gathered = SortBuffer(pageBytes: limit.pageBytes, maxMemoryBytes: limit.sortedBytes)
         self.node = node
         self.limit = limit
@@ -167,7 +168,9 @@ package struct ReconciliationInitiator: Reconciliation {
             pages.append(rows)
             return pages.isFull ? storePages(then: .filling) : ReconciliationTurn(then: .receive)
         case (.resuming, .rows(let rows)):
-            guard !rows.isEmpty else { return pages.isEmpty ? reopen() : storePages(then: .reopening) }
+            guard !rows.isEmpty else {
+                return pages.isEmpty && !pages.isBackfill ? reopen() : storePages(then: .reopening)
+            }
             pages.append(rows)
             return pages.isFull ? storePages(then: .resuming) : ReconciliationTurn(then: .receive)
         case (.opened(isEmpty: false), .sums(let tops)):
@@ -197,7 +200,7 @@ package struct ReconciliationInitiator: Reconciliation {
 
     private mutating func open(_ top: TopSums) -> ReconciliationTurn {
         let isEmpty: Bool = top.summary.count == 0
-        let resumeKey: RowKey? = mayResume && !isEmpty ? top.resumeKey : nil
+        let resumeKey: RowKey? = mayResume ? gc.plan.backfillKey ?? (isEmpty ? nil : top.resumeKey) : nil
         state = resumeKey == nil ? .calling(isEmpty: isEmpty) : .resuming
         leadingRow = top.leadingRow
         let (terms, messages) = gc.open(top)
@@ -219,7 +222,12 @@ package struct ReconciliationInitiator: Reconciliation {
             return ReconciliationTurn(then: .ask(pages.takeLeadingRow(from: gc.donorWatermark)))
         }
         state = .merging(then: next)
-        return ReconciliationTurn(then: .ask(pages.take(from: gc.donorWatermark)))
+        let isLast: Bool =
+            switch next {
+            case .ending, .reopening: true
+            case .pages, .filling, .resuming, .batch, .finishing: false
+            }
+        return ReconciliationTurn(then: .ask(pages.take(from: gc.donorWatermark, isLast: isLast)))
     }
 
     private mutating func storeSorted(then next: AfterMerge, sending messages: [[UInt8]] = []) -> ReconciliationTurn {

@@ -23,7 +23,7 @@ package import Transport
 ///     proposal   13, a `Watermark`, then tombstones to the end
 ///     refused    14, tombstones to the end, each with the key and the stamp of presence of a refused row
 ///
-/// An `open` of version 3 ends with the last key of an interrupted bulk load: kind u8, then the text
+/// An `open` of version 3 ends with the last key of an interrupted bulk load or of a backfill: kind u8, then the text
 /// to the end. In place of `accepted` the donor sends the rows after that key in key order, and an empty `rows` message.
 /// The initiator then opens again in version 2.
 ///
@@ -87,7 +87,7 @@ package enum ReconciliationMessage: Hashable, Sendable {
         package var topSums: [UInt64]
         /// By default those of an ordinary reconciliation.
         package var terms = ReconciliationTerms(ReconciliationPlan(), digest: 0, isRejoining: false)
-        /// See `TopSums.resumeKey`.
+        /// See `TopSums.resumeKey` and `ReconciliationPlan.backfillKey`.
         package var resumeKey: RowKey?
     }
 

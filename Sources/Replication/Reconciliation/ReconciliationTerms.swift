@@ -21,6 +21,8 @@ package struct ReconciliationPlan: Hashable, Sendable {
     let version: UInt8
     /// Whether to ask for the rest of an interrupted bulk load.
     let mayResume: Bool
+    /// The rows after this key are fetched in key order before the comparison: see `Backfill`.
+    var backfillKey: RowKey?
     /// See `ReconciliationTerms.asksForEdits`.
     let asksForEdits: Bool
     /// Whether the donor knows `ReconciliationMessage.Done.rosterNamesAll`.

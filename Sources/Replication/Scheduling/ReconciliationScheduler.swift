@@ -15,6 +15,8 @@ struct ReconciliationScheduler: Sendable {
         var isUnanswered: Bool = false
     }
 
+    /// The fetch in key order of a node that is far behind.
+    var backfill: Backfill
     /// When a request that had to wait may be granted.
     private(set) var wakeTime: EngineInstant?
     /// Oldest first. A request goes when a reconciliation with its peer begins, for whatever reason.
@@ -29,6 +31,8 @@ struct ReconciliationScheduler: Sendable {
     private var staggeredAt: [ReconciliationReason: EngineInstant] = [:]
     /// For each reason the latest beginning of a reconciliation that did its job.
     private var servedAt: [ReconciliationReason: EngineInstant] = [:]
+
+    init(_ configuration: ReplicationConfiguration) { backfill = Backfill(configuration) }
 
     // MARK: Queries
 
@@ -100,10 +104,10 @@ struct ReconciliationScheduler: Sendable {
     mutating func awake() { wakeTime = nil }
 
     /// Begins the reconciliations that the rule allows now, and returns their peers. `baseline` also learns whether a
-    /// comparison with that peer is wanted.
+    /// comparison with that peer is wanted. If it returns `nil`, the peer waits for the end of another reconciliation.
     mutating func begin(
         _ request: ReconciliationRequest, at now: EngineInstant,
-        baseline: (NodeID, _ isWanted: Bool) -> ActiveReconciliation.Baseline
+        baseline: (NodeID, _ isWanted: Bool, inout Backfill) -> ActiveReconciliation.Baseline?
     ) -> [ReplicationPeer] {
         var begun: [ReplicationPeer] = []
         for peer in request.candidates {
@@ -117,13 +121,12 @@ struct ReconciliationScheduler: Sendable {
             let running: Int = request.rule.isBackground ? count : count(of: request.reason)
             let hasRoom: Bool = running < request.rule.maxReconciliations && !isActive(with: node)
             let turn: EngineInstant = staggeredAt[request.reason].map { $0 + request.rule.stagger } ?? now
-            guard hasRoom, turn <= now else {
+            guard hasRoom, turn <= now, let baseline = baseline(node, wantedComparisons.contains(node), &backfill) else {
                 isBlocked = true
                 if turn > now { wake(at: turn) }
                 continue
             }
-            active[node] = ActiveReconciliation(
-                request: request, began: now, baseline: baseline(node, wantedComparisons.contains(node)))
+            active[node] = ActiveReconciliation(request: request, began: now, baseline: baseline)
             staggeredAt[request.reason] = now
             queue.removeAll { $0.names(node) }
             begun.append(peer)
@@ -178,6 +181,7 @@ struct ReconciliationScheduler: Sendable {
             history.misses[led.reason] = ((history.misses[led.reason]?.count ?? 0) + 1, now)
         }
         histories[node] = history
+        backfill.handle(end)
         staggeredAt[led.reason] = nil
         wake(at: now + led.request.rule.wait(afterMisses: isBlocked ? 0 : history.misses[led.reason]?.count ?? 0))
         isBlocked = false

@@ -18,10 +18,14 @@ extension CollectionLayout {
     /// The beginning of the names of this table's indexes and triggers. No collection's name has a colon.
     var ownPrefix: String { isNext ? tableName + ":" : "acs:\(name):" }
 
+    func name(ofIndex columns: [Column]) -> String {
+        ownPrefix + columns.map { $0.name.lowercased() }.joined(separator: ",")
+    }
+
     /// The statements that make the indexes, by name. Each ends with the id, which breaks the ties of every order.
     var createIndexes: [String: String] {
         let statements = allIndexes.map { columns in
-            let index = ownPrefix + columns.map { $0.name.lowercased() }.joined(separator: ",")
+            let index: String = name(ofIndex: columns)
             let keys: String = (columns + [.id]).distinct.map(\.quoted).joined(separator: ", ")
             return (index, "CREATE INDEX \"\(index)\" ON \(quoted) (\(keys))")
         }

@@ -185,9 +185,13 @@ package struct CollectionLayout: Hashable, Sendable {
 
     /// Those for lists, and one for the key unless a declared one begins with its fields.
     var allIndexes: [[Column]] {
-        let findsKey: Bool =
-            uniqueKey.isEmpty || indexes.contains { Set($0.prefix(uniqueKey.count)) == Set(uniqueKey) }
-        return findsKey ? listIndexes : listIndexes.filter { $0 != uniqueKey } + [uniqueKey]
+        let needsNoOther: Bool = uniqueKey.isEmpty || indexes.contains(where: findsKey)
+        return needsNoOther ? listIndexes : listIndexes.filter { $0 != uniqueKey } + [uniqueKey]
+    }
+
+    /// Whether the collection has a key, and this index begins with its fields.
+    func findsKey(_ index: [Column]) -> Bool {
+        !uniqueKey.isEmpty && Set(index.prefix(uniqueKey.count)) == Set(uniqueKey)
     }
 
     /// The declared indexes, and one each for owner, team, references and expiry unless a declared one begins with it.

@@ -12,6 +12,7 @@ struct CollectionTables {
     private(set) var live: LiveTables
     private(set) var missing = MissingTables()
     private(set) var postponed = PostponedChanges()
+    var deferred = DeferredIndexes()
     private var builds = TableBuilds()
     /// As `open` has found them.
     private var made: [MadeTable] = []
@@ -80,11 +81,12 @@ struct CollectionTables {
 
     // MARK: - Changing the tables
 
-    /// Takes new declarations for the next `reconcile`, which also tries the postponed indexes again.
+    /// Takes new declarations for the next `reconcile`, which also tries the postponed and deferred indexes again.
     mutating func declare(_ layouts: [CollectionLayout]) {
         declared = layouts
         builds.isPreparing = false
         postponed.retryIndexes()
+        deferred = DeferredIndexes()
     }
 
     /// Finds the tables that are as this node has made them.
@@ -141,7 +143,8 @@ struct CollectionTables {
 
         let served: [CollectionLayout] = declared.filter { live[$0.name] != nil && !postponed.tables.contains($0.name) }
         let wereUnindexed: Set<String> = postponed.unindexed
-        creates += try postponed.dueIndexes(of: served, savesRoom: savesRoom, connection)
+        let indexed: [CollectionLayout] = served.filter { !deferred.contains($0.name) }
+        creates += try postponed.dueIndexes(of: indexed, savesRoom: savesRoom, connection)
         changes.unindexed = postponed.unindexed.subtracting(wereUnindexed)
         if !served.isEmpty { try connection.execute(RecordTable.createExpiringKeys) }
         try connection.create(creates)

@@ -29,7 +29,7 @@ extension Transaction: RecordWriter {
                 }
                 let rows: [EncodedRow] = created.compactMap(\.1)
                 try touch(rows.reduce(0) { $0 + $1.bytes.count })
-                try insert(rows[...], areLocal: true)
+                try insert(rows[...], from: .client)
                 outcomes += created.lazy.map(\.0)
             } else {
                 let plan: RecordPlan<StoredRow> = try plan(Array(run), mode: mode)

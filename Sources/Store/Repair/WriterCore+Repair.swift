@@ -22,6 +22,8 @@ extension WriterCore {
         try? database.relax()
         try repairRows(buckets: buckets)
         try endBulkLoadIfDue()
+        state.tables.deferred.noteRepair()
+        try endBackfillIfDue()
         // The next call tries again. Writes report a fault of the disk.
         try? trimHistory()
     }

@@ -35,7 +35,7 @@ extension Transaction {
             if keys.count == run.count, try database.rows.areNew(keys, database.connection) {
                 let rows: [EncodedRow?] = try run.map { (write) throws(StoreError) in try created(by: write, over: nil)
                 }
-                try insert(rows.compactMap(\.self)[...], areLocal: true)
+                try insert(rows.compactMap(\.self)[...], from: .client)
             } else {
                 for each in run { _ = try write(each) }
             }

@@ -16,7 +16,7 @@ struct IndexedRows: Sendable {
     /// For the questions that change nothing.
     func answer(_ question: StoreQuestion, _ reader: Reader) throws(StoreError) -> StoreAnswer {
         switch question {
-        case .merge, .bulkLoad, .adopt, .collect: preconditionFailure("a change was asked of a reader")
+        case .merge, .bulkLoad, .backfill, .adopt, .collect: preconditionFailure("a change was asked of a reader")
         case .topSums:
             var top: TopSums = shared.topSums
             let want: BucketWant = LeadingRow.want(by: top.cluster.hasher)

@@ -6,8 +6,7 @@ internal import ACSReplicatedData
 final class MergeRequest {
     let rows: [EncodedRow]
     let bytes: Int
-    /// See `StoreQuestion.bulkLoad`.
-    let isBulk: Bool
+    private let mode: MergeMode
     private let floor: Watermark
     private let reply: Reply<MergeOutcome>
     private var outcome = MergeOutcome(isNews: [])
@@ -18,14 +17,17 @@ final class MergeRequest {
     private(set) var isFinished = false
 
     init(
-        rows: [EncodedRow], from floor: Watermark = Watermark(), isBulk: Bool = false,
+        rows: [EncodedRow], from floor: Watermark = Watermark(), mode: MergeMode = .ordinary,
         reply: @escaping Reply<MergeOutcome>
     ) {
-        (self.floor, self.isBulk) = (floor, isBulk)
+        self.floor = floor
+        self.mode = mode
         self.rows = rows
         self.reply = reply
         bytes = rows.reduce(0) { $0 + $1.bytes.count }
     }
+
+    var endsBackfill: Bool { mode == .backfill(isLast: true) }
 
     /// Number of rows that are committed.
     var doneCount: Int { outcome.isNews.count }
@@ -43,13 +45,17 @@ final class MergeRequest {
             try merge(rest.lowerBound..<end, &transaction)
             rest = end..<rest.upperBound
         } while !rest.isEmpty && !transaction.context.queue.hasLocalRequests
+        guard case .backfill(let isLast) = mode else { return }
+        let gained: [EncodedRow] = zip(rows[range], part.isNews).compactMap { $1 ? $0 : nil }
+        try transaction.noteBackfill(of: gained, isOver: isLast && rest.lowerBound == rows.count)
     }
 
     private func merge(_ range: Range<Int>, _ transaction: inout Transaction) throws(StoreError) {
-        let isBulk: Bool = self.isBulk && refusal == nil && transaction.room?.admitsMerges != false
+        let isSorted: Bool = mode != .ordinary && refusal == nil && transaction.room?.admitsMerges != false
         let (wall, trust) = (transaction.wallReading, transaction.state.fence.trust(in: floor))
-        if isBulk, let last = range.last { transaction.changes.lastBulkKey = rows[last].key }
-        let storedKeys: Set<ByteString>? = isBulk ? try transaction.storedKeys(among: rows[range]) : nil
+        if isSorted, mode == .bulkLoad, let last = range.last { transaction.changes.lastBulkKey = rows[last].key }
+        let storedKeys: Set<ByteString>? = isSorted ? try transaction.storedKeys(among: rows[range]) : nil
+        let source: Transaction.NewRowSource = mode == .bulkLoad ? .bulkLoad : .peer
         // The rows from here to the present one are admitted, and not written yet.
         var firstNew: Int = range.lowerBound
         for index in range {
@@ -61,13 +67,13 @@ final class MergeRequest {
                 part.note(.news(over: nil), of: header, at: wall)
                 continue
             }
-            if firstNew < index { try transaction.insert(rows[firstNew..<index], areLocal: false) }
+            if firstNew < index { try transaction.insert(rows[firstNew..<index], from: source) }
             firstNew = index + 1
             let step: MergeOutcome.Step = try transaction.merge(rows[index], trust, isNew: isNew, at: wall)
             part.note(step, of: header, at: wall)
             if step == .lacksRoom { refusal = .diskFull(path: transaction.path) }
         }
-        try transaction.insert(rows[firstNew..<range.upperBound], areLocal: false)
+        try transaction.insert(rows[firstNew..<range.upperBound], from: source)
     }
 
     /// Notes the commit of a part. After the last part it sends the result.

@@ -145,10 +145,14 @@ extension Transaction {
         return reference
     }
 
-    /// Writes many new, living rows of one kind together, for a bulk load or for an import.
-    mutating func insert(_ rows: ArraySlice<EncodedRow>, areLocal: Bool) throws(StoreError) {
+    /// Where the rows of an `insert` come from. Those of a bulk load enter no history.
+    enum NewRowSource { case client, peer, bulkLoad }
+
+    /// Writes many new, living rows of one kind together.
+    mutating func insert(_ rows: ArraySlice<EncodedRow>, from source: NewRowSource) throws(StoreError) {
         guard let kind = rows.first?.key.kind else { return }
-        if kind == .record, !areLocal { try database.rows.records.noteGap() }
+        let areLocal: Bool = source == .client
+        if kind == .record, source == .bulkLoad { try database.rows.records.noteGap() }
         let firstID: Int64 = try database.rows.storage(of: kind).insert(rows, database.connection)
         if kind == .record { try state.tables.show(new: rows.compactMap(\.record), database.connection) }
         for (row, id) in zip(rows, firstID...) {
@@ -156,8 +160,9 @@ extension Transaction {
             let stored: StoredRow = StoredRow(
                 reference: RowReference(RowSpace(kind, isDeleted: false), id), encoded: row)
             if areLocal { state.fence.noteWrite(of: row, over: nil, by: nodeID, clock: context.clock.latest) }
-            if areLocal { try keepHistory(from: nil, to: row, origin: nil) }
-            noteChange(from: nil, to: stored, origin: areLocal ? nil : row.header.latestStamp.origin)
+            let origin: NodeID? = areLocal ? nil : row.header.latestStamp.origin
+            if source != .bulkLoad { try keepHistory(from: nil, to: row, origin: origin) }
+            noteChange(from: nil, to: stored, origin: origin)
         }
         if areLocal { changes.local += rows }
     }

@@ -101,7 +101,11 @@ final class WriterCore {
         do throws(StoreError) {
             try transact { (transaction) throws(StoreError) in for piece in work { try piece.run(&transaction) } }
             if room?.admitsWrites == false { noteFailure(.diskFull(path: path)) } else { noteSuccess() }
-            for piece in work { piece.answer() }
+            for piece in work {
+                // The rows are stored whatever happens here, and each repair tries again.
+                if case .merge(let request, _) = piece, request.endsBackfill { try? endBackfillIfDue() }
+                piece.answer()
+            }
             saveTreeIfDue()
             database.checkpointAfterAnswers()
         } catch {

@@ -170,10 +170,10 @@ final class MemoryDatabase: NodeDatabase {
                 return .refused(replica.rows[write.key])
             }
             return .written(row, before: before)
-        case .merge(_, let rows, let floor), .walkMerge(_, let rows, let floor, isBulk: false):
-            return .merged(replica.merge(rows, from: floor, at: wall))
-        case .walkMerge(_, let rows, let floor, isBulk: true):
+        case .walkMerge(_, let rows, let floor, mode: .bulkLoad):
             return .merged(replica.bulkLoad(rows, from: floor, at: wall))
+        case .merge(_, let rows, let floor), .walkMerge(_, let rows, let floor, _):
+            return .merged(replica.merge(rows, from: floor, at: wall))
         case .endBulkLoad:
             replica.endBulkLoad()
             return .indexed

@@ -126,7 +126,7 @@ enum DatabaseWork {
     case write(ClientWrite)
     case merge(MergeToken, [EncodedRow], from: Watermark)
     /// Rows from a walk of the process.
-    case walkMerge(ExchangeID, [EncodedRow], from: Watermark, isBulk: Bool)
+    case walkMerge(ExchangeID, [EncodedRow], from: Watermark, mode: MergeMode)
     case endBulkLoad
     /// A request of a walk, or of the process itself.
     case collect(GCRequest, for: ExchangeID?)

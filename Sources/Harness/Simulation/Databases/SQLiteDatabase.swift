@@ -346,8 +346,8 @@ final class SQLiteDatabase: NodeDatabase {
             }
         case .endBulkLoad: store.endBulkLoad { [unowned self] result in note(request, result) { _ in .indexed } }
         case .merge(_, let rows, let floor), .walkMerge(_, let rows, let floor, _):
-            let isBulk: Bool = if case .walkMerge(_, _, _, isBulk: true) = work { true } else { false }
-            store.merge(rows, from: floor, isBulk: isBulk) { [unowned self] result in
+            let mode: MergeMode = if case .walkMerge(_, _, _, let mode) = work { mode } else { .ordinary }
+            store.merge(rows, from: floor, mode: mode) { [unowned self] result in
                 for row in rows { contents.noteChange(of: row.todo.key) }
                 note(request, result) { .merged($0) }
             }

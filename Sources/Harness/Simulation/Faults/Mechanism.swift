@@ -78,6 +78,8 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case resume
     /// No node leads a walk with a peer that is getting all of its data, or much of it.
     case loneLoad
+    /// A node that returns far behind fetches the rows of one peer in key order, before it compares.
+    case backfill
     /// A walk gathers the rows that it gets, and merges them in the order of their keys.
     case sortedMerges
     /// A walk brings the shared declarations before any other row, with `StoreKind.memory`.

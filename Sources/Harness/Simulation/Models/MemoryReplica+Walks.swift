@@ -6,7 +6,8 @@ extension MemoryReplica {
     /// Answers any question of a walk.
     package mutating func answer(_ question: StoreQuestion, at wall: WallReading) -> StoreAnswer {
         switch question {
-        case .merge(let incoming, let floor): return .merge(merge(incoming, from: floor, at: wall))
+        case .merge(let incoming, let floor), .backfill(let incoming, let floor, _):
+            return .merge(merge(incoming, from: floor, at: wall))
         case .bulkLoad(let incoming, let floor): return .merge(bulkLoad(incoming, from: floor, at: wall))
         case .collect(let request): return .collect(collect(request, at: wall))
         case .adopt(let cluster):

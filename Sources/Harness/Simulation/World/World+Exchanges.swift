@@ -79,10 +79,13 @@ extension World {
             exchanges[number]?.sides[side].isReceiving = true
             proceed(number, side)
         case .ask(.merge(let rows, let floor)):
-            commit(.walkMerge(id, rows, from: trusted(floor, by: nodes[index]), isBulk: false), on: index)
+            commit(.walkMerge(id, rows, from: trusted(floor, by: nodes[index]), mode: .ordinary), on: index)
         case .ask(.bulkLoad(let rows, let floor)):
-            commit(.walkMerge(id, rows, from: trusted(floor, by: nodes[index]), isBulk: true), on: index)
+            commit(.walkMerge(id, rows, from: trusted(floor, by: nodes[index]), mode: .bulkLoad), on: index)
             interruptBulkLoad(of: index)
+        case .ask(.backfill(let rows, let floor, let isLast)):
+            let mode: MergeMode = .backfill(isLast: isLast)
+            commit(.walkMerge(id, rows, from: trusted(floor, by: nodes[index]), mode: mode), on: index)
         case .ask(.collect(let request)): commit(.collect(mutated(request), for: id), on: index)
         case .ask(.adopt(let cluster)): commit(.adopt(cluster, for: id), on: index)
         case .ask(let question): ask(question, for: id, on: index)

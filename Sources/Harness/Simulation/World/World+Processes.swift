@@ -133,6 +133,7 @@ extension World {
         if options.without.contains(.standing) { replication.obstaclePatience = .seconds(86_400) }
         if hasSmallPages { (replication.readLimit.pageBytes, replication.readLimit.readAheadBytes) = (256, 256) }
         if hasSmallPages { replication.roundPageSize = 16 }
+        if hasSmallPages { replication.minBackfillRows = 2 }
         if options.without.contains(.sortedMerges) { replication.readLimit.sortedBytes = 0 }
         if hasQuickGC { replication.gcInterval = .seconds(1) }
         replication.tombstoneRetention = options.without.contains(.tombstoneRetention) ? nil : tombstoneRetention

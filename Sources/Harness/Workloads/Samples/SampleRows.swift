@@ -65,7 +65,7 @@ package enum SampleRows {
             let rows = numbers[start..<min(start + batch, numbers.count)].map { number in
                 layout.map { EncodedRow(record(number, in: $0.name)) } ?? EncodedRow(row(number))
             }
-            _ = try await store.merge(rows, isBulk: true)
+            _ = try await store.merge(rows, mode: .bulkLoad)
         }
         try await store.endBulkLoad()
         await store.close()

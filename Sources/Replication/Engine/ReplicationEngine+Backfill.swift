@@ -1,0 +1,34 @@
+internal import ACSReplicatedData
+internal import Transport
+
+/// A `Backfill` brings each row from one peer, so other reconciliations that would bring the same rows wait for its end.
+extension ReplicationEngine {
+    /// Whether a reconciliation that a peer opens has to wait, since the peer would send many rows in the order of their hashes.
+    ///
+    /// Before its first try, this node asks for a reconciliation of its own instead. Between two tries it serves the peer, since
+    /// it may be unable to dial.
+    mutating func prefersBackfill(to open: ReconciliationMessage.Open, at now: EngineInstant) -> Bool {
+        let backfill: Backfill = reconciliations.backfill
+        guard backfill.isAhead(open.summary.count, of: store.summary.count) else { return false }
+        if let donor = backfill.donor { return table.has(donor) }
+        guard !backfill.hasBegun, backfill.isDue(with: table[report: open.node], ledger[open.node], store, lifecycle)
+        else { return false }
+        enqueue(.comparison, with: open.node, at: now)
+        return true
+    }
+
+    /// Whether the peer has probably refused this reconciliation for its backfill. That is no sign of an obstacle.
+    func isRefusedForBackfill(_ end: ReconciliationEnd) -> Bool {
+        let report: PeerReport = table[report: end.peer]
+        guard end.error == .refused(.busy), report.isHeard else { return false }
+        return reconciliations.backfill.isAhead(store.summary.count, of: report.rowCount)
+    }
+}
+
+extension Backfill {
+    /// Whether a reconciliation that this node wants to lead has to wait. A peer without a heartbeat may be ahead too.
+    func holdsBack(_ reason: ReconciliationReason, with node: NodeID, _ store: StoreState, _ table: PeerTable) -> Bool {
+        guard let donor, table.has(donor), reason != .handOver, reason != .copy else { return false }
+        return table[report: node].summary.map { isAhead($0.count, of: store.summary.count) } ?? true
+    }
+}

@@ -1,0 +1,82 @@
+internal import ACSReplicatedData
+internal import Transport
+
+/// Decides when a node with data fetches all rows of a peer in key order, as an empty node does.
+///
+/// A comparison brings rows in the order of their hashes, so each commit writes much of each index again. A node that is far
+/// behind therefore first asks for the donor's pages. These include the rows that it has, so the bytes on the link are up to
+/// three times those that it lacks. The pages prove nothing: an ordinary comparison follows in the same reconciliation.
+///
+/// A till returns with 100,000 rows, and the office's heartbeat shows 300,000:
+///
+/// 1. The till's next reconciliation with the office begins with a backfill. Meanwhile the till neither leads nor serves
+///    one with another node that would bring the same rows.
+/// 2. The link breaks. The next reconciliation with any peer that is ahead goes on after the last key.
+/// 3. The comparison hands the till's own rows over, and finds what has changed behind that key.
+struct Backfill: Sendable {
+    /// Reconciliations in a row that may fail without a new key. Plain comparisons then take over.
+    private static let maxMissCount: Int = 8
+
+    private struct Progress: Sendable {
+        /// By default the least key.
+        var lastKey: RowKey = RowKey(.todo, "")
+        /// `nil` between two tries.
+        var donor: NodeID?
+        var missCount: Int = 0
+    }
+
+    /// See `ReplicationConfiguration.minBackfillRows`.
+    private let minRowCount: UInt64
+    private var progress: Progress?
+    /// The rows of the last donor. They may include many that this node refuses, which must not begin a backfill each time.
+    private var fetchedCount: UInt64 = 0
+
+    init(_ configuration: ReplicationConfiguration) {
+        minRowCount = configuration.uses(.backfill) ? configuration.minBackfillRows : .max
+    }
+
+    /// The peer whose pages are being fetched.
+    var donor: NodeID? { progress?.donor }
+    /// Whether a backfill has begun, and is not over.
+    var hasBegun: Bool { progress != nil }
+
+    /// The key after which the reconciliation with this node fetches; `nil`: it only compares.
+    func key(for node: NodeID) -> RowKey? { donor == node ? progress?.lastKey : nil }
+
+    /// Whether a node with `count` rows has many more than one with `other`.
+    func isAhead(_ count: UInt64, of other: UInt64) -> Bool { count > other && count - other >= minRowCount }
+
+    /// Whether a reconciliation with this peer would begin a backfill, or go on with it.
+    ///
+    /// A node that has had the peer's data since they met is not returning. It lags behind an import, whose rows are under way.
+    func isDue(with report: PeerReport, _ account: Account?, _ store: StoreState, _ lifecycle: Lifecycle) -> Bool {
+        guard donor == nil, report.isReady, !lifecycle.isBlank, !lifecycle.isStopping else { return false }
+        guard !hasBegun else { return report.rowCount > store.summary.count }
+        let heldCount: UInt64 = max(store.summary.count, fetchedCount)
+        let lacksThird: Bool = isAhead(report.rowCount, of: heldCount) && report.rowCount - heldCount >= heldCount / 2
+        return lacksThird && account?.stay?.coveredUntil == nil
+    }
+
+    /// A reconciliation has begun for which `isDue` holds.
+    mutating func begin(with node: NodeID, _ report: PeerReport) {
+        precondition(donor == nil, "a backfill from \(node) begins beside another one")
+        progress = progress ?? Progress()
+        progress?.donor = node
+        fetchedCount = max(fetchedCount, report.rowCount)
+    }
+
+    /// These rows are about to be stored. The `LeadingRow` comes out of its turn.
+    mutating func note(_ rows: [EncodedRow]) {
+        guard let key = rows.last?.key, key != .sharedDeclarations else { return }
+        progress?.lastKey = key
+        progress?.missCount = 0
+    }
+
+    mutating func handle(_ end: ReconciliationEnd) {
+        guard end.led != nil, donor == end.peer, let missCount = progress?.missCount else { return }
+        progress?.donor = nil
+        progress?.missCount = missCount + 1
+        let mayGoOn: Bool = end.error != nil && end.error != .store && missCount < Self.maxMissCount
+        if !mayGoOn { progress = nil }
+    }
+}
