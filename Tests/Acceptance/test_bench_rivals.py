@@ -35,9 +35,13 @@ def test_a_link_carries_every_sale_in_a_tunnel(tmp_path: pathlib.Path) -> None:
 
 def test_a_returning_node_fetches_compressed_rows(tmp_path: pathlib.Path, transport: str) -> None:
     found = figures(tmp_path, "--rows", "return", "--records", "6400", "--transport", transport)
-    assert 0 < found["first sync of 6,400 records, between nodes"] * 1e6 < 6_400 * 130
-    assert found["return 6,400 records behind, between nodes"] > 0
-    assert found["return divided by first sync, CPU time"] > 0
+    assert 0 < found["first sync of 6,400, ascending ids, between nodes"] * 1e6 < 6_400 * 130
+    assert found["return 6,400 behind, random ids, between nodes"] > 0
+
+
+def test_the_slow_disk_delays_each_write(tmp_path: pathlib.Path) -> None:
+    found = figures(tmp_path, "--rows", "slow", "--rounds", "1", "--seconds", "0.5")
+    assert 0 < found["create on a majority, 1 connection"] < 200
 
 
 @pytest.mark.parametrize(

@@ -2,7 +2,7 @@
 import sys
 import time
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from .cluster import JOINER, Cluster, rest
 from .machine import loopback_bytes
@@ -25,8 +25,10 @@ class Cost:
 class Absence:
     """Measures one system after the other, once each: a second round would find twice the records."""
 
-    def __init__(self, record_count: int) -> None:
+    def __init__(self, record_count: int, has_random_ids: bool) -> None:
         self._count: int = record_count
+        self._catalogue = Catalogue(record_count, has_random_ids=has_random_ids)
+        self._ids: str = "random ids" if has_random_ids else "ascending ids"
         self._patience_seconds: float = 120 + record_count / 250
         self._first_syncs: dict[str, Cost] = {}
         self._returns: dict[str, Cost] = {}
@@ -34,26 +36,32 @@ class Absence:
     def measure(self, cluster: Cluster) -> None:
         """The cluster runs, and is empty."""
         print(f"measuring a first sync of {cluster.name}", file=sys.stderr)
-        cluster.fill(Catalogue(self._count))
+        cluster.fill(self._catalogue)
         cluster.drain(self._count, self._patience_seconds)
         cluster.announce_joiner()
         self._first_syncs[cluster.name] = self._cost(cluster, cluster.start_joiner, self._count)
         print(f"measuring a return of {cluster.name}", file=sys.stderr)
         cluster.pause_joiner()
-        cluster.add(Catalogue(self._count, first=self._count))
+        cluster.add(replace(self._catalogue, first=self._count))
         cluster.drain(2 * self._count, self._patience_seconds)
         self._returns[cluster.name] = self._cost(cluster, cluster.resume_joiner, 2 * self._count)
 
     def rows(self) -> list[Row]:
-        written = Row("return divided by first sync, bytes written", "times", TABLE, is_compared=False)
-        cpu = Row("return divided by first sync, CPU time", "times", TABLE, is_compared=False)
+        ratio = Row(f"return divided by first sync, {self._ids}, bytes written", "times", TABLE, is_compared=False)
         for name, first in self._first_syncs.items():
             # A tmpfs counts no bytes.
             if first.written_megabytes:
-                written.add(name, self._returns[name].written_megabytes / first.written_megabytes)
-            cpu.add(name, self._returns[name].cpu_seconds / first.cpu_seconds)
-        return [*_rows(f"first sync of {self._count:,} records", self._first_syncs),
-                *_rows(f"return {self._count:,} records behind", self._returns), written, cpu]
+                ratio.add(name, self._returns[name].written_megabytes / first.written_megabytes)
+        return [*_rows(f"first sync of {self._count:,}, {self._ids}", self._first_syncs),
+                *_rows(f"return {self._count:,} behind, {self._ids}", self._returns), ratio]
+
+    def growth_over(self, smaller: "Absence") -> Row:
+        name = f"return of {self._count:,} divided by one of {smaller._count:,}, {self._ids}, bytes written"
+        row = Row(name, "times", TABLE, is_compared=False)
+        for system, cost in smaller._returns.items():
+            if cost.written_megabytes:
+                row.add(system, self._returns[system].written_megabytes / cost.written_megabytes)
+        return row
 
     def _cost(self, cluster: Cluster, start_node: Callable[[], None], count: int) -> Cost:
         rest([cluster], self._patience_seconds)

@@ -28,6 +28,8 @@ class Servers(ABC):
     def __init__(self, program: str, directory: Path) -> None:
         self.program = program
         self.servers: dict[int, Server] = {}
+        # A command that runs each server, with its arguments.
+        self.launcher: Sequence[str] = []
         self._directory = directory
 
     @abstractmethod
@@ -58,7 +60,7 @@ class Servers(ABC):
         return directory
 
     def _launch(self, node: int, arguments: Sequence[str], variables: Mapping[str, str] | None = None) -> None:
-        self.servers[node] = Server([self.program, *arguments], self._node_directory(node), variables)
+        self.servers[node] = Server([*self.launcher, self.program, *arguments], self._node_directory(node), variables)
 
 
 def rest(systems: Sequence[Servers], seconds: float) -> None:

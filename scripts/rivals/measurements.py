@@ -47,7 +47,7 @@ class Measurements:
     def run(self) -> list[Row]:
         """The creates follow the reads, since they leave each system with another number of records."""
         chosen = self._settings.rows
-        memory = [self._memory("memory per node, idle and empty")] if "memory" in chosen else []
+        memory = self._memory("idle and empty") if "memory" in chosen else []
         for cluster in self._clusters:
             print(f"loading {self._catalogue.count:,} records into {cluster.name}", file=sys.stderr)
             cluster.fill(self._catalogue)
@@ -57,7 +57,7 @@ class Measurements:
         creates = [self._creates(count, is_majority=name == "majority")
                    for name in ["create", "majority"] if name in chosen for count in [1, 64]]
         if memory:
-            memory.append(self._memory("memory per node, after the work"))
+            memory += self._memory("after the work")
         # etcd keeps each version of the large record, which must not count as its memory.
         changes = self._changes() if "change" in chosen else []
         return [*creates, *changes, *reversed(others), *memory]
@@ -75,12 +75,13 @@ class Measurements:
     def _rest(self) -> None:
         rest(self._clusters, self._patience_seconds)
 
-    def _memory(self, name: str) -> Row:
-        row = Row(name, "MB")
+    def _memory(self, moment: str) -> list[Row]:
+        total, private = Row(f"memory per node, {moment}", "MB"), Row(f"private memory per node, {moment}", "MB")
         self._rest()
         for cluster in self._clusters:
-            row.add(cluster.name, statistics.mean(cluster.servers[node].resident_megabytes() for node in NODES))
-        return row
+            total.add(cluster.name, statistics.mean(cluster.servers[node].resident_megabytes() for node in NODES))
+            private.add(cluster.name, statistics.mean(cluster.servers[node].private_megabytes() for node in NODES))
+        return [total, private]
 
     def _creates(self, connection_count: int, is_majority: bool) -> Row:
         connections = "1 connection" if connection_count == 1 else f"{connection_count} connections"

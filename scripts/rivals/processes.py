@@ -94,6 +94,11 @@ class Server:
     def resident_megabytes(self) -> float:
         return sum(int(fields[21]) for fields in self._family().values()) * os.sysconf("SC_PAGE_SIZE") / 1e6
 
+    def private_megabytes(self) -> float:
+        """The resident memory without the pages of files, such as the executable, which the kernel can take back."""
+        lines = [line for pid in self._family() for line in Path(f"/proc/{pid}/status").read_text().splitlines()]
+        return sum(int(line.split()[1]) for line in lines if line.startswith("RssAnon:")) * 1024 / 1e6
+
     def cpu_seconds(self) -> float:
         return sum(int(fields[11]) + int(fields[12]) for fields in self._family().values()) / os.sysconf("SC_CLK_TCK")
 

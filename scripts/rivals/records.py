@@ -1,5 +1,6 @@
 """The records that all systems get."""
 import base64
+import hashlib
 import json
 import random
 from collections.abc import Iterator
@@ -39,11 +40,13 @@ class Catalogue:
     count: int
     # The number of the first record.
     first: int = 0
+    # Otherwise they ascend.
+    has_random_ids: bool = False
 
     def batches(self, size: int) -> Iterator[dict[str, Fields]]:
         end = self.first + self.count
         for start in range(self.first, end, size):
-            yield {f"r{index:08}": self._record(index) for index in range(start, min(start + size, end))}
+            yield {self._id(index): self._record(index) for index in range(start, min(start + size, end))}
 
     def category(self, index: int) -> str:
         return f"c{index % self.category_count:06}"
@@ -56,6 +59,9 @@ class Catalogue:
     @property
     def category_count(self) -> int:
         return self.count // CATEGORY_SIZE
+
+    def _id(self, index: int) -> str:
+        return hashlib.sha256(str(index).encode()).hexdigest()[:16] if self.has_random_ids else f"r{index:08}"
 
     def _record(self, index: int) -> Fields:
         return fields(self.category(index), 100 + index // self.category_count)
