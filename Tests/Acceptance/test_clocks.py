@@ -502,3 +502,32 @@ def test_a_spare_card_in_1970_keeps_its_sales_and_brings_no_delete_back(shop: Sh
     settle(nodes)
     assert sorted(office.client.get("/api/products").ids) == ["first", "second"]
     assert till.info()["collection"]["rescued"] == 1
+
+
+@pytest.mark.extended
+def test_a_spare_card_in_1970_counts_its_sales_after_many_starts_of_its_original(shop: Shop) -> None:
+    office, till = nodes = shop(2)
+    office.ask("PUT", "/api/orders/tea", {"sold": 0})
+    settle(nodes)
+    till.stop()
+    image = till.database.read_bytes()
+    for start in range(12):
+        office.set_clock(HOUR * (start + 1))
+        till.boot(HOUR * (start + 1))
+        till.ask("PATCH", "/api/orders/tea", {"sold": {"$add": 1}})
+        settle(nodes)
+        till.stop()
+    till.start_ready()
+    has_sum = "SELECT count(*) FROM acs_records WHERE instr(bytes, CAST('~sold+' AS BLOB))"
+    eventually("the oldest shares are added up", lambda: query(office.database, has_sum) == [1])
+    for node in nodes:
+        node.stop()
+    till.database.write_bytes(image)
+    for _ in range(2):
+        till.boot(EPOCH)
+        till.ask("PATCH", "/api/orders/tea", {"sold": {"$add": 100}})
+        till.kill()
+    office.start_ready()
+    till.boot(EPOCH)
+    settle(nodes)
+    assert [node.ask("GET", "/api/orders/tea")["sold"] for node in nodes] == [212, 212]

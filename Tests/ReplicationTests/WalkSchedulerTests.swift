@@ -5,7 +5,7 @@ import Transport
 @testable import ACSReplication
 
 struct WalkSchedulerTests {
-    private var scheduler = ReconciliationScheduler()
+    private var scheduler = ReconciliationScheduler(ReplicationConfiguration())
 
     private func at(_ milliseconds: Int) -> EngineInstant { .zero + .milliseconds(milliseconds) }
 
@@ -21,7 +21,7 @@ struct WalkSchedulerTests {
         -> [UInt64]
     {
         scheduler.awake()
-        return scheduler.begin(request(reason, nodes, until: deadline), at: at(time)) { _, _ in
+        return scheduler.begin(request(reason, nodes, until: deadline), at: at(time)) { _, _, _ in
             .init(edits: EditBarrier(isNeeded: false))
         }.map(\.nodeID.rawValue)
     }

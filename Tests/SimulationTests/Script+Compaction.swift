@@ -108,7 +108,7 @@ extension Script {
 }
 
 extension World {
-    fileprivate func record(on index: Int) -> UserRecord? { nodes[index].replica.rows["things/one"]?.record }
+    func record(on index: Int) -> UserRecord? { nodes[index].replica.rows["things/one"]?.record }
 
     /// Starts the node anew, and adds to the counter once the node serves.
     fileprivate func sell(afterStartOf index: Int) {
@@ -124,7 +124,7 @@ extension World {
         return amounts.count == count && record(on: index)?[Things.count].count == amounts.reduce(0, +)
     }
 
-    fileprivate func edit(_ element: String, isAdded: Bool, on index: Int) {
+    func edit(_ element: String, isAdded: Bool, on index: Int) {
         var write = ClientWrite(
             key: "things/one", kind: .update(text: element, completed: nil), isConditional: false, askedAt: now)
         write.tally = Tally(amount: 0, tag: (element, isAdded))

@@ -105,14 +105,10 @@ struct Study: Sendable, CustomStringConvertible {
             return Double(world.nodes[1].process?.core.replication.stats.reconciledRowsReceived ?? 0)
         },
         Study(mechanism: .sortedMerges, cost: "kB that a returning node writes", nodes: 2, store: .sqlite) { world in
-            world.found(0..<2)
-            world.kill(1)
-            world.run(seconds: 10)
-            world.fill(8_000)
-            let before = world.nodes[1].files?.writtenBytes ?? 0
-            world.start(1)
-            _ = world.reach(within: .seconds(30)) { $0.isSynced(1) }
-            return Double(((world.nodes[1].files?.writtenBytes ?? 0) - before) / 1_000)
+            world.kilobytesOfReturn(behindBy: 4_000)
+        },
+        Study(mechanism: .backfill, cost: "kB that it writes if it is far behind", nodes: 2, store: .sqlite) { world in
+            world.kilobytesOfReturn(behindBy: 10_000)
         },
         Study(mechanism: .quietReceivers, cost: "packets of six sites for 12 lone writes", nodes: 6) { world in
             for index in world.nodes.indices {
@@ -171,6 +167,17 @@ struct Study: Sendable, CustomStringConvertible {
 }
 
 extension World {
+    fileprivate func kilobytesOfReturn(behindBy count: Int) -> Double {
+        found(0..<2)
+        kill(1)
+        run(seconds: 10)
+        fill(count)
+        let before = nodes[1].files?.writtenBytes ?? 0
+        start(1)
+        _ = reach(within: .seconds(30)) { $0.isSynced(1) }
+        return Double(((nodes[1].files?.writtenBytes ?? 0) - before) / 1_000)
+    }
+
     /// Starts all nodes, and runs until `isDone`.
     fileprivate func form(within limit: Duration, until isDone: (World) -> Bool = { $0.areSynced && $0.isWhole }) {
         for index in nodes.indices { perform(in: .milliseconds(index)) { $0.start(index) } }

@@ -47,6 +47,15 @@ struct StoreHistoryTests {
         try await shop.store.past(selection, of: "products", shop.layout.history ?? Self.day, at: time)
     }
 
+    @Test("an edit that waits while its collection is no longer declared keeps marks, so peers can find a conflict")
+    func editOfUndeclared() async throws {
+        let shop = try shop(nil)
+        try await put(["old"], in: shop)
+        try await shop.restart([], sql: "UPDATE products SET name = 'new'")
+        let record = try #require(await shop.row("tea").record)
+        #expect(name(record) == "new" && !record.marks.isEmpty)
+    }
+
     /// Expects that the history reaches back exactly so far.
     private func expectReach(_ time: Int64, in shop: Shop) async {
         let (before, then) = (

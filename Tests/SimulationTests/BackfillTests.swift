@@ -1,0 +1,54 @@
+import ACSCluster
+import ACSReplicatedData
+@testable import ACSReplication
+@testable import ACSSimulation
+import Testing
+import Transport
+
+@Suite("A node that returns far behind")
+struct BackfillTests {
+    /// Node 2 has stopped with a write of its own, and has missed 400 others.
+    private func world(_ store: StoreKind) -> World {
+        var options = WorldOptions()
+        (options.nodeCount, options.store, options.faults.smallPages) = (3, store, 1)
+        let world = World(options, seed: 1)
+        world.found(0..<3)
+        world.cut([2])
+        world.write(.create(text: "x"), key: "own", on: 2)
+        world.run(seconds: 1)
+        world.kill(2)
+        world.mend([2])
+        world.run(seconds: 10)
+        world.fill(400)
+        return world
+    }
+
+    private func receivedRowCount(_ world: World) -> Int {
+        world.nodes[2].process?.core.replication.stats.reconciledRowsReceived ?? .max
+    }
+
+    @Test("it fetches each row once, and hands its own over", arguments: StoreKind.allCases)
+    func once(store: StoreKind) {
+        let world = world(store)
+        world.start(2)
+        #expect(world.reach(within: .seconds(10)) { $0.areEqual && $0.areSynced })
+        #expect(receivedRowCount(world) <= world.nodes[2].replica.rows.count)
+        #expect(world.haveAll("own") && world.violations == [])
+    }
+
+    @Test("another peer goes on where the donor has died")
+    func donorDies() throws {
+        let world = world(.memory)
+        world.start(2)
+        try #require(
+            world.reach(within: .seconds(5), every: .microseconds(100)) { $0.nodes[2].replica.rows.count > 200 })
+        let donor = try #require(
+            (0..<2).first {
+                world.nodes[$0].nodeID == world.nodes[2].process?.core.replication.reconciliations.backfill.donor
+            })
+        world.kill(donor)
+        #expect(
+            world.reach(within: .seconds(30)) { $0.nodes[2].replica.summary == $0.nodes[1 - donor].replica.summary })
+        #expect(receivedRowCount(world) < 450 && world.violations == [])
+    }
+}

@@ -1,0 +1,50 @@
+import ACSReplicatedData
+@testable import ACSStore
+import Testing
+import Transport
+
+@Suite("The store during a backfill")
+struct StoreBackfillTests {
+    private static let indexCount =
+        "SELECT count(*) FROM sqlite_schema WHERE type = 'index' AND name GLOB 'acs:products:*'"
+
+    /// A store with an index and history, which has got the first batch of a backfill.
+    private func backfilled() async throws -> Shop {
+        var layout = try Shop.layout(indexes: [["order"]])
+        layout.history = HistoryLimits(milliseconds: 86_400_000)
+        let (donor, shop) = (try Shop(layout), try Shop(layout))
+        var rows: [EncodedRow] = []
+        for number in 0..<DeferredIndexes.minRowCount {
+            try await donor.write(.create, "\(1_000 + number)", ["order": .integer(Int64(number))])
+            rows.append(try await donor.row("\(1_000 + number)"))
+        }
+        #expect(try shop.rows(Self.indexCount) == ["1"])
+        _ = try await shop.store.merge(rows, mode: .backfill(isLast: false))
+        #expect(try shop.rows(Self.indexCount) == ["0"])
+        return shop
+    }
+
+    @Test("it takes writes and keeps history, and the last batch brings the index back")
+    func end() async throws {
+        let shop = try await backfilled()
+        try await shop.write(.create, "own", ["order": .integer(7)])
+        _ = try await shop.store.merge([], mode: .backfill(isLast: true))
+        #expect(try shop.rows(Self.indexCount) == ["1"] && shop.rows("PRAGMA integrity_check") == ["ok"])
+        #expect(
+            try shop.rows(#"SELECT count(*) FROM "acs_history:products""#) == ["\(DeferredIndexes.minRowCount + 1)"])
+    }
+
+    @Test("a restart brings it back too")
+    func restart() async throws {
+        let shop = try await backfilled()
+        try await shop.restart()
+        #expect(try shop.rows(Self.indexCount) == ["1"])
+    }
+
+    @Test("and so does the upkeep, if no further batch comes")
+    func abandoned() async throws {
+        let shop = try await backfilled()
+        for _ in 0..<DeferredIndexes.maxIdleTurns { try await shop.store.repair(after: nil) }
+        #expect(try shop.rows(Self.indexCount) == ["1"])
+    }
+}
