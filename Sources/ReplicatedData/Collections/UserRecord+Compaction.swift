@@ -221,7 +221,8 @@ extension UserRecord {
 
     private func nextShare(of name: ArraySlice<UInt8>, after stamp: Stamp) -> HybridTime? {
         entries[entries.range(of: .share, name)].lazy
-            .filter { $0.isTemporaryShare && $0.stamp.origin == stamp.origin && $0.stamp > stamp }.map(\.stamp.time).min()
+            .filter { $0.isTemporaryShare && $0.stamp.origin == stamp.origin && $0.stamp > stamp }.map(\.stamp.time)
+            .min()
     }
 
     // MARK: Sums

@@ -179,7 +179,8 @@ package struct Fence: Sendable {
     package var hasOfflineWrites: Bool { !state.offlineWrites.isEmpty || !sharedWrites.isEmpty }
 
     /// See `UserRecord.endangeredEntries`.
-    package func endangeredEntries(of stored: EncodedRow?, in merged: EncodedRow, on node: NodeID) -> [UserRecord.Field] {
+    package func endangeredEntries(of stored: EncodedRow?, in merged: EncodedRow, on node: NodeID) -> [UserRecord.Field]
+    {
         guard let stored = stored?.record, let merged = merged.record else { return [] }
         return stored.endangeredEntries(in: merged, on: node) {
             state.offlineWrites.contains($0) || sharedWrites.contains($0)

@@ -88,7 +88,8 @@ extension ReconciliationReason {
         case .comparison: ReconciliationRule(maxReconciliations: limit, isBackground: true, pause: long)
         case .batch:
             ReconciliationRule(
-                maxReconciliations: limit, isBackground: true, pause: short, backoff: max(short, long)...max(short, long))
+                maxReconciliations: limit, isBackground: true, pause: short,
+                backoff: max(short, long)...max(short, long))
         case .witness: ReconciliationRule(maxReconciliations: limit, isBackground: true)
         case .toldHead: ReconciliationRule(maxReconciliations: 3, stagger: .milliseconds(250), interval: .seconds(1))
         case .handOver:

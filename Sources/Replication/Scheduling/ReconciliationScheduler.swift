@@ -121,7 +121,8 @@ struct ReconciliationScheduler: Sendable {
             let running: Int = request.rule.isBackground ? count : count(of: request.reason)
             let hasRoom: Bool = running < request.rule.maxReconciliations && !isActive(with: node)
             let turn: EngineInstant = staggeredAt[request.reason].map { $0 + request.rule.stagger } ?? now
-            guard hasRoom, turn <= now, let baseline = baseline(node, wantedComparisons.contains(node), &backfill) else {
+            guard hasRoom, turn <= now, let baseline = baseline(node, wantedComparisons.contains(node), &backfill)
+            else {
                 isBlocked = true
                 if turn > now { wake(at: turn) }
                 continue

@@ -75,7 +75,9 @@ package struct MutationCheck: Sendable {
         Scene(.durableClock, "clocks", .udp, nodes: 1, seconds: 120, writes: 1, rates: ["any-clock": 1]),
         // All nodes lose power at once. Otherwise another node would still have the write.
         Scene(.sync, "crashes", .udp, nodes: 3, seconds: 120, store: .sqlite),
-        Scene(.syncedPromises, "unsynced", .udp, nodes: 2, seconds: 40, writes: 5, store: .sqlite, rates: ["clock-boots": 6]),
+        Scene(
+            .syncedPromises, "unsynced", .udp, nodes: 2, seconds: 40, writes: 5, store: .sqlite,
+            rates: ["clock-boots": 6]),
         Scene(.arrivalStamps, "hangs", .udp, nodes: 3),
         Scene(.diskWatch, "hangs", .udp, nodes: 3, seconds: 90, writes: 5),
         Scene(.clockHold, "clocks", .udp, seconds: 120),
