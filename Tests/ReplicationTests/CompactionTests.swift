@@ -153,6 +153,22 @@ struct CompactionTests {
         #expect(swept.merged(with: sent).stock == 110)
     }
 
+    @Test("a sum does not reach the next share when a restamp makes the times of a millisecond equal")
+    func restampedSum() throws {
+        var record: UserRecord = try Self.writer(1, at: 1).create()
+        for number in 2...4 as ClosedRange<Int64> {
+            record = try Self.writer(1, at: number, process: UInt64(100 + number)).write(.add(1), to: record)
+        }
+        let counted: UserRecord = record.restamped {
+            Stamp(time: HybridTime(milliseconds: $0.time.milliseconds, counter: 7), origin: $0.origin)
+        }
+        let swept: UserRecord = try #require(counted.compacted(upTo: Self.always, .eager))
+        let moved: UserRecord = swept.restamped {
+            Stamp(time: HybridTime(rawValue: $0.time.rawValue >> 16), origin: $0.origin)
+        }
+        #expect(moved.stock == 3)
+    }
+
     @Test("a record with many writers keeps fewer shares of each", arguments: [(56, 9), (57, 8)])
     func manyWriters(nodeCount: Int, kept: Int) throws {
         var record: UserRecord = try Self.writer(1, at: 1).create()

@@ -131,7 +131,7 @@ struct CounterAndSetTests {
         eventCount.value = 0
         try await shop.store.sweep(upTo: clock.milliseconds)
         let after: EncodedRow = try await shop.row("tea")
-        #expect(before.record?.entryCount == 12 && after.record?.entryCount == 8 && after.version == before.version)
+        #expect(before.record?.entryCount == 12 && after.record?.entryCount == 9 && after.version == before.version)
         #expect(eventCount.value == 0 && shop.store.nextSweep == nil)
         try await shop.edit("UPDATE products SET stock = stock + 2")
         #expect(try shop.rows(shown) == ["14|[]"])

@@ -213,7 +213,9 @@ extension UserRecord {
             var stamp: Stamp = all.reduce(.least) { max($0, $1.stamp) }
             // A correction has a single version, and a later one may still come for an earlier time.
             if !shares[0].isCorrection, let next = nextShare(of: shares[0].fieldName, after: stamp) {
-                stamp = Stamp(time: HybridTime(rawValue: next.rawValue - 1), origin: stamp.origin)
+                // A restamp may make the times within one millisecond equal.
+                let before = HybridTime(milliseconds: next.milliseconds - 1, counter: .max)
+                stamp = max(stamp, Stamp(time: before, origin: stamp.origin))
             }
             return Field(name: sum.name, value: FieldValue(.integer(total)), stamp: stamp, life: sum.life)
         }

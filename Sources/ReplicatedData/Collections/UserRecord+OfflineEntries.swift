@@ -4,8 +4,9 @@ internal import Transport
 extension UserRecord {
     /// The offline entries of this stored version that a sum or a cut would drop without having seen them.
     ///
-    /// Only `node` writes its entries. So if the merge brings some that it lacks, its file has gone back. No sweep has then
-    /// had this version, since a sweep first compares itself with each replica.
+    /// Only `node` writes its entries. So if the merge brings some that it lacks, its file has gone back, and this is its first
+    /// merge of the record since. A peer may have got a share just before, and have added it up while the link was down. That
+    /// share then counts twice, as the manual says.
     func endangeredEntries(in merged: UserRecord, on node: NodeID, isOffline: (Field) -> Bool) -> [Field] {
         let offline: [Field] = entries.filter { $0.life >= merged.since && isOffline($0) }
         guard !offline.isEmpty, !merged.isDeleted, lacksWrites(of: node, in: merged) else { return [] }
