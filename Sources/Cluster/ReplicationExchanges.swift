@@ -184,6 +184,7 @@ struct ReplicationExchanges: Sendable {
                 engine.reconciliationAccepted(
                     by: other, heads, wallMilliseconds: wallMilliseconds, at: moment.time)
             case (.leading, .gc(let state)): engine.noteState(state, of: other)
+            case (.leading, .rows) where engine.givesUpBackfill(from: other): throw .fruitless
             case (.leading, .rows): engine.reconciliationProgressed(with: other, at: moment.time)
             default: break
             }

@@ -51,4 +51,29 @@ struct BackfillTests {
             world.reach(within: .seconds(30)) { $0.nodes[2].replica.summary == $0.nodes[1 - donor].replica.summary })
         #expect(receivedRowCount(world) < 450 && world.violations == [])
     }
+
+    @Test("on a slow link, it compares after a minute of rows that it has")
+    func fruitless() {
+        var options = WorldOptions()
+        (options.nodeCount, options.faults.smallPages) = (2, 1)
+        options.faults.slowCommit = .milliseconds(1_200)
+        let world = World(options, seed: 1)
+        world.found(0..<2)
+        world.fill(8_000)
+        world.kill(1)
+        world.run(seconds: 10)
+        for number in 0..<4_100 { world.write(.create(text: "x"), key: "later-\(number)", on: 0) }
+        world.run(seconds: 5)
+        world.nodes[1].disk.slowUntil = world.now + .seconds(80)
+        world.start(1)
+        let isFetching = { (world: World) in
+            world.nodes[1].process?.core.replication.reconciliations.backfill.hasBegun == true
+        }
+        world.run(seconds: 50)
+        #expect(isFetching(world) && world.nodes[1].replica.visible("later-0") == nil)
+        #expect(world.reach(within: .seconds(20)) { !isFetching($0) })
+        #expect(world.reach(within: .seconds(60)) { $0.areEqual && $0.areSynced })
+        #expect(world.nodes[1].process?.core.replication.stats.reconciledRowsReceived ?? .max < 12_000)
+        #expect(world.violations == [])
+    }
 }

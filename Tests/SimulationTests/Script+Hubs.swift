@@ -15,8 +15,9 @@ extension Script {
         Script(.repeatedHeads, nodes: 5, "a site that has lost a batch gets it with the next one") { world in
             world.foundStar()
             return (0..<4).allSatisfy { _ in
-                world.run(seconds: 11)
-                return world.sellsBehindCut(for: 0.5, within: .seconds(4.5))
+                world.run(seconds: 20)
+                let walks = world.stats.walks
+                return world.sellsBehindCut(for: 0.5, within: .seconds(8)) && world.stats.walks == walks
             }
         },
         Script(.overdueBatches, nodes: 5, "one that loses that too asks the hub") { world in

@@ -215,6 +215,7 @@ extension ReconciliationError {
         case .malformed: return "the peer broke the protocol"
         case .unknownRecord: return "the peer sent data of a kind that only later versions know"
         case .store: return "this node's store failed"
+        case .fruitless: return "the peer's pages brought only known rows, so a comparison follows"
         }
     }
 }

@@ -1,5 +1,5 @@
 internal import ACSReplicatedData
-internal import Transport
+package import Transport
 
 /// A `Backfill` brings each row from one peer, so other reconciliations that would bring the same rows wait for its end.
 extension ReplicationEngine {
@@ -17,8 +17,12 @@ extension ReplicationEngine {
         return true
     }
 
-    /// Whether the peer has probably refused this reconciliation for its backfill. That is no sign of an obstacle.
-    func isRefusedForBackfill(_ end: ReconciliationEnd) -> Bool {
+    /// See `Backfill.isFruitless`.
+    package func givesUpBackfill(from donor: NodeID) -> Bool { reconciliations.backfill.isFruitless(with: donor) }
+
+    /// Whether this node has given up its backfill, or the peer has probably refused for its own. That is no sign of an obstacle.
+    func isDueToBackfill(_ end: ReconciliationEnd) -> Bool {
+        guard end.error != .fruitless else { return true }
         let report: PeerReport = table[report: end.peer]
         guard end.error == .refused(.busy), report.isHeard else { return false }
         return reconciliations.backfill.isAhead(store.summary.count, of: report.rowCount)

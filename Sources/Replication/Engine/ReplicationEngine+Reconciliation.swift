@@ -111,7 +111,7 @@ extension ReplicationEngine {
         case .bulkLoad(let rows, let watermark), .merge(let rows, let watermark):
             return .merge(rows, from: doubtsAll ? watermark.doubted : watermark)
         case .backfill(let rows, let watermark, let isLast):
-            reconciliations.backfill.note(rows)
+            reconciliations.backfill.note(rows, store, at: now)
             return .backfill(rows, from: doubtsAll ? watermark.doubted : watermark, isLast: isLast)
         case .collect(.forget(let rows)) where mayDoubt:
             let hasForked: Bool = reconciliations[peer]?.hasForked == true
@@ -223,7 +223,7 @@ extension ReplicationEngine {
         stats.count(end)
         for origin in streams.handle(end, table) { reviewGap(of: origin, at: now) }
         ledger.handle(end, store, at: now)
-        if !isRefusedForBackfill(end) { table.handle(end, at: now) }
+        if !isDueToBackfill(end) { table.handle(end, at: now) }
         gc.handle(end, at: now)
     }
 

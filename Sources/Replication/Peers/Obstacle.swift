@@ -24,6 +24,7 @@ package enum Obstacle: String, Hashable, Sendable, CaseIterable {
         case .refused(.busy), .refused(.sameNode), .refused(.otherCluster): self = .refused
         case .malformed, .unknownRecord: self = .unreadable
         case .store: self = .store
+        case .fruitless: self = .missingChanges
         }
     }
 

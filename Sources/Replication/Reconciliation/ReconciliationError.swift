@@ -10,6 +10,8 @@ package enum ReconciliationError: Error, Hashable, Sendable {
     case unknownRecord
     /// This node's store failed.
     case store
+    /// This node has ended a backfill that brought only rows which it has.
+    case fruitless
 
     /// Whether one side cannot work now, which says nothing against the link.
     var isOfLoad: Bool { self == .store || self == .refused(.busy) || self == .exchange(.busy) }

@@ -17,12 +17,20 @@ struct Backfill: Sendable {
     /// Reconciliations in a row that may fail without a new key. Plain comparisons then take over.
     private static let maxMissCount: Int = 8
 
+    /// How long the pages may bring hardly any new row. Each start begins at the least key, so a till on a slow link could
+    /// otherwise fetch the same rows each day.
+    private static let patience: Duration = .seconds(60)
+
     private struct Progress: Sendable {
         /// By default the least key.
         var lastKey: RowKey = RowKey(.todo, "")
         /// `nil` between two tries.
         var donor: NodeID?
         var missCount: Int = 0
+        /// The rows that this node has if the last batch has brought an eighth of new ones.
+        var hopedCount: UInt64 = 0
+        var gainedAt: EngineInstant = .zero
+        var isFruitless: Bool = false
     }
 
     /// See `ReplicationConfiguration.minBackfillRows`.
@@ -40,6 +48,9 @@ struct Backfill: Sendable {
     /// Whether a backfill has begun, and is not over.
     var hasBegun: Bool { progress != nil }
 
+    /// Whether the reconciliation with this node has to end, so that a plain comparison takes over.
+    func isFruitless(with node: NodeID) -> Bool { donor == node && progress?.isFruitless == true }
+
     /// The key after which the reconciliation with this node fetches; `nil`: it only compares.
     func key(for node: NodeID) -> RowKey? { donor == node ? progress?.lastKey : nil }
 
@@ -51,7 +62,7 @@ struct Backfill: Sendable {
     /// A node that has had the peer's data since they met is not returning. It lags behind an import, whose rows are under way.
     func isDue(with report: PeerReport, _ account: Account?, _ store: StoreState, _ lifecycle: Lifecycle) -> Bool {
         guard donor == nil, report.isReady, !lifecycle.isBlank, !lifecycle.isStopping else { return false }
-        guard !hasBegun else { return report.rowCount > store.summary.count }
+        guard !hasBegun else { return isAhead(report.rowCount, of: store.summary.count) }
         let heldCount: UInt64 = max(store.summary.count, fetchedCount)
         let lacksThird: Bool = isAhead(report.rowCount, of: heldCount) && report.rowCount - heldCount >= heldCount / 2
         return lacksThird && account?.stay?.coveredUntil == nil
@@ -66,17 +77,23 @@ struct Backfill: Sendable {
     }
 
     /// These rows are about to be stored. The `LeadingRow` comes out of its turn.
-    mutating func note(_ rows: [EncodedRow]) {
-        guard let key = rows.last?.key, key != .sharedDeclarations else { return }
+    mutating func note(_ rows: [EncodedRow], _ store: StoreState, at now: EngineInstant) {
+        guard let key = rows.last?.key, key != .sharedDeclarations, let last = progress else { return }
+        let gainedAt: EngineInstant = store.summary.count >= last.hopedCount ? now : last.gainedAt
+        progress?.gainedAt = gainedAt
+        progress?.isFruitless = now - gainedAt > Self.patience
+        progress?.hopedCount = store.summary.count + UInt64(rows.count / 8 + 1)
         progress?.lastKey = key
         progress?.missCount = 0
     }
 
     mutating func handle(_ end: ReconciliationEnd) {
+        if donor == nil, end.outcome?.isComplete == true { progress = nil }
         guard end.led != nil, donor == end.peer, let missCount = progress?.missCount else { return }
         progress?.donor = nil
         progress?.missCount = missCount + 1
-        let mayGoOn: Bool = end.error != nil && end.error != .store && missCount < Self.maxMissCount
+        let mayGoOn: Bool =
+            end.error != nil && end.error != .store && end.error != .fruitless && missCount < Self.maxMissCount
         if !mayGoOn { progress = nil }
     }
 }
