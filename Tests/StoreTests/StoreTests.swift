@@ -251,7 +251,8 @@ struct StoreTests {
         var createdDuring = 0
         for attempt in 0..<5 where createdDuring <= 1 { createdDuring = try await createDuringMerge(attempt, store) }
         #expect(createdDuring > 1)
-        #expect(reports.takeNow().allSatisfy { $0.rowCount <= 3_100 })
+        // A part that no write has interrupted. `WholeMergeTests` has the size of the others.
+        #expect(reports.takeNow().allSatisfy { $0.rowCount <= 16_000 })
         await store.close()
     }
 

@@ -16,7 +16,7 @@ extension Transaction {
             if write.action == .delete { deleteCount += 1 }
             guard let values = write.uniqueKey?.values, case let name = write.key.collection else { continue }
             // One row may be the write's own, and each delete may have ended another.
-            guard !state.tables.postponed.unindexed.contains(name),
+            guard try hasKeyIndex(name),
                 let ids = try state.tables.live[name]?.ids(
                     with: values, aliveAt: wallReading.milliseconds, upTo: deleteCount + 2)
             else {
@@ -34,5 +34,14 @@ extension Transaction {
             result[index].uniqueKey?.candidates = candidates.filter { $0 != write.key }
         }
         return result
+    }
+
+    /// A collection whose other indexes have found no room may still have that of its key.
+    private func hasKeyIndex(_ name: String) throws(StoreError) -> Bool {
+        guard state.tables.postponed.unindexed.contains(name) else { return true }
+        guard let layout = state.tables.live[name]?.layout, let index = layout.allIndexes.first(where: layout.findsKey)
+        else { return false }
+        let named: String = layout.name(ofIndex: index).literalForSQL
+        return try database.connection.integer("SELECT count(*) FROM sqlite_schema WHERE name = \(named)") > 0
     }
 }

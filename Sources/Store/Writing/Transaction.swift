@@ -105,7 +105,10 @@ struct Transaction {
     /// Whether peers will rely on more than the rows: that no stamp is given again, or on what a round was told.
     private func makesPromise(over committed: WriterState) -> Bool {
         context.clock.bound != database.clockBound.durable || state.cluster != committed.cluster
-            || GCState.Part.allCases.contains { state.fence.state.differs(from: committed.fence.state, in: $0) }
+            || GCState.Part.allCases.contains {
+                // That part goes back together with the deletes that it stands for.
+                $0 != .buried && state.fence.state.differs(from: committed.fence.state, in: $0)
+            }
     }
 
     /// Reads the figures that may have changed.
