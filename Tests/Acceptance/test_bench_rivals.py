@@ -39,6 +39,14 @@ def test_a_returning_node_fetches_compressed_rows(tmp_path: pathlib.Path, transp
     assert found["return 6,400 behind, random ids, between nodes"] > 0
 
 
+def test_a_return_writes_little_more_than_a_first_sync(tmp_path: pathlib.Path) -> None:
+    found = figures(tmp_path, "--rows", "return", "--records", "30000")
+    if not found["first sync of 30,000, random ids, written"]:
+        pytest.skip("needs a temporary directory on a disk")
+    assert found["return divided by first sync, ascending ids, bytes written"] <= 1.5
+    assert found["return divided by first sync, random ids, bytes written"] <= 2
+
+
 def test_the_slow_disk_delays_each_write(tmp_path: pathlib.Path) -> None:
     found = figures(tmp_path, "--rows", "slow", "--rounds", "1", "--seconds", "0.5")
     assert 0 < found["create on a majority, 1 connection"] < 200

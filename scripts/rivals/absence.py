@@ -12,6 +12,8 @@ from .results import Row
 TABLE: str = "a node that returns"
 # With the node that returns, the cluster has three.
 STAYING_NODES: range = range(2)
+# A checkpoint of an idle node waits for a timer.
+LATE_WRITES_SECONDS: int = 3
 
 
 @dataclass(frozen=True)
@@ -75,6 +77,7 @@ class Absence:
         line_bytes = loopback_bytes() - bytes_before - cluster.joiner_connection().packet_bytes()
         # A write that the node has put off, such as a checkpoint, also counts.
         rest([cluster], self._patience_seconds)
+        time.sleep(LATE_WRITES_SECONDS)
         return Cost(server.written_bytes() / 1e6, line_bytes / 1e6, cpu_seconds, seconds)
 
 
