@@ -148,6 +148,18 @@ struct GuestTests {
         #expect(donor.rows["kept"]?.header.isDeleted == true)
     }
 
+    @Test("a member that was away at the founding keeps the watermark of another leader, also after an eviction")
+    func foundedMeanwhile() throws {
+        var state = GCState()
+        state.watermark = try #require(Watermark().collecting([], buried: VersionVector(), by: donor.nodeID))
+        state.roster.admit(Roster.Replica(nodeID: NodeID(3), name: "evicted"))
+        state.roster.evict(NodeID(3))
+        var (member, leader) = (Fence(state), Fence(state))
+        member.noteAdoption(of: guest.cluster.founded, after: guest.cluster, on: guest.nodeID)
+        leader.noteAdoption(of: guest.cluster.founded, after: guest.cluster, on: donor.nodeID)
+        #expect(member.state.watermark == state.watermark && leader.state.watermark.isEmpty)
+    }
+
     @Test("a round and the offline creates survive their encoding")
     mutating func storedProgress() throws {
         var roster = Roster()

@@ -266,9 +266,8 @@ package struct Fence: Sendable {
         guard new.isFounded, old.stage == .begun || !old.isSameCluster(as: new), !state.watermark.isEmpty else {
             return
         }
-        // Rounds of another leader that have waited for every node are a part of that history.
-        let isShared: Bool = state.watermark.hasLeader(besides: node) && !state.roster.hasFormerReplicas
-        if isShared, old.isSameCluster(as: new) { return }
+        // Another leader may be a founder, and keep its rounds. Without them this replica would take their deleted rows back.
+        if state.watermark.hasLeader(besides: node), old.isSameCluster(as: new) { return }
         (state.watermark, awaited, refused) = (Watermark(), Watermark(), [:])
         collected = CollectedKeys(under: state.watermark)
         ticket.arrivals += 1
