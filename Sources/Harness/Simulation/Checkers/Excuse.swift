@@ -125,7 +125,7 @@ extension World {
         let taken: [ByteString] = committed.rows.compactMap { kept[$0]?.includes($1) == true ? nil : $0 }
         guard !taken.isEmpty else { return }
         node.discardedAt = now
-        for key in taken { node.view.forget(key) }
+        for key in taken { node.view.lose(key) }
         exemptRows(of: committed, on: node, replacement: node.replica)
     }
 

@@ -42,6 +42,12 @@ struct NodeView {
     /// The node has given up this row as a guest.
     mutating func forget(_ key: ByteString) { shown[key] = nil }
 
+    /// A power cut has taken a write of this row, so peers cannot have it for long.
+    mutating func lose(_ key: ByteString) {
+        forget(key)
+        for index in samples.indices { samples[index].rows[key] = nil }
+    }
+
     /// A client lists all todos now. Gives those that fall behind what was shown before, in key order.
     mutating func showAll(_ sample: Sample, _ graveyard: Graveyard = Graveyard()) -> [(key: ByteString, fault: Fault)] {
         let isKnown = !hasNews && samples.last?.summary == sample.summary

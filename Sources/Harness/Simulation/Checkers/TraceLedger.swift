@@ -1,4 +1,5 @@
 internal import ACSReplicatedData
+internal import ACSStore
 internal import Transport
 
 /// The texts that clients have written to records. Each leaves a trace.
@@ -110,7 +111,8 @@ extension World {
         // A delete ends later writes too. Any other write replaces only earlier ones.
         let reach: Stamp = text.life < ledger.todos[key]?.ends.possible ?? .least ? text.life : text.stamp
         let origin: NodeID = text.stamp.origin
-        if excuses.unreliable[origin] != nil, reach <= traces.forgotten[origin]?[key] ?? .least {
+        let mayForget: Bool = excuses.unreliable[origin] != nil || synchronous == .normal
+        if mayForget, reach <= traces.forgotten[origin]?[key] ?? .least {
             return .forgottenWrite
         }
         if let excuse = graveyard.excuse(for: key, life: text.life) { return excuse }

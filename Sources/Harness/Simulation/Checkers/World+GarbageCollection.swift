@@ -17,10 +17,11 @@ extension World {
                 noteLives(of: row.key, on: node)
             }
         case (.adopt, _): noteAdoption(on: node)
-        case (.collect(.open, _), .collected(.opened)):
+        case (.collect(.open, _), .collected(.opened(let proposal, _))):
+            if let proposal { node.noteProposal(proposal) }
             if node.replica.gc.state.round?.visited.isEmpty == true { node.roundBeganAt = now }
             node.roundTombstones = node.replica.rows.filter { $0.value.header.isDeleted }
-        case (.collect, .collected(.closed(let page?, _))): noteRound(page, of: node)
+        case (.collect, .collected(.closed(let page?, _))): noteRound(node.completing(page), of: node)
         case (.collect(.close, _), .failed):
             // The commit may have reached the disk.
             guard let watermark = node.replica.gc.state.round?.watermark else { return }
@@ -167,7 +168,7 @@ extension World {
             graveyard.rescued[row.key.text, default: []].append(row)
         }
         let isEnded = graveyard.hasEnded(row.key.text, row.presenceStamp)
-        guard !row.isDeleted || !isEnded else { return }
+        guard !row.isDeleted || !isEnded && endsCreate(row) else { return }
         if node.rescued.insert(row.key.text).inserted { stats.rescued += 1 }
         say("\(node.name) gives up \(row.key.text), which \(isEnded ? "was" : "was not") deleted")
         // A round without the node may have collected the delete, and the floor of another round covers the row.
@@ -199,6 +200,15 @@ extension World {
         }
         if !graveyard.hasEnded(row.key.text, row.latestStamp) {
             graveyard.contest(row.key.text, upTo: row.latestStamp, .rescued)
+        }
+    }
+
+    /// An old image may delete a row once more whose delete is collected. That tombstone stands for nothing.
+    private func endsCreate(_ tombstone: RowHeader) -> Bool {
+        let key: ByteString = tombstone.key.text
+        guard graveyard.graves[key] != nil, let writes = ledger.todos[key]?.presence else { return true }
+        return writes.contains {
+            $0.value != .deleted && $0.stamp < tombstone.presenceStamp && !graveyard.hasEnded(key, $0.stamp)
         }
     }
 
@@ -239,5 +249,20 @@ extension World {
             run(until: now + .milliseconds(250))
         }
         violate(.tombstones, "\(present[0].replica.gc.tombstoneCount) are left after a minute")
+    }
+}
+
+extension SimulatedNode {
+    fileprivate func noteProposal(_ proposal: Proposal) {
+        let earlier: [EncodedRow] = proposed?.watermark == proposal.watermark ? proposed?.tombstones ?? [] : []
+        let added: [EncodedRow] = proposal.tombstones.filter { !earlier.contains($0) }
+        proposed = Proposal(watermark: proposal.watermark, tombstones: earlier + added)
+    }
+
+    /// The replicas remove the tombstones that they were proposed, also one that a create has replaced on the leader since.
+    fileprivate func completing(_ page: Proposal) -> Proposal {
+        guard let listed = proposed.take(), listed.watermark == page.watermark else { return page }
+        let replaced: [EncodedRow] = listed.tombstones.filter { !page.tombstones.contains($0) }
+        return Proposal(watermark: page.watermark, tombstones: page.tombstones + replaced)
     }
 }

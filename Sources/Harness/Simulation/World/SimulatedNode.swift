@@ -82,6 +82,8 @@ final class SimulatedNode {
     var roundBeganAt = EngineInstant.zero
     /// The tombstones that it had then.
     var roundTombstones: [ByteString: EncodedRow] = [:]
+    /// All that it has listed in its visits of that round.
+    var proposed: Proposal?
     /// The creates of an old image without a link, until another database has them.
     var lonelyCreates: Set<Graveyard.Create> = []
     /// `nil` while no process runs.
