@@ -59,11 +59,17 @@ struct BackfillTests {
         options.faults.slowCommit = .milliseconds(1_200)
         let world = World(options, seed: 1)
         world.found(0..<2)
-        world.fill(8_000)
+        func create(_ count: Int, _ prefix: String) {
+            for number in 0..<count {
+                world.write(.create(text: String(repeating: "x", count: 300)), key: "\(prefix)-\(number)", on: 0)
+                world.run(seconds: 0.001)
+            }
+            world.run(seconds: 1)
+        }
+        create(1_400, "known")
         world.kill(1)
         world.run(seconds: 10)
-        for number in 0..<4_100 { world.write(.create(text: "x"), key: "later-\(number)", on: 0) }
-        world.run(seconds: 5)
+        create(750, "later")
         world.nodes[1].disk.slowUntil = world.now + .seconds(80)
         world.start(1)
         let isFetching = { (world: World) in
@@ -73,7 +79,7 @@ struct BackfillTests {
         #expect(isFetching(world) && world.nodes[1].replica.visible("later-0") == nil)
         #expect(world.reach(within: .seconds(20)) { !isFetching($0) })
         #expect(world.reach(within: .seconds(60)) { $0.areEqual && $0.areSynced })
-        #expect(world.nodes[1].process?.core.replication.stats.reconciledRowsReceived ?? .max < 12_000)
+        #expect(world.nodes[1].process?.core.replication.stats.reconciledRowsReceived ?? .max < 2_150)
         #expect(world.violations == [])
     }
 }
