@@ -78,7 +78,7 @@ package struct MutationCheck: Sendable {
         Scene(
             .syncedPromises, "unsynced", .udp, nodes: 2, seconds: 40, writes: 5, store: .sqlite,
             rates: ["clock-boots": 6]),
-        Scene(.arrivalStamps, "hangs", .udp, nodes: 3),
+        Scene(.arrivalStamps, "hangs", .udp, nodes: 3, seconds: 90),
         Scene(.diskWatch, "hangs", .udp, nodes: 3, seconds: 90, writes: 5),
         Scene(.clockHold, "clocks", .udp, seconds: 120),
         // A session must begin on a slow time, and last until that time is corrected.
