@@ -117,5 +117,7 @@ def leave_free(node: Node, free_bytes: int) -> pathlib.Path:
     """Fills the disk of `on_disk` with another file, and returns that."""
     filler = node.log.with_suffix(".disk") / "filler"
     room = os.statvfs(filler.parent)
-    filler.write_bytes(bytes(room.f_bavail * room.f_frsize - free_bytes))
+    # The node may take some of the room meanwhile. Without a buffer, the write then ends short, and does not fail.
+    with filler.open("wb", buffering=0) as file:
+        file.write(bytes(room.f_bavail * room.f_frsize - free_bytes))
     return filler
