@@ -165,11 +165,11 @@ def test_a_report_replaces_a_file_but_backup_and_export_do_not(lone, tmp_path):
     assert json.loads(file.read_text())
 
 
-def test_the_settings_name_the_paths_that_need_no_token(lone):
+def test_the_manual_names_the_paths_that_need_no_token(lone):
     lone.stop()
     lone.settings["node"]["http"]["token"] = "0123456789abcdef"
     lone.start_ready()
-    [sentence] = re.findall(r"Only (.*) need none", (ROOT / "docs/configuration.md").read_text())
+    [sentence] = re.findall(r"Only (.*) need none", (ROOT / "docs/security.md").read_text())
     paths = ["/", "/client.js", "/docs", "/openapi.json", "/metrics", "/todos", PRODUCTS]
     paths += [f"/health/{name}" for name in ["live", "ready", "info", "rates"]]
     assert {path for path in paths if lone.request("GET", path)[0] != 401} == set(re.findall(r"/[\w./]*", sentence))

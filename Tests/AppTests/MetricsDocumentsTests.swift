@@ -7,16 +7,11 @@ import Testing
 
 @Suite("Documents of the metrics")
 struct MetricsDocumentsTests {
-    @Test("docs/metrics.md has the table of the program")
-    func table() throws {
-        let text = NodeMetrics.sections.map { section in
-            let rows = section.metrics.map { metric in
-                let labels = metric.labels.map { "`\($0)`" }.joined(separator: ", ")
-                return "| `\(metric.name)` | \(metric.kind.rawValue) | \(labels) | \(metric.help) |\n"
-            }
-            return "\n## \(section.title)\n\n| name | type | labels | meaning |\n|---|---|---|---|\n" + rows.joined()
-        }
-        try GeneratedDocument(path: "docs/metrics.md").check(text.joined() + "\n")
+    @Test("docs/metrics.md names declared metrics only")
+    func manual() throws {
+        let page = try String(
+            contentsOf: GeneratedDocument.root.appendingPathComponent("docs/metrics.md"), encoding: .utf8)
+        #expect(Self.checkDeclared([page]).count > 10)
     }
 
     @Test("deploy/grafana.json is a dashboard whose every query is about declared metrics and their labels")

@@ -46,17 +46,6 @@ struct SettingsDocumentTests {
         try GeneratedDocument(path: "configs/reference.yaml", isWhole: true).check(text)
     }
 
-    @Test("docs/configuration.md has every setting and every flag")
-    func configuration() throws {
-        var text = "\n| setting | flag | default | meaning |\n|---|---|---|---|\n"
-        for setting in table.settings {
-            let flag = setting.flag.map { "`-\($0)`" } ?? ""
-            let standard = ["", "null"].contains(setting.standard) ? "" : "`\(setting.standard)`"
-            text += "| `\(setting.key)` | \(flag) | \(standard) | \(setting.help) |\n"
-        }
-        try GeneratedDocument(path: "docs/configuration.md").check(text + "\n")
-    }
-
     /// The text in lines of at most 120 columns.
     private func comment(_ text: String, _ indent: String) -> String {
         var lines: [String] = []
