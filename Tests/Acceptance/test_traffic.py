@@ -17,7 +17,7 @@ from harness.nodes import Node, await_equal, await_settled, eventually, executab
 
 WRITES = 360
 SINGLE_WRITES = 10
-# About twice the dearest change of one writer in docs/benchmarks.md, "Bytes of a change".
+# About twice the dearest change of one writer, which is one more element among 1,000 over udp. `pytest -s` prints all.
 MAX_CHANGE_BYTES = 1_150
 TEXT = base64.b85encode(os.urandom(12_800)).decode()
 COLLECTIONS = {"pages": {"fields": {"views": "counter", "tags": "set", "text": "string"}}}
