@@ -26,7 +26,7 @@ class Caveat(enum.Enum):
     UNSEEN_RECORD = "concurrent-writes.md", "delete also removes a record of that id which another node created earlier"
     CREATED_AGAIN = "access.md", "A user who may delete a record can create it again, with the default"
     RESCUED = "concurrent-writes.md", "Then the later create stays, and the earlier record is [rescued]"
-    GIVEN_AWAY = "access.md", "An owner's create loses to an owner that a wider role has written"
+    GIVEN_AWAY = "access.md", "Once a wider role has set the owner, a user's create does not change it"
     LATER_EXPIRY = "collections.md", "Of two writes the later one sets the end, also with `ttl=never`"
 
 
