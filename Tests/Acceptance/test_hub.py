@@ -9,10 +9,9 @@ import re
 from collections.abc import Iterator
 
 import pytest
+from harness.hubs import await_attached, is_attached
 from harness.nodes import Node, await_equal, await_settled, eventually, executable, run, start_cluster
 
-ATTACHED = "Node reaches other sites through the hub"
-DETACHED = "Node talks to all members directly again"
 # The commit of a lone sale writes 27 kB.
 MAX_BYTES_FOR_A_SALE = 10_000
 
@@ -30,14 +29,6 @@ def firm(folder: pathlib.Path, count: int, transport: str, profile: str) -> Iter
         for node in nodes[1:3]:
             node.settings["node"]["site"] = "north"
         yield nodes
-
-
-def is_attached(till: Node) -> bool:
-    return re.findall(f"{ATTACHED}|{DETACHED}", till.log.read_text())[-1:] == [ATTACHED]
-
-
-def await_attached(tills: list[Node]) -> None:
-    eventually("all tills rely on the hub", lambda: all(map(is_attached, tills)), pause=0.2)
 
 
 def sell(till: Node, query: str = "") -> str:
@@ -172,3 +163,4 @@ def test_init_tells_an_older_directory_which_settings_it_lacks(tmp_path: pathlib
     alone, together = "cluster.hub: office", "cluster.hub: office, node.site: a"
     assert dict(advice) == {"office": alone, "a": together, "b": together, "c": alone}
     assert not any(settings_of_the_hub(folder).values())
+    assert f"east/config.yaml: {alone}" in run(executable(), "init", folder, "--hosts", "east")

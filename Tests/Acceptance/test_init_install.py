@@ -2,17 +2,15 @@
 knock at the hub, and the commands that need a node. test_sites.py and test_drill.py run the real ones.
 """
 
-import os
 import pathlib
-import shutil
 
 import pytest
 from harness.nodes import executable, run
+from harness.stand_ins import NAME, make_system
 from test_init_rollout import Desk
 
 pytestmark = pytest.mark.isolated("net")
 
-NAME: str = "auto-cluster-sync"
 TUNNEL: pathlib.Path = pathlib.Path("/etc/wireguard/wg0.conf")
 CALLS: pathlib.Path = pathlib.Path("/run/calls")
 RESTART: str = f"restart {NAME}\n"
@@ -46,22 +44,7 @@ def make_host(folder: pathlib.Path, options: str = "--hub office --hosts south")
     desk.type(f"{NAME} init firm {options}")
     run("mount", "-t", "tmpfs", "tmpfs", "/run")
     pathlib.Path("/run", NAME).symlink_to(executable())
-    desk.type("mkdir -p /run/{real,bin,etc/{systemd/system,auto-cluster-sync}}; mount --bind /usr/bin /run/real")
-    for program in pathlib.Path("/usr/bin").iterdir():
-        if program.name not in STAND_INS:
-            target = os.readlink(program) if program.is_symlink() else f"/run/real/{program.name}"
-            target = os.path.normpath(os.path.join("/usr/bin", target))
-            os.symlink(target, f"/run/bin/{program.name}")
-    for name, text in STAND_INS.items():
-        pathlib.Path("/run/bin", name).write_text(f"#!/bin/sh\n{text}\n")
-        os.chmod(f"/run/bin/{name}", 0o755)
-    shutil.copytree("/etc/alternatives", "/run/etc/alternatives", symlinks=True)
-    shutil.copy("/etc/ld.so.cache", "/run/etc")
-    files = {"passwd": f"{NAME}:x:0:0::/:", "group": f"{NAME}:x:0:", "hosts": "192.0.2.1 office alias\n192.0.2.9 other"}
-    for name, text in files.items():
-        pathlib.Path("/run/etc", name).write_text(text + "\n")
-    desk.type("for each in /var/{cache,lib}; do mount -t tmpfs tmpfs $each; done")
-    desk.type("mount --bind /run/etc /etc; mount --bind /run/bin /usr/bin")
+    desk.type(make_system(pathlib.Path("/run"), STAND_INS, "192.0.2.1 office alias\n192.0.2.9 other"))
     return desk
 
 
