@@ -5,15 +5,19 @@
 
 import collections
 import contextlib
+import dataclasses
 import random
 
 import pytest
 from harness import shops
+from harness.hubs import await_attached
 from harness.nodes import Failure, eventually, require
 from trial import plan
-from trial.firm import Firm
-from trial.notes import FIRST_STOCK, NOT_LISTENING, UNANSWERED, Attempt, Ledger, Notes, Period, Sale
-from trial.verdict import miscounts, refusals
+from trial.firm import SHOPS, TILLS, Firm
+from trial.notes import FIRST_STOCK, NOT_LISTENING, UNANSWERED, Attempt, Books, Ledger, Look, Notes, Period, Sale
+from trial.office import ledger_of
+from trial.verdict import NAMING_SECONDS, gaps, miscounts, refusals, silences
+from trial.watcher import Watcher
 
 SHOWN_COMPLAINT_COUNT = 20
 
@@ -23,12 +27,11 @@ def audit(firm: Firm) -> list[str]:
     booked: dict[str, int] = {}
     for place, source in {"the books": firm.office, **firm.machines}.items():
         records = {name: source.records(name) for name in ["sales", "products"]}
-        receipts = [sale["receipt"] for sale in records["sales"]]
-        if not firm.notes.seen.issuperset(receipts) and source is not firm.office:
-            firm.notes.seen.update(receipts)
+        ledger = ledger_of(records)
+        is_booked = source is firm.office or firm.notes.seen.issuperset(ledger.receipts)
+        firm.notes.seen.update(ledger.receipts)
+        if not is_booked:
             return [f"{place} has sales that the books lack"]
-        firm.notes.seen.update(receipts)
-        ledger = Ledger(receipts, {product["id"]: product["stock"] for product in records["products"]})
         if complaints := miscounts(firm.notes, ledger):
             return [f"{place}: {complaint}" for complaint in complaints]
         firm.notes.stocks.append(ledger.stock)
@@ -37,6 +40,8 @@ def audit(firm: Firm) -> list[str]:
             return [f"{place} has another stock than the books"]
         if not firm.office.is_followed(records):
             return [f"{place}: the last prices or fields are missing"]
+        if not firm.office.is_migrated(records):
+            return [f"{place}: a record is not migrated"]
     return []
 
 
@@ -55,6 +60,39 @@ def lasting_complaints(firm: Firm) -> list[str]:
     return []
 
 
+def close_the_week(firm: Firm) -> None:
+    """Tills that were away have sold by the former declaration. So the office fetches all, and migrates again."""
+    require(all(firm.office.migrated_counts.values()), "migrate has had no work beside the sales")
+
+    def has_asked_all() -> bool:
+        firm.office.feed_books()
+        return bool(firm.notes.books[-1].ledger) and not firm.notes.books[-1].missing
+
+    eventually("the books lack no till", has_asked_all, pause=1)
+    firm.office.migrate()
+
+
+def require_hub(firm: Firm) -> None:
+    await_attached([firm.machines[till] for till in TILLS])
+    for host, machine in firm.machines.items():
+        require(all(each["kind"] != "hub" for each in machine.info()["warnings"]), f"{host} warns of its hub")
+
+
+def repeat_counts(attempts: list[Attempt]) -> dict[str, int]:
+    """What has become of the repeats of sales that a till had executed."""
+    counts = {f"{verb} in {place} shop": 0 for verb in ["replayed", "executed"] for place in ["the same", "another"]}
+    first: dict[Sale, str] = {}
+    for attempt in attempts:
+        till = attempt.shift.till
+        if attempt.is_taken and attempt.sale in first:
+            is_near = any({till, first[attempt.sale]} <= set(tills) for tills in SHOPS.values())
+            verb = "replayed" if attempt.is_replayed else "executed"
+            counts[f"{verb} in {'the same' if is_near else 'another'} shop"] += 1
+        elif attempt.is_executed:
+            first[attempt.sale] = till
+    return counts
+
+
 @pytest.mark.measured
 @pytest.mark.isolated("net")
 def test_each_sale_counts_once_and_no_till_refuses_one(transport: str, pytestconfig: pytest.Config) -> None:
@@ -63,14 +101,23 @@ def test_each_sale_counts_once_and_no_till_refuses_one(transport: str, pytestcon
     with contextlib.ExitStack() as ends:
         firm = Firm(transport, random.Random(f"firm {seed}"), ends)
         firm.set_up()
-        plan.play(firm, random.Random(seed))
-        verdict = [refusals(firm.notes), lasting_complaints(firm)]
+        with Watcher(firm.office.machine, firm.notes):
+            plan.play(firm, random.Random(seed))
+        close_the_week(firm)
+        incomplete = [complaint for books in firm.notes.books for complaint in gaps(firm.notes, books)]
+        verdict = [refusals(firm.notes), silences(firm.notes), incomplete, lasting_complaints(firm)]
+        if not any(verdict):
+            require_hub(firm)
     attempts = firm.notes.attempts
     print("Attempts by status:", dict(collections.Counter(attempt.status for attempt in attempts)))
+    sales, repeats = {attempt.sale for attempt in attempts}, repeat_counts(attempts)
+    print("Repeats:", repeats)
+    print("Sales that count again:", sum(sale.count_in(firm.notes.stocks[-1]) > 1 for sale in sales))
     shown = [line for complaints in verdict for line in complaints[:SHOWN_COMPLAINT_COUNT]]
     require(not shown, "\n".join([f"--seed {seed} has {sum(map(len, verdict))} complaints:", *shown]))
     days = {attempt.created_at.partition("T")[0] for attempt in attempts if attempt.created_at}
     require(len(days) > plan.DAY_COUNT, f"too few days have passed: {days}")
+    require(repeats["replayed in another shop"] and repeats["executed in another shop"], f"too few repeats: {repeats}")
 
 
 SHIFT = Period("south", 0, 60)
@@ -125,3 +172,58 @@ def test_the_verdict_excuses_a_refusal_only_in_the_first_5_s_or_on_a_full_disk(s
 def test_the_verdict_finds_a_late_answer_and_a_refused_sale_that_counts() -> None:
     assert judge(Notes([attempt(FIRST, seconds=6)]), [FIRST], [FIRST]) == ["refused"]
     assert judge(Notes([attempt(FIRST, 507, at=1)]), [FIRST], [FIRST]) == ["invented"]
+
+
+def repeat(sale: Sale, **details: bool) -> Attempt:
+    return Attempt(sale, Period("west", 0, 60), 12, 12.1, 200, **details)
+
+
+def test_the_verdict_excuses_a_repeat_that_counts_again_only_by_a_wrong_time_or_a_lost_disk() -> None:
+    for second, erased, expected in [
+        (repeat(FIRST), [], ["doubled"]),
+        (repeat(FIRST, is_time_wrong=True), [], []),
+        (repeat(FIRST), [Period("south", 5, 20)], []),
+        (repeat(FIRST, is_replayed=True, is_time_wrong=True), [Period("south", 5, 20)], ["doubled"]),
+    ]:
+        notes = Notes([attempt(FIRST), second], erased=erased)
+        assert judge(notes, [FIRST], [FIRST]) == []
+        assert judge(notes, [FIRST], [FIRST] * 2) == expected
+        is_excused = second.is_time_wrong and not second.is_replayed
+        assert judge(notes, [FIRST] * 2, [FIRST] * 2) == ([] if is_excused else ["doubled"])
+        assert judge(notes, [FIRST] * 2, [FIRST]) == judge(notes, [FIRST], [FIRST] * 3) == ["doubled"]
+        assert judge(notes, [], []) == judge(notes, [FIRST], []) == ["lost"]
+
+
+def test_the_verdict_finds_a_sale_that_is_not_whole_in_the_latest_books() -> None:
+    notes = Notes([attempt(FIRST)])
+    full, sold = {"tea": FIRST_STOCK}, {"tea": FIRST_STOCK - FIRST.quantity}
+    assert not gaps(notes, Books(20, 21, set(), Ledger([FIRST.receipt], sold)))
+    for ledger in Ledger([], full), Ledger([], sold), Ledger([FIRST.receipt], full):
+        books = Books(20, 21, {"west"}, ledger)
+        assert gaps(notes, books)
+        assert not gaps(notes, dataclasses.replace(books, missing={"south"}))
+        assert not gaps(notes, dataclasses.replace(books, began=10))
+        assert not gaps(Notes([attempt(FIRST, UNANSWERED)]), books)
+        assert not gaps(Notes(notes.attempts, erased=[Period("south", 5, 15)]), books)
+        assert gaps(Notes(notes.attempts, erased=[Period("south", 5, 30)]), books)
+
+
+def test_the_verdict_excuses_unfinished_books_only_beside_a_slow_link() -> None:
+    books = Books(20, 40, set(), None)
+    assert gaps(Notes(), books) and gaps(Notes(slow_links=[Period("south", 5, 15), Period("west", 45)]), books)
+    assert not gaps(Notes(slow_links=[Period("south", 5, 25)]), books)
+
+
+def test_the_verdict_finds_a_till_that_cannot_sell_while_the_office_shows_it_as_well() -> None:
+    late = 11 + NAMING_SECONDS
+    replay = dataclasses.replace(attempt(FIRST, at=50), is_replayed=True)
+    for later in [], [attempt(SECOND, 507, at=50)], [replay], [attempt(SECOND, at=late + 1)]:
+        for look, count in [
+            (Look(0, late, {"west"}), 1),
+            (Look(0, late, {"south"}), 0),
+            (Look(0, late - 2, set()), 0),
+            (Look(20, late, set()), 0),
+        ]:
+            assert len(silences(Notes([attempt(FIRST), *later], looks=[look, look]))) == count
+    assert not silences(Notes([attempt(FIRST), attempt(SECOND, at=50)], looks=[Look(0, late, set())]))
+    assert silences(Notes([attempt(FIRST, 507)], looks=[Look(0, late, set())]))

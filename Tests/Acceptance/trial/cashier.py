@@ -1,6 +1,7 @@
-"""The program of a till. A sale is a batch whose create has an id, so the same till refuses a repeat."""
+"""The program of a till. A sale is a batch without an id, so only its key makes a repeat safe."""
 
 import concurrent.futures
+import datetime
 import json
 import math
 import random
@@ -11,12 +12,17 @@ from collections.abc import Iterator
 from harness.nodes import NO_ANSWER
 
 from .machine import Machine
-from .notes import NOT_LISTENING, SALES_PER_PRODUCT, UNANSWERED, Attempt, Notes, Period, Sale
+from .notes import KEY_SECONDS, NOT_LISTENING, SALES_PER_PRODUCT, UNANSWERED, Attempt, Notes, Period, Sale
+from .repeats import Repeat, Repeats
 
 PRODUCTS = [f"p{number:03}" for number in range(600)]
 # So few products sell at a time that each counter is changed by all tills, and over several days.
 SHELF_SIZE = 30
 PAUSE_SECONDS = 0.4
+# The share of new sales whose answer is lost.
+LOST_SHARE = 0.1
+# The hub passes a sale on within 5 s. So another shop has seldom heard of it after the first, and often after the last.
+REPEAT_SECONDS = [0, 2, 6]
 
 
 def customers(chance: random.Random) -> Iterator[Sale]:
@@ -31,12 +37,17 @@ def customers(chance: random.Random) -> Iterator[Sale]:
 class Cashier:
     """Sells from the start of the till's process to its end, and asks no probe."""
 
-    def __init__(self, till: Machine, sales: Iterator[Sale], notes: Notes) -> None:
+    def __init__(
+        self, till: Machine, shop: list[str], sales: Iterator[Sale], repeats: Repeats, notes: Notes, seed: float
+    ) -> None:
+        """`shop` has the names of the tills of its shop."""
         self.till = till
+        self.shop = shop
         self.sales = sales
+        self.repeats = repeats
         self.notes = notes
-        # The sale to repeat, also after a boot.
-        self.pending: Sale | None = None
+        self.chance = random.Random(seed)
+        self.is_time_wrong = False
         self.hurry = threading.Event()
         self.thread = concurrent.futures.ThreadPoolExecutor(1)
         self.shift = Period(till.name, 0, 0)
@@ -44,6 +55,7 @@ class Cashier:
 
     def begin_shift(self) -> None:
         self.hurry.clear()
+        self.is_time_wrong = abs(self.till.clock() - self.repeats.now()) > KEY_SECONDS
         self.shift = Period(self.till.name, time.monotonic())
         self.work = self.thread.submit(self.sell)
 
@@ -57,23 +69,48 @@ class Cashier:
 
     def sell(self) -> None:
         while self.shift.ended == math.inf:
-            attempt = self.attempt(self.pending or next(self.sales))
-            self.notes.attempts.append(attempt)
-            self.pending = attempt.sale if attempt.is_in_doubt or attempt.status == NOT_LISTENING else None
+            if repeat := self.repeats.take(self.till.name):
+                self.repeat(repeat)
+            self.serve_customer()
             self.hurry.wait(PAUSE_SECONDS)
+
+    def serve_customer(self) -> None:
+        now = self.repeats.now()
+        attempt = self.attempt(next(self.sales))
+        self.notes.attempts.append(attempt)
+        if attempt.is_in_doubt or (attempt.is_taken and self.chance.random() < LOST_SHARE):
+            self.hand_over(attempt.sale, now)
+
+    def repeat(self, repeat: Repeat) -> None:
+        attempt = self.attempt(repeat.sale)
+        self.notes.attempts.append(attempt)
+        # A refusal does not prove that the first try has failed.
+        if not attempt.is_taken:
+            self.hand_over(repeat.sale, repeat.first_sent)
+
+    def hand_over(self, sale: Sale, first_sent: float) -> None:
+        due = self.repeats.now() + self.chance.choice(REPEAT_SECONDS)
+        self.repeats.add(Repeat(sale, first_sent, due, self.chance.choice([[self.till.name], self.shop])))
 
     def attempt(self, sale: Sale) -> Attempt:
         requests = [
-            {"method": "POST", "url": "/api/sales", "body": {"id": sale.receipt, "receipt": sale.receipt}},
+            {"method": "POST", "url": "/api/sales", "body": {"receipt": sale.receipt}},
             {"method": "PATCH", "url": f"/api/products/{sale.product}", "body": {"stock": {"$add": -sale.quantity}}},
         ]
+        key = {"Idempotency-Key": sale.key}
         began = time.monotonic()
+        created_at, problem, is_replayed = "", "", False
         try:
-            status, content = self.till.request("POST", "/api/_batch", {"requests": requests})
+            status, headers, content = self.till.exchange("POST", "/api/_batch", {"requests": requests}, key)
         except NO_ANSWER as error:
             status = NOT_LISTENING if isinstance(error, ConnectionRefusedError) else UNANSWERED
-            return Attempt(sale, self.shift, began, time.monotonic(), status, problem=repr(error))
-        if status != 200:
-            return Attempt(sale, self.shift, began, time.monotonic(), status, problem=content.decode())
-        record = json.loads(content)["responses"][0]["body"]
-        return Attempt(sale, self.shift, began, time.monotonic(), status, record["created_at"])
+            problem = repr(error)
+        else:
+            if status != 200:
+                problem = content.decode()
+            elif not (is_replayed := headers["Idempotent-Replayed"] == "true"):
+                created_at = json.loads(content)["responses"][0]["body"]["created_at"]
+                created = datetime.datetime.strptime(created_at, "%Y-%m-%dT%H:%M:%S.%f%z").timestamp()
+                self.is_time_wrong = abs(created - self.repeats.now()) > KEY_SECONDS
+        ended = time.monotonic()
+        return Attempt(sale, self.shift, began, ended, status, created_at, problem, is_replayed, self.is_time_wrong)

@@ -8,10 +8,11 @@ import time
 from collections.abc import Iterator
 
 from harness.files import query
-from harness.nodes import require, run
+from harness.nodes import eventually, require, run
 
 from .firm import HOSTS, Firm
 from .notes import Attempt, Period
+from .verdict import NAMING_SECONDS
 
 
 def attempts_in(firm: Firm, period: Period) -> list[Attempt]:
@@ -24,6 +25,17 @@ def power_cut(firm: Firm, *tills: str) -> Iterator[None]:
     yield
     require(all(firm.machines[till].process.returncode == -signal.SIGKILL for till in tills), "a till was not killed")
     firm.switch_on(list(tills), "power")
+
+
+def await_names(firm: Firm, *tills: str) -> None:
+    """Lets the faults of these tills last until the office names them, or for long enough that the verdict objects."""
+    began = time.monotonic()
+
+    def is_over() -> bool:
+        looks = [look for look in firm.notes.looks[-1:] if look.at > began]
+        return any(look.named.issuperset(tills) or look.at > began + NAMING_SECONDS + 1 for look in looks)
+
+    eventually("the office answers", is_over, pause=0.2)
 
 
 def boots_in_1970_with_only_ipv4(firm: Firm, *tills: str) -> Iterator[None]:
@@ -42,12 +54,13 @@ def boots_in_1970_with_only_ipv4(firm: Firm, *tills: str) -> Iterator[None]:
 
 
 def slow_link(firm: Firm, shop: str) -> Iterator[None]:
+    period = Period(shop, time.monotonic())
+    firm.notes.slow_links.append(period)
     firm.internet.throttle(shop, "64kbit")
-    firm.office.slow_link_count += 1
     yield
-    firm.office.slow_link_count -= 1
     require(firm.internet.delay_count(shop), f"the link of {shop} has delayed no packet")
     firm.internet.throttle(shop, None)
+    period.ended = time.monotonic()
 
 
 def full_disk(firm: Firm, till: str) -> Iterator[None]:
@@ -71,8 +84,6 @@ def old_card(firm: Firm, till: str) -> Iterator[None]:
     firm.switch_off([till], "card", signal.SIGKILL)
     period.ended = time.monotonic()
     firm.notes.erased.append(period)
-    # A repeated sale counts once only on a disk that has kept its receipt.
-    firm.cashiers[till].pending = None
     for host in firm.running(HOSTS):
         firm.machines[host].await_state("ready", path="/health/ready")
         firm.notes.seen |= {sale["receipt"] for sale in firm.machines[host].records("sales")}
@@ -80,7 +91,7 @@ def old_card(firm: Firm, till: str) -> Iterator[None]:
     machine.put_back(image)
     require(filecmp.cmp(image / "todos.db", machine.data / "todos.db", shallow=False), f"{till} lacks the old file")
     taken = {attempt.sale.receipt for attempt in attempts_in(firm, period) if attempt.is_taken}
-    forgotten = taken - set(query(image / "todos.db", "SELECT id FROM sales"))
+    forgotten = taken - set(query(image / "todos.db", "SELECT receipt FROM sales"))
     require(forgotten, f"{till} has forgotten no sale")
     print(f"{till} forgets {len(forgotten)} sales, of which {len(forgotten & firm.notes.seen)} were seen elsewhere")
     firm.switch_on([till], "card")

@@ -13,6 +13,7 @@ from .cashier import Cashier, customers
 from .machine import CLOCK_LIBRARY, FOLDERS, WORK, Machine
 from .notes import Notes
 from .office import DECLARATIONS, Office, write_declarations
+from .repeats import Repeats
 
 SHOPS = {"north": ["north-1", "north-2"], "south": ["south"], "west": ["west"]}
 TILLS = [till for tills in SHOPS.values() for till in tills]
@@ -29,7 +30,7 @@ class Firm:
         run("cc", "-shared", "-fPIC", "-O1", "-o", CLOCK_LIBRARY, ROOT / "Tests/ProcessTests/Shims/clock.c", "-ldl")
         ip("link set lo up", "link add internet up type bridge")
         self.internet = Internet("internet", SHOPS)
-        write_declarations([])
+        write_declarations([], is_revised=False)
         hosts = ["--hub", HUB, "--hosts", ",".join(map("+".join, SHOPS.values()))]
         run(executable(), "init", FOLDERS, *hosts, "--from", DECLARATIONS, "--transport", transport)
 
@@ -41,7 +42,12 @@ class Firm:
         self.reasons = {host: {"night"} for host in HOSTS}
         self.office = Office(self.machines[HUB], self.notes, chance)
         sales = customers(chance)
-        self.cashiers = {till: Cashier(self.machines[till], sales, self.notes) for till in TILLS}
+        repeats = Repeats(self.now)
+        self.cashiers = {
+            till: Cashier(self.machines[till], shop, sales, repeats, self.notes, chance.random())
+            for shop in SHOPS.values()
+            for till in shop
+        }
         for machine in self.machines.values():
             ends.enter_context(on_disk(machine, DISK_MEGABYTES))
             ends.callback(machine.free_disk)
@@ -109,6 +115,18 @@ class Firm:
             status = self.machines[host].process.wait(PATIENCE_SECONDS)
             require(status in (0, -number), f"{host} has ended with {status}")
             self.machines[host].end_tunnel()
+
+    def restart(self, host: str) -> None:
+        """Only the node. The machine and its tunnel keep running."""
+        machine, cashier = self.machines[host], self.cashiers.get(host)
+        if cashier:
+            cashier.end_shift()
+        machine.stop()
+        if cashier:
+            cashier.await_end()
+        machine.start_node()
+        if cashier:
+            cashier.begin_shift()
 
     def stop_selling(self) -> None:
         for cashier in self.cashiers.values():

@@ -1,4 +1,4 @@
-"""A host that runs its folder from `init` as the package's service would, but as a plain process."""
+"""A host that gets its folder from `init` by `install`, and runs the node as a plain process."""
 
 import contextlib
 import os
@@ -12,6 +12,7 @@ from harness.clients import Client, Record
 from harness.nodes import Node, eventually, executable, keep_logs, require, run
 from harness.shops import ip
 from harness.sites import in_network
+from harness.stand_ins import NAME, make_system, write_scripts
 
 from .filler import Filler
 
@@ -32,6 +33,9 @@ class Machine(Node):
         self.port = 8080
         self.token = (self.folder / "tokens").read_text().strip()
         self.has_battery = True
+        self.started = 0.0
+        # Its `systemctl` makes this file, and waits until it is gone.
+        self.restart_request = self.home / "restart"
         self.filler: Filler | None = None
         (self.home / "sockets").mkdir(parents=True)
         (self.home / "wireguard").mkdir()
@@ -61,11 +65,24 @@ class Machine(Node):
         return records
 
     def install(self) -> None:
+        """Also writes `shell`, which runs a command on this host. The test starts the tunnel and the node itself."""
+        restart = f"touch {self.restart_request}; while [ -e {self.restart_request} ]; do sleep 0.1; done"
+        stand_ins = {
+            NAME: f'exec {executable()} "$@"',
+            "systemctl": f'if [ "$*" = "restart {NAME}" ] && [ -e {self.log} ]; then {restart}; fi',
+            **dict.fromkeys(["apt-get", "dpkg-query"], "false"),
+        }
+        mounts = make_system(self.home / "system", stand_ins, (self.home / "hosts").read_text())
         self.data.mkdir()
-        run(executable(), "adopt", shutil.copy(self.folder / "first.db", self.data / "todos.db"))
+        (self.home / "system/var/lib" / NAME).mkdir()
+        mounts += f"; mount --bind {self.data} /var/lib/{NAME}"
+        enter = f"exec env -i PATH=/usr/bin:/usr/sbin ip netns exec {self.name}"
+        write_scripts(self.home, {"shell": f"""{enter} sh -ec '{mounts}; exec sh -c "$0"' "$1" """})
+        run(str(self.home / "shell"), f"{self.folder}/install --here")
 
     def start_node(self) -> None:
-        command = [executable(), "-config", self.folder / "config.yaml"]
+        command = [executable(), "-config", self.home / "system/etc" / NAME / "config.yaml"]
+        self.started = time.monotonic()
         environment = os.environ | self.environment | {"AUTO_CLUSTER_SYNC_BACKUPS": str(self.data / "backups")}
         with self.log.open("a") as log, self.inside():
             self.process = subprocess.Popen(command, cwd=self.data, env=environment, stdout=log, stderr=log)
@@ -83,6 +100,9 @@ class Machine(Node):
     def end_tunnel(self) -> None:
         ip(f"-n {self.name} link delete wg0")
         eventually("wireguard-go has ended", lambda: not any((self.home / "sockets").iterdir()))
+
+    def clock(self) -> float:
+        return time.time() + struct.unpack("q", (self.home / "clock").read_bytes())[0] / 1_000
 
     def set_clock(self, now: float) -> None:
         """Writes in place, since a running process has the file mapped."""

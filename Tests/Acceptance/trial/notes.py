@@ -2,12 +2,16 @@
 
 import dataclasses
 import math
+import uuid
 
 # The sales of a product take 1, 4, 16, ... items. So each digit of the missing stock tells how often one sale has
 # counted, and a lost sale cannot hide a doubled one.
 BASE = 4
 SALES_PER_PRODUCT = 24
 FIRST_STOCK = BASE**SALES_PER_PRODUCT
+
+# docs/api.md: for so long a key makes a repeat safe.
+KEY_SECONDS = 86_400
 
 # The outcomes of an attempt that are no HTTP status.
 NOT_LISTENING = 0
@@ -26,6 +30,10 @@ class Sale:
     @property
     def receipt(self) -> str:
         return f"{self.product}-{self.digit}"
+
+    @property
+    def key(self) -> str:
+        return str(uuid.uuid5(uuid.NAMESPACE_OID, self.receipt))
 
     def count_in(self, stock: dict[str, int]) -> int:
         return (FIRST_STOCK - stock.get(self.product, FIRST_STOCK)) // self.quantity % BASE
@@ -49,11 +57,18 @@ class Attempt:
     # That of the new record, in the answer.
     created_at: str = ""
     problem: str = ""
+    is_replayed: bool = False
+    # The till's time was wrong by more than a key lasts, as far as its answers tell.
+    is_time_wrong: bool = False
 
     @property
     def is_taken(self) -> bool:
-        """A 409 means that an earlier attempt has stored the receipt."""
-        return self.status in (200, 409)
+        """An answer that the cashier treats as lost counts too."""
+        return self.status == 200
+
+    @property
+    def is_executed(self) -> bool:
+        return self.is_taken and not self.is_replayed
 
     @property
     def is_in_doubt(self) -> bool:
@@ -64,21 +79,48 @@ class Attempt:
         return any(each.began <= self.ended and self.began <= each.ended for each in own)
 
 
-@dataclasses.dataclass
-class Notes:
-    attempts: list[Attempt] = dataclasses.field(default_factory=list)
-    full_disks: list[Period] = dataclasses.field(default_factory=list)
-    # From the image of a card to the moment when the image replaces the card.
-    erased: list[Period] = dataclasses.field(default_factory=list)
-    # The receipts that a client has read from a disk that survives.
-    seen: set[str] = dataclasses.field(default_factory=set)
-    # Each reading of the stock from such a disk.
-    stocks: list[dict[str, int]] = dataclasses.field(default_factory=list)
-
-
 @dataclasses.dataclass(frozen=True)
 class Ledger:
     """The sales and the stock that a client reads in one place."""
 
     receipts: list[str]
     stock: dict[str, int]
+
+
+@dataclasses.dataclass(frozen=True)
+class Books:
+    """What the nightly job has after its requests with `Sync-Token: latest`."""
+
+    began: float
+    ended: float
+    # The names in `Sync-Missing`.
+    missing: set[str]
+    # None if the job was still waiting when the office closed.
+    ledger: Ledger | None
+
+
+@dataclasses.dataclass(frozen=True)
+class Look:
+    """An answer of the office's /health/info."""
+
+    # The start of the office's process.
+    since: float
+    at: float
+    # The members that it shows as absent, or as unable to store.
+    named: set[str]
+
+
+@dataclasses.dataclass
+class Notes:
+    attempts: list[Attempt] = dataclasses.field(default_factory=list)
+    full_disks: list[Period] = dataclasses.field(default_factory=list)
+    # These have the name of a shop.
+    slow_links: list[Period] = dataclasses.field(default_factory=list)
+    # From the image of a card to the moment when the image replaces the card.
+    erased: list[Period] = dataclasses.field(default_factory=list)
+    # The receipts that a client has read from a disk that survives.
+    seen: set[str] = dataclasses.field(default_factory=set)
+    # Each reading of the stock from such a disk.
+    stocks: list[dict[str, int]] = dataclasses.field(default_factory=list)
+    books: list[Books] = dataclasses.field(default_factory=list)
+    looks: list[Look] = dataclasses.field(default_factory=list)

@@ -9,14 +9,16 @@ from collections.abc import Callable, Iterator
 
 from harness.shops import HUB
 
-from . import faults
+from . import faults, rollout
 from .firm import HOSTS, SHOPS, TILLS, Firm
 
 # The real seconds of a working day. With the profile `wan`, nodes may take 15 s to find each other.
 DAY = 24
 # The days with faults. A quiet one follows.
-DAY_COUNT = 5
+DAY_COUNT = 4
 WEEK = DAY * DAY_COUNT
+# The second of a day at which the office feeds its books. It closes a second later.
+EVENING = 18
 
 
 @dataclasses.dataclass(frozen=True)
@@ -38,15 +40,19 @@ def routine(firm: Firm, chance: random.Random) -> Iterator[Step]:
         for site, hosts in {"the office": [HUB], **SHOPS}.items():
             yield step(morning + chance.uniform(0, 2), f"{site} opens", firm.switch_on, hosts, "night")
         yield step(morning + chance.uniform(3, 16), "the office imports prices", office.import_prices)
-        yield step(morning + 19, "the office feeds its books", office.feed_books)
-        yield step(morning + 19, "the office closes", firm.switch_off, [HUB], "night", signal.SIGTERM)
+        yield step(morning + EVENING, "the office feeds its books", office.feed_books)
+        yield step(morning + EVENING + 1, "the office closes", firm.switch_off, [HUB], "night", signal.SIGTERM)
         number = chance.choice([signal.SIGTERM, signal.SIGKILL])
         yield step(morning + 23, f"the shops close with {number.name}", firm.switch_off, TILLS, "night", number)
     for name in "sales", "products":
-        at = chance.randrange(0, WEEK, DAY) + chance.uniform(3, 18)
+        at = chance.randrange(0, WEEK, DAY) + chance.uniform(3, 17)
         yield step(at, f"the office adds a field to {name}", office.add_field, name)
+    revised = chance.randrange(0, WEEK - DAY, DAY)
+    yield step(revised + chance.uniform(3, 17), "the office changes a type and a default", office.revise)
+    yield step(revised + DAY + chance.uniform(8, 17), "the office migrates", office.migrate)
     yield step(WEEK, "24 hours pass", firm.skip_days, 1)
     yield step(WEEK, "all open", firm.switch_on, HOSTS, "night")
+    yield step(WEEK + 6, "the office runs firm/install again", rollout.complete, firm)
     yield step(WEEK + 8, "the last customer leaves", firm.stop_selling)
 
 
@@ -70,14 +76,22 @@ def trouble(firm: Firm, chance: random.Random) -> Iterator[Step]:
         for at, verb in zip(times, ["begins", "ends"], strict=True):
             yield step(at, f"{fault.__name__} {verb}: {', '.join(places)}", next, course, None)
 
-    for morning in chance.sample(range(0, WEEK, DAY), 2):
-        at = morning + chance.uniform(3, 19)
+    long_day, *others = chance.sample(range(0, WEEK, DAY), 3)
+    for morning in others:
+        at = morning + chance.uniform(3, 17)
         yield from steps(faults.power_cut, (at, at + chance.uniform(0.5, 3)), *several_shops())
     # The least lengths leave room for the effects: a boot, new prices, and sales on a card that is not full.
     yield from steps(faults.boots_in_1970_with_only_ipv4, span(1.4, 3), *several_shops())
     slow = till()
-    yield from steps(faults.slow_link, span(2, 3.5), next(shop for shop in SHOPS if slow in SHOPS[shop]))
-    yield from steps(faults.full_disk, span(0.5, 1.2), till())
+    yield from steps(faults.slow_link, span(1.5, 2.8), next(shop for shop in SHOPS if slow in SHOPS[shop]))
+    # On one evening a shop has no power and another till no space, for as long as the office needs to tell.
+    full, evening = till(), long_day + EVENING
+    dark = chance.choice([tills for tills in SHOPS.values() if full not in tills])
+    full_times = max(0, evening - DAY * chance.uniform(0.2, 0.7)), min(WEEK, evening + DAY * chance.uniform(0.1, 0.5))
+    yield from steps(faults.full_disk, full_times, full)
+    yield from steps(faults.power_cut, (evening - 0.1, evening + 0.3), *dark)
+    yield step(evening + 0.1, "the office looks for tills that cannot sell", faults.await_names, firm, full, *dark)
+    yield step(evening + 0.2, "the office brings a role by firm/install", rollout.bring_role, firm)
     yield from steps(faults.old_card, span(1.6, 3.5), till())
 
 

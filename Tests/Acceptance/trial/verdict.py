@@ -1,16 +1,19 @@
-"""Each sale that reached a surviving disk is in the books and in the stock exactly once, and a till with disk space
-refused none after its first 5 s. Both functions return their complaints.
+"""Each sale that reached a surviving disk is in the books and in the stock exactly once, a till with disk space
+refused none after its first 5 s, and the office has named each till that could not sell.
 
 A sale is a batch. If its card is destroyed, the receipt and the increment are judged each by itself.
 """
 
+import bisect
 import collections
 
-from .notes import FIRST_STOCK, Attempt, Ledger, Notes, Sale
+from .notes import FIRST_STOCK, Attempt, Books, Ledger, Notes, Sale
 
 START_SECONDS = 5
 # A till that keeps its customer waiting for longer has refused the sale.
 ANSWER_SECONDS = 5
+# docs/cluster.md: with the profile `wan`, "a crash takes about a minute to show".
+NAMING_SECONDS = 75
 
 
 def refusals(notes: Notes) -> list[str]:
@@ -28,6 +31,41 @@ def refusals(notes: Notes) -> list[str]:
     return complaints
 
 
+def silences(notes: Notes) -> list[str]:
+    """One complaint for each long time without a sale in which the running office has shown the till as well."""
+    complaints: dict[tuple[str, float], str] = {}
+    for till in sorted({attempt.shift.till for attempt in notes.attempts}):
+        # A full disk still replays.
+        sold = sorted(each.ended for each in notes.attempts if each.shift.till == till and each.is_executed)
+        for look in notes.looks:
+            count = bisect.bisect(sold, look.at)
+            since = max(look.since, sold[count - 1]) if count else look.since
+            if look.at - since > NAMING_SECONDS and till not in look.named:
+                complaints[till, since] = f"unnamed: {till} seems well after {look.at - since:.0f} s without a sale"
+    return list(complaints.values())
+
+
+def gaps(notes: Notes, books: Books) -> list[str]:
+    """The sales that are not whole, although a till that was asked for the latest had taken them before."""
+    if not books.ledger:
+        # docs/sites.md: "The answer is 503 while the office still fetches", and a slow link has no limit for that.
+        is_slow = any(each.began < books.ended and books.began < each.ended for each in notes.slow_links)
+        return [] if is_slow else [f"unfinished: the books have waited for {books.ended - books.began:.0f} s"]
+    receipts = set(books.ledger.receipts)
+    erased = [period for period in notes.erased if period.ended < books.ended]
+    complaints = []
+    for attempt in notes.attempts:
+        sale, till = attempt.sale, attempt.shift.till
+        is_due = attempt.is_taken and attempt.ended < books.began and till not in books.missing
+        listed, counted = int(sale.receipt in receipts), sale.count_in(books.ledger.stock)
+        if is_due and not (listed and counted) and not attempt.overlaps(*erased):
+            complaints.append(
+                f"incomplete: {sale.receipt} is {listed} times in the sales and {counted} times in the stock of books "
+                f"that began {books.began - attempt.ended:.1f} s after {till} took it, {attempt.created_at}"
+            )
+    return complaints
+
+
 def miscounts(notes: Notes, ledger: Ledger) -> list[str]:
     attempts: dict[Sale, list[Attempt]] = collections.defaultdict(list)
     for attempt in notes.attempts:
@@ -41,13 +79,18 @@ def miscounts(notes: Notes, ledger: Ledger) -> list[str]:
         unexplained[sale.product] -= counted * sale.quantity
         if (listed, counted) not in allowed_counts(notes, own):
             kind = "doubled" if max(listed, counted) > 1 else "lost" if min(listed, counted) == 0 else "invented"
-            card = " on the erased card" if own[-1].overlaps(*notes.erased) else ""
             complaints.append(
                 f"{kind}: {sale.receipt} is {listed} times in the sales and {counted} times in the stock; "
-                f"{own[-1].shift.till} answered {own[-1].status}{card}, {own[-1].created_at}"
+                + "; ".join(describe(notes, each) for each in own if each.is_taken or each.is_in_doubt)
             )
     complaints += [f"invented: the receipt {receipt}" for receipt in receipts]
     return complaints + [f"invented: {count} sold items of {name}" for name, count in unexplained.items() if count]
+
+
+def describe(notes: Notes, attempt: Attempt) -> str:
+    answer = "replayed" if attempt.is_replayed else f"answered {attempt.status}"
+    card = " on the erased card" if attempt.overlaps(*notes.erased) else ""
+    return f"{attempt.shift.till} {answer}{card} {attempt.created_at}".strip()
 
 
 def allowed_counts(notes: Notes, attempts: list[Attempt]) -> set[tuple[int, int]]:
@@ -56,9 +99,18 @@ def allowed_counts(notes: Notes, attempts: list[Attempt]) -> set[tuple[int, int]
     stored = [each for each in attempts if each.is_taken or each.is_in_doubt]
     if not stored:
         return {(0, 0)}
+    counts = {(1, 1)}
+    executions = [each for each in stored if not each.is_replayed]
+    # docs/rare-cases.md: a request that two nodes have taken counts twice after a lost disk, or by a wrong time.
+    repeated = range(2, len(executions) + 1)
+    if any(each.overlaps(*notes.erased) for each in executions):
+        counts |= {(1, count) for count in repeated}
+    if any(each.is_time_wrong for each in executions):
+        # A key that seems to have expired also gives the record another id.
+        counts |= {(listed, count) for count in repeated for listed in range(1, count + 1)}
     if any(each.is_taken and not each.overlaps(*notes.erased) for each in stored):
-        return {(1, 1)}
-    counts = {(0, 0), (1, 1)}
+        return counts
+    counts.add((0, 0))
     if any(each.overlaps(*notes.erased) for each in stored):
         # docs/api.md: "peers can keep a part of a batch if the node that took it is lost".
         counts |= {(0, 1), (1, 0)}
