@@ -1,4 +1,5 @@
 package import ACSReplicatedData
+package import ACSReplication
 
 /// The next step of one exchange: the driver sends the messages in order, then does `next`.
 package struct ExchangeStep: Hashable, Sendable {
@@ -17,5 +18,5 @@ package struct ExchangeStep: Hashable, Sendable {
     /// The action after the messages.
     package var next: Next
     /// The driver may pass each message through `ReconciliationMessage.compressed`. That takes too long to be done in the core.
-    package var mayCompress: Bool = false
+    package var compression: ReconciliationMessage.Compression?
 }

@@ -24,7 +24,7 @@ struct ReplicationExchanges: Sendable {
     /// This node's side of a reconciliation.
     private enum Role: Sendable {
         case leading
-        case following(since: EngineInstant, mayCompress: Bool)
+        case following(since: EngineInstant, ReconciliationMessage.Compression?)
     }
 
     /// How long a reconciliation waits for this node's edits. Then it goes on without them, since it also repairs.
@@ -248,7 +248,7 @@ struct ReplicationExchanges: Sendable {
     ) -> [ReplicationEngine.Effect] {
         guard let peer = talks[id]?.peer else { return [] }
         var step = ExchangeStep(messages: turn.messages, next: .receive)
-        if case .following(_, let mayCompress) = role { step.mayCompress = mayCompress }
+        if case .following(_, let compression) = role { step.compression = compression }
         switch turn.next {
         case .receive: break
         case .ask(let question):
@@ -309,7 +309,9 @@ struct ReplicationExchanges: Sendable {
         servedReconciliations.insert(id)
         // Within one machine, bytes travel faster than zlib compresses them.
         let mayCompress: Bool = talks[id]?.peer.isLoopback == false
-        let role: Role = .following(since: heldSince ?? moment.time, mayCompress: mayCompress)
+        let kinds: ReconciliationMessage.Compression =
+            if case .open(let open) = open, open.terms.readsCompressedSums { .rowsAndSums } else { .rows }
+        let role: Role = .following(since: heldSince ?? moment.time, mayCompress ? kinds : nil)
         return follow(turn, id, side, with: leader, role, &engine, moment, &out)
     }
 

@@ -229,7 +229,7 @@ struct ReplicationExchangeTests {
         let id = ExchangeID.accepted(1, on: .replication)
         node.feed(.accepted(id, from: try #require(PeerAddress(address))))
         let step = node.feed(.exchange(id, .received(ReconciliationMessage.open(question).encoded()))).steps.first?.1
-        #expect(step?.mayCompress == mayCompress)
+        #expect(step?.compression == (mayCompress ? .rowsAndSums : nil))
     }
 
     // MARK: - Pushes

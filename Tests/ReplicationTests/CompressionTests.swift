@@ -31,6 +31,18 @@ struct CompressionTests {
         }
     }
 
+    @Test("the sums of a small database shrink to a twentieth, for a peer that reads them")
+    func sums() throws {
+        var generator = SeededGenerator(seed: 1)
+        let sums = ReconciliationMessage.sums(
+            (0..<31).map { top in
+                .init(top: top, sums: (0..<256).map { $0 % 64 == top ? generator.next() : 0 })
+            })
+        let bytes = ReconciliationMessage.compressed(sums.encoded(), .rowsAndSums)
+        #expect(bytes.count * 20 < sums.encoded().count)
+        #expect(try ReconciliationMessage.decode(bytes) == sums)
+    }
+
     @Test("a message that is cut, too long, or wrong about its size is refused")
     func malformed() {
         let bytes = ReconciliationMessage.compressed(page.encoded())

@@ -55,7 +55,8 @@ struct ExchangeRunner {
             readAhead = Task { await driver.askStore(question) }
         }
         for plain in step.messages {
-            let message: [UInt8] = step.mayCompress ? await Self.compressed(plain) : plain
+            let message: [UInt8] =
+                if let kinds = step.compression { await Self.compressed(plain, kinds) } else { plain }
             try await exchange.send(message)
             await driver.feed(.exchange(id, .sent(byteCount: message.count)))
         }
@@ -78,5 +79,7 @@ struct ExchangeRunner {
     }
 
     @concurrent
-    private static func compressed(_ message: [UInt8]) async -> [UInt8] { ReconciliationMessage.compressed(message) }
+    private static func compressed(_ message: [UInt8], _ kinds: ReconciliationMessage.Compression) async -> [UInt8] {
+        ReconciliationMessage.compressed(message, kinds)
+    }
 }

@@ -30,13 +30,7 @@ extension ReconciliationMessage {
         }
         let message: Self
         switch kind {
-        case 2:
-            var tops: [TopSums] = []
-            while !reader.isAtEnd {
-                let top = try reader.integer(UInt8.self)
-                tops.append(TopSums(top: top, sums: try readSums(&reader)))
-            }
-            message = .sums(tops)
+        case 2: message = .sums(try readTops(&reader))
         case 3:
             var buckets: [BucketDigests] = []
             while !reader.isAtEnd {
@@ -90,9 +84,12 @@ extension ReconciliationMessage {
             message = .proposal(
                 Proposal(watermark: try Watermark(from: &reader), tombstones: try readRows(&reader, own)))
         case 14: message = .refused(try readRows(&reader, own))
-        case compressedKind where version >= compressionVersion:
+        case compressedRowsKind where version >= compressionVersion:
             var rows = ByteReader(try decompress(&reader))
             message = .rows(try readRows(&rows, own))
+        case compressedSumsKind where version >= compressionVersion:
+            var tops = ByteReader(try decompress(&reader))
+            message = .sums(try readTops(&tops))
         default: throw Failure.malformed
         }
         guard reader.isAtEnd else { throw Failure.malformed }
@@ -129,6 +126,15 @@ extension ReconciliationMessage {
         }
         guard reader.isAtEnd else { throw Failure.malformed }
         return .open(open)
+    }
+
+    private static func readTops(_ reader: inout ByteReader) throws -> [TopSums] {
+        var tops: [TopSums] = []
+        while !reader.isAtEnd {
+            let top: UInt8 = try reader.integer()
+            tops.append(TopSums(top: top, sums: try readSums(&reader)))
+        }
+        return tops
     }
 
     private static func readSums(_ reader: inout ByteReader) throws -> [UInt64] {

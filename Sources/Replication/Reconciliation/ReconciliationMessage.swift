@@ -27,7 +27,7 @@ package import Transport
 /// to the end. In place of `accepted` the donor sends the rows after that key in key order, and an empty `rows` message.
 /// The initiator then opens again in version 2.
 ///
-/// A donor may compress `rows`: see `ReconciliationMessage+Compression`.
+/// A donor may compress `rows` and `sums`: see `ReconciliationMessage+Compression`.
 ///
 /// If the terms ask for edits and some still wait, `done` has bit 4, and ends with their lag: u32 in ms. Bit 5 says that
 /// the donor has left a row out, and bit 6 that its roster has every node that it waits for. Releases up to 0.5.0 neither

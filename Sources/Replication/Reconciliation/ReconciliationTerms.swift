@@ -45,7 +45,7 @@ package struct ReconciliationPlan: Hashable, Sendable {
 /// The part of `open` for garbage collection, copies and edits.
 ///
 ///     seniority u64, digest of the GC state u64, step u8, flags u8 (1: rejoins, 2: donor u64 follows, 4: asks for edits,
-///     8: reads offline starts)
+///     8: reads offline starts and compressed sums)
 package struct ReconciliationTerms: Hashable, Sendable {
     /// The purpose, without its proposal.
     enum Step: UInt8, Sendable { case repair, gather, propose }
@@ -60,6 +60,9 @@ package struct ReconciliationTerms: Hashable, Sendable {
     /// The donor may append its `OfflineStarts` to its state. Releases up to 0.7.0 ignore this.
     let readsStarts: Bool
     let donor: NodeID?
+
+    /// The same releases can read both, so one flag tells both.
+    package var readsCompressedSums: Bool { readsStarts }
 
     init(_ plan: ReconciliationPlan, digest: UInt64, isRejoining: Bool) {
         (seniority, donor) = (plan.seniority, plan.donor)
