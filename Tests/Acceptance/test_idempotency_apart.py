@@ -12,7 +12,7 @@ from test_clocks import DAY, Machine, library  # noqa: F401
 from test_idempotency import SALE, SELL, SHOP, TEA, is_replay, keyed, stock
 from test_increments import lose_disk
 from test_owners import moment
-from test_rights import batch
+from test_rights import CARDS, batch, serving, user
 
 
 @contextlib.contextmanager
@@ -222,3 +222,19 @@ def test_a_key_ends_after_a_day_on_a_node_that_has_it(tmp_path, library, is_met)
             office.start()
         await_settled([office, till])
         assert (stock(client), len(client.get("/api/sales").ids)) == ((96, 2) if is_met else (98, 1))
+
+
+def test_a_repeat_with_the_token_of_another_team_moves_no_record():
+    key, create = keyed(), "POST /api/cards"
+    with serving({"cards": CARDS}, count=2) as nodes:
+        for node in nodes:
+            node.stop()
+        with alone(nodes[0]):
+            first = user(nodes[0], "ann", "red").expect(201, create, {}, key).json["id"]
+            user(nodes[0], "ben", "red").expect(200, f"PATCH /api/cards/{first}", {"title": "secret"})
+            assert is_replay(user(nodes[0], "ann", "blue").expect(201, create, {}, key))
+        with alone(nodes[1]):
+            user(nodes[1], "ann", "blue").expect(201, create, {}, key)
+        meet(*nodes)
+        for team, titles in {"red": ["secret"], "blue": [None]}.items():
+            assert [card["title"] for card in user(nodes[0], "ida", team).get("/api/cards").json] == titles

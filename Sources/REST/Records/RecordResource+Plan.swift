@@ -56,6 +56,9 @@ extension RecordResource {
             write.draft.pinsExpiry = false
         }
         if let creation {
+            if let team = declaration.team?.column, request.body[team.name] ?? .null == .null {
+                write.draft.idScope = creation.ownership.team.bytes
+            }
             // A create with a new id repeats none, so its owner can be a written value.
             let isFirst: Bool = request.id == nil && request.body["id"]?.recordID == nil && declaration.key.isEmpty
             // Any other create may merge into a record that this node lacks.

@@ -53,6 +53,9 @@ package struct RecordWrite: Sendable {
     package var key: RowKey
     /// The client has named no id. With an `IdempotencyKey`, the record gets the id that follows from that.
     package var hasGeneratedID: Bool = false
+    /// The team that the caller's token has filled in. Such an id also follows from this, since a repeat with another
+    /// token would otherwise move the first record to another team.
+    package var idScope: ArraySlice<UInt8> = []
     /// The client has sent it in a batch, which stores nothing if it fails.
     package var isInBatch: Bool = false
     /// A delete succeeds also if there is no record.

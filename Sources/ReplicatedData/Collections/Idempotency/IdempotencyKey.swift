@@ -28,9 +28,10 @@ package struct IdempotencyKey: Hashable, Sendable {
     /// - Parameters:
     ///   - index: the place of the write in its batch.
     ///   - reuse: tells apart the uses of one key on different days.
-    package func recordID(at index: Int, reuse: Int64 = 0) -> String {
+    ///   - scope: see `RecordWrite.idScope`.
+    package func recordID(at index: Int, reuse: Int64 = 0, scope: ArraySlice<UInt8> = []) -> String {
         let seed = SipHash(key0: fingerprint, key1: UInt64(truncatingIfNeeded: reuse) << 32 | UInt64(index))
-        let hash: UInt128 = seed.hash(Array(receipt.text.utf8))
+        let hash: UInt128 = seed.hash(Array(receipt.text.utf8) + scope)
         let start: UInt64 = tick.map { $0 &+ UInt64(index) } ?? UInt64(truncatingIfNeeded: hash >> 64)
         let version: UInt64 = tick == nil ? 8 : 7
         return UInt128(uuidVersion: version, start: start, end: UInt64(truncatingIfNeeded: hash)).uuidText

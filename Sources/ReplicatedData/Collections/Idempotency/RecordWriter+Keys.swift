@@ -40,7 +40,9 @@ extension RecordWriter {
         guard all.isEmpty || !earlier.isEmpty else { return RecordPlan(rejecting: .reusedKey) }
 
         var progress = Progress(writes: writes)
-        for effect in earlier { try follow(effect, &progress) }
+        for effect in earlier {
+            guard try follow(effect, of: key, &progress) else { return RecordPlan(rejecting: .incompleteRepeat) }
+        }
         try findCreates(by: key, isExpired: found != nil && !isAlive, &progress)
         if !progress.replays.isEmpty, progress.replays.count == earlier.first?.header.writeCount ?? writes.count {
             return RecordPlan(outcomes: progress.outcomes)
@@ -67,15 +69,22 @@ extension RecordWriter {
     }
 
     /// Takes the writes of an earlier effect as done if its record has them. Otherwise they go to that record again.
-    private func follow(_ effect: Receipt.Effect, _ progress: inout Progress) throws(Failure) {
+    /// `false`: they must not, since that record may be of another team.
+    private func follow(_ effect: Receipt.Effect, of key: IdempotencyKey, _ progress: inout Progress) throws(Failure)
+        -> Bool
+    {
         let row: EncodedRow? = try record(effect.key)?.row
         if effect.hasArrived(in: row?.record, collectedUpTo: terms(for: effect.key).collectedUpTo) {
-            return progress.note(effect.steps, of: effect.key, row, at: wallReading)
+            progress.note(effect.steps, of: effect.key, row, at: wallReading)
+            return true
         }
         for (index, _) in effect.steps where index < progress.writes.count && progress.writes[index].hasGeneratedID {
+            let scope: ArraySlice<UInt8> = progress.writes[index].idScope
+            guard scope.isEmpty || key.recordID(at: index, scope: scope) == effect.key.id else { return false }
             progress.writes[index].key = effect.key
             progress.writes[index].hasGeneratedID = false
         }
+        return true
     }
 
     /// Gives new records their ids, and finds those of an earlier execution that have come before its receipt.
@@ -85,8 +94,8 @@ extension RecordWriter {
             let isGenerated: Bool = progress.writes[index].hasGeneratedID
             func generate(reuse: Int64) {
                 let name: String = progress.writes[index].key.collection
-                progress.writes[index].key = RowKey(
-                    .record, ByteString(name + "/" + key.recordID(at: index, reuse: reuse)))
+                let id: String = key.recordID(at: index, reuse: reuse, scope: progress.writes[index].idScope)
+                progress.writes[index].key = RowKey(.record, ByteString(name + "/" + id))
             }
             if isGenerated { generate(reuse: 0) }
             guard let row = try record(progress.writes[index].key)?.row, let stored = row.record else { continue }
