@@ -16,6 +16,7 @@ import pytest
 from harness.clients import Client, cluster
 from harness.importing import command, has, values
 from harness.nodes import await_equal, await_settled, eventually, executable
+from test_clocks import Machine, library  # noqa: F401
 from test_owners import moment
 from test_reload import reload
 from test_undo import bring_back
@@ -129,6 +130,7 @@ def test_defaults_are_filled_and_nothing_else_is_written():
         cursor = node.ask("GET", "/api/_changes?collection=items")["cursor"]
         found = results(migrate(node, "--yes"))
         assert found["unit", "cleared"] == [cleared] and len(found["code", "key"]) == 3
+        assert found["stock", "added"] == [edited] and sorted(found["stock", "filled"]) == sorted([plain, cleared])
         filled = {"size": "M", "stock": 100, "tags": ["new"]}
         expected = {plain: filled | {"unit": "kg"}, cleared: filled, edited: {"stock": 97}}
         changes = node.ask("GET", f"/api/_changes?collection=items&after={cursor}")["changes"]
@@ -304,6 +306,39 @@ def test_an_undo_on_any_node_keeps_the_migration():
         assert [version["record"]["code"] for version in shop.ask("GET", "/api/items/a/history")][:2] == ["7", None]
         command(shop, "undo", "--collection", "items", "--to", then, "--yes")
         assert values(shop, "items") == [["a", "7", 1, "kg"]]
+
+
+@pytest.mark.parametrize("options", [[], ["--field", "price"]], ids=["whole", "field"])
+def test_an_undo_converts_the_values_that_it_brings_back(options):
+    with items({"price": "string"}) as [node]:
+        node.ask("PUT", "/api/items/a", {"price": "7"})
+        then = moment()
+        node.ask("PATCH", "/api/items/a", {"price": "999"})
+        declare([node], {"price": "integer"})
+        migrate(node, "--yes")
+        command(node, "undo", "--collection", "items", "--to", then, "--yes", *options)
+        assert values(node, "items") == [["a", 7]]
+
+
+def test_a_written_null_outlives_a_delete_and_its_undo():
+    with items({"state": {"type": "string", "default": "live"}}) as [node]:
+        node.ask("PUT", "/api/items/a", {"state": None})
+        then = moment()
+        node.ask("DELETE", "/api/items/a")
+        command(node, "undo", "--collection", "items", "--to", then, "--yes")
+        assert results(migrate(node, "--yes")) == {("state", "cleared"): ["a"]}
+
+
+def test_a_node_whose_time_has_leapt_extends_no_life(tmp_path, library):  # noqa: F811
+    with Machine(tmp_path, "office", "udp", library) as node:
+        node.settings["collections"] = {"items": {"fields": {}, "ttl": "1h"}}
+        node.boot(0)
+        node.ask("PUT", "/api/items/a", {})
+        node.stop()
+        node.settings["collections"]["items"]["ttl"] = "365d"
+        node.boot(20 * DAY)
+        has(command(node, "migrate", "--collection", "items", "--yes", status=1)[1], "has leapt ahead")
+        assert migrate(node, "--keep-expiries")["changed"] == 0
 
 
 def test_an_import_of_marked_lines_only_converts():

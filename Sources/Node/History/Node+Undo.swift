@@ -203,7 +203,7 @@ extension RecordRules {
         guard past.now != nil || columns == nil && past.then?.isAlive(at: now) == true else { return nil }
         var plan = WritePlan(rules: self, draft: RecordWrite(columns == nil ? .delete : .patch, past.key))
         if let then = past.then, let columns {
-            plan.draft.changes.values = columns.map { ($0.storedName, then[$0.storedName]) }
+            plan.draft.changes.values = columns.map { converting(($0.storedName, then[$0.storedName])) }
             plan.draft.changes.sets = sets
             plan.draft.isCopy = plan.draft.changes.values.contains { $0.value.isLargeSet }
             plan.update = .differing
@@ -219,8 +219,20 @@ extension RecordRules {
         return plan
     }
 
+    /// A value of an earlier type would show as null. It is converted, as by a migration.
+    private func converting(_ old: RecordWrite.Value) -> RecordWrite.Value {
+        guard let field = declaration.fields.first(where: { $0.column.storedName == old.name }),
+            field.column.hides(old.value), !declaration.key.contains(field.column)
+        else { return old }
+        return (old.name, field.converted(old.value).flatMap(field.column.value) ?? old.value)
+    }
+
     private func restoring(_ version: UserRecord, over present: UserRecord?, at now: Int64) -> RecordWrite {
-        var write = RecordWrite(.restore, version.key, version.values)
+        // A null that has beaten a default has to stay a written one, or a migration would fill the default in.
+        let nulls: [RecordWrite.Value] = declaration.fields.filter { $0.defaultValue != nil }.map(\.column.storedName)
+            .filter { version.fields.shown($0) != nil && version[$0] == .null }.map { ($0, .null) }
+        let values: [RecordWrite.Value] = version.values.map(converting) + nulls
+        var write = RecordWrite(.restore, version.key, values)
         write.createdAtMilliseconds = version.createdAtMilliseconds
         write.changes.sets = sets
         write.uniqueKey = uniqueKey(of: write)
@@ -230,7 +242,7 @@ extension RecordRules {
             write.timeToLive = declaration.timeToLive
         } else {
             let name: ArraySlice<UInt8> = UserRecord.expiryName
-            write.changes.values = version.values.filter { $0.name != name } + [(name, present?[name] ?? .null)]
+            write.changes.values = values.filter { $0.name != name } + [(name, present?[name] ?? .null)]
             write.pinsExpiry = present?.isExpiryPinned == true
         }
         return write

@@ -31,6 +31,14 @@ extension Node {
                 .unavailable, "this node has yet to follow a change of the declarations; try again, or use another node"
             )
         }
+        // It would pass over the records that it takes for expired, and they would keep their early end.
+        let wall: WallReading = clock.reading
+        guard keepsExpiries || wall.milliseconds - wall.confirmedMilliseconds <= WallReading.allowedSkewMilliseconds
+        else {
+            throw NodeError(
+                .unavailable,
+                "the time of this node has leapt ahead, and is not confirmed; use another node, or keep the expiries")
+        }
         let migration = RecordMigration(
             to: rules.declaration, keepsExpiries: keepsExpiries, at: try servingStore.wallMilliseconds)
         let items: [Item] = try await records(

@@ -7,6 +7,8 @@ internal import Transport
 /// What a migration does to one value, or why it leaves the value as it is.
 package enum MigrationResult: String, CaseIterable, Sendable {
     case converted, filled, extended
+    /// A counter without an assigned value has had increments. They now count on top of the default.
+    case added
     /// The field's type has no such value, or the value would break a rule.
     case unconvertible
     /// The value would change the record's unique key.
@@ -17,7 +19,7 @@ package enum MigrationResult: String, CaseIterable, Sendable {
     case pinned
 
     /// Whether the record changes.
-    package var isChange: Bool { self == .converted || self == .filled || self == .extended }
+    package var isChange: Bool { [.converted, .filled, .extended, .added].contains(self) }
 }
 
 /// Brings a stored record in line with a declaration. As the resolver of a write, it judges the record that the writer has.
@@ -123,9 +125,10 @@ final class RecordMigration: WriteResolver {
         guard let value = target.defaultValue else { return nil }
         let column: CollectionLayout.Column = target.field.column
         let base: UserRecord.Field? = record.fields.shown(column.storedName)
-        guard column.kind == .counter && base == nil || record[column.storedName] == .null else { return nil }
+        let isEmpty: Bool = record[column.storedName] == .null
+        guard isEmpty || column.kind == .counter && base == nil else { return nil }
         guard base == nil || target.field.isRequired else { return Step(column: column, result: .cleared) }
-        return Step(column: column, result: .filled, amendment: Amendment(column.storedName, value))
+        return Step(column: column, result: isEmpty ? .filled : .added, amendment: Amendment(column.storedName, value))
     }
 
     /// The record gets the end that the last write of its expiry would have given it under the declared `ttl`.

@@ -46,7 +46,8 @@ extension Operation {
     package static func migrate(of collection: String = "{collection}") -> Self {
         let count: Schema = .integer(0...Int64.max)
         let result: Schema = Schema.string(values: MigrationResult.allCases.map(\.rawValue)).noted(
-            "The first three are written. The others stay: a value that does not fit the type or its rules, a field of "
+            "The first four are written; `added` is a default under the increments of a counter. The others stay: "
+                + "a value that does not fit the type or its rules, a field of "
                 + "the `key`, a null that a write has set, and an expiry that was chosen with `?ttl`.")
         let values: Schema = .object(
             named: "MigratedValues",

@@ -56,7 +56,8 @@ struct MigrateCommand: AsyncParsableCommand {
             lines: lines,
             .object(ifAny: [
                 "dry_run": .boolean(!isConfirmed), "read": .integer(outcome.readCount),
-                "changed": .integer(outcome.changedCount), "converted": total(.converted), "filled": total(.filled),
+                "changed": .integer(outcome.changedCount), "converted": total(.converted),
+                "filled": total(.filled, .added),
                 "extended": total(.extended), "unconvertible": total(.unconvertible, .key),
                 "values": outcome.tally.json, "not_asked": outcome.absent.json,
                 "not_followed": outcome.notFollowed.isEmpty ? nil : .array(outcome.notFollowed.map(JSONValue.string)),
@@ -69,6 +70,7 @@ struct MigrateCommand: AsyncParsableCommand {
             switch entry.result {
             case .converted: "convert \(values)"
             case .filled: "fill in the default of \(records)"
+            case .added: "add the default to the count of \(records), whose increments have counted from 0"
             case .extended:
                 "extend the life of \(records), also where a write has chosen a shorter ttl (see --keep-expiries)"
             case .unconvertible: "cannot convert \(values) to the type and its rules"
@@ -79,7 +81,7 @@ struct MigrateCommand: AsyncParsableCommand {
         let ids: String =
             entry.ids.map(RecordFault.quote).joined(separator: ", ") + (entry.count > entry.ids.count ? ", …" : "")
         let line: String = "  \(entry.field): \(text): \(ids)"
-        return entry.result.isChange ? line : Terminal.output.paint(line, .warning)
+        return entry.result.isChange && entry.result != .added ? line : Terminal.output.paint(line, .warning)
     }
 
     /// Goes through all pages.
