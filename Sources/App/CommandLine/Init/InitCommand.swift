@@ -123,7 +123,9 @@ struct InitCommand: ParsableCommand {
             return try cluster.steps(afterUpdate: cluster.update(renewing: names), renewing: names)
                 + cluster.hubAdvice()
         }
-        return try cluster.steps(after: cluster.add(hostList), of: hostList) + cluster.hubAdvice()
+        let steps: [String] = try cluster.steps(after: cluster.add(hostList), of: hostList)
+        // The new hosts have copied the settings of an old one, and so lack the same.
+        return try steps + (ClusterDirectory(directory)?.hubAdvice() ?? [])
     }
 
     /// Returns the steps that remain.
