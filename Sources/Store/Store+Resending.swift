@@ -9,8 +9,9 @@ extension Store {
         try await write { (transaction) throws(StoreError) in
             var (seen, bytes): (Set<RowKey>, Int) = ([], 0)
             for key in keys where bytes <= Self.maxResentBytes && seen.insert(key).inserted {
-                guard let stored = try transaction.row(key)?.encoded else { continue }
+                guard var stored = try transaction.row(key)?.encoded else { continue }
                 bytes += stored.bytes.count
+                stored.isResent = true
                 transaction.changes.local.append(stored)
             }
         }

@@ -30,6 +30,8 @@ struct CutOffTests {
         try cluster.stop(1)
         // The log may tell of the cut before the last write. It has a further line for each power of ten.
         for number in 1...10 { try await cluster[0].create("\(number)", "x") }
+        // The node sends the row of a refused create again, but that is no further write.
+        #expect(try await client.create("1", "x").status == 409)
         #expect(try await line().contains("with 10 writes"))
         try await cluster.eventually("the log tells") {
             try cluster.process(0).hasLogged("cut off", "unshared_writes=10")

@@ -26,6 +26,8 @@ package struct EncodedRow: Hashable, Sendable {
     package let bytes: ArraySlice<UInt8>
     /// In a list of rows: the next one is of the same batch, so no message and no transaction should end here.
     package var isJoinedToNext: Bool = false
+    /// Among a node's commits: a repeated request has only met this row, and has not changed it.
+    package var isResent: Bool = false
 
     /// Encodes the todo.
     package init(_ row: consuming Row) {

@@ -20,8 +20,11 @@ extension ReplicationEngine {
             effects = messages.flatMap { broadcast($0, skipping: [], isOwn: true) }
         }
         stats.sentRows += rows.count
-        // A receipt belongs to the write beside it.
-        ledger.unshared.noteCommit(rowCount: max(1, rows.count { !Receipt.isKey($0.key) }), head: own.head, at: now)
+        if !rows.allSatisfy(\.isResent) {
+            // A receipt belongs to the write beside it.
+            let count: Int = rows.count { !$0.isResent && !Receipt.isKey($0.key) }
+            ledger.unshared.noteCommit(rowCount: max(1, count), head: own.head, at: now)
+        }
         // A heartbeat tells the head soon, in case the last message of a burst is lost.
         own.heartbeats.hasten(to: now + configuration.tailHeartbeatDelay)
         return effects
