@@ -315,6 +315,9 @@ extension Logger {
                 .warning, "There is no disk space for an index, so lists are slow: free some, and restart the node",
                 [.collection: name])
         }
+        for name in changes.deferred.sorted() {
+            log(.info, "Lists do without their indexes until this node has caught up", [.collection: name])
+        }
         if changes.damaged > 0 {
             log(
                 .warning, "Rows of the database file were damaged: copies on other nodes replace them",

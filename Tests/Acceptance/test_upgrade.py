@@ -16,6 +16,7 @@ import base64, contextlib, json, os, pathlib, shutil, sqlite3, subprocess, tempf
 import pytest
 from harness.writers import Clients
 from harness.record_client import COLLECTIONS
+from harness.returns import BACKFILL_LINE, return_far_behind
 from harness.tally_client import TallyClient
 from harness.upgrade_till import SHOP, STOCK, TEA, UpgradeTill, knows_keys
 from harness.nodes import (
@@ -416,6 +417,15 @@ def test_an_old_node_passes_receipts_and_corrections_on(tmp_path: pathlib.Path, 
         await_equal([office, relay])
         till.check(office)
         require(till.send(office, doubled) is True, "the office has forgotten the second sale")
+
+
+def test_a_till_returns_far_behind_to_an_old_office(tmp_path: pathlib.Path, transport: str, old: str) -> None:
+    log = return_far_behind(tmp_path, transport, on_till=executable(), on_office=old)
+    require(BACKFILL_LINE in log, "the till has only compared")
+
+
+def test_an_old_till_returns_far_behind(tmp_path: pathlib.Path, transport: str, old: str) -> None:
+    return_far_behind(tmp_path, transport, on_till=old, on_office=executable())
 
 
 def test_an_old_node_passes_shared_declarations_on(tmp_path: pathlib.Path, old: str) -> None:

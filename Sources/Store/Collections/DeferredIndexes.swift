@@ -21,7 +21,7 @@ struct DeferredIndexes {
 
     /// Drops the indexes of a collection, except the one in which writes look up its `key`.
     mutating func drop(of layout: CollectionLayout, _ connection: borrowing Connection) throws(StoreError) {
-        guard collections.insert(layout.name).inserted else { return }
+        collections.insert(layout.name)
         for columns in layout.allIndexes where !layout.findsKey(columns) {
             try connection.execute("DROP INDEX IF EXISTS \(layout.name(ofIndex: columns).quotedForSQL)")
         }
@@ -41,8 +41,11 @@ extension Transaction {
         var counts: [String: Int] = [:]
         for row in rows where row.record?.isDeleted == false { counts[row.key.collection, default: 0] += 1 }
         for (name, count) in counts.sorted(by: <) where count >= DeferredIndexes.minRowCount {
-            guard let layout = collections.first(where: { $0.name == name }) else { continue }
+            guard !state.tables.deferred.contains(name), let layout = collections.first(where: { $0.name == name }),
+                !layout.allIndexes.allSatisfy(layout.findsKey)
+            else { continue }
             try state.tables.deferred.drop(of: layout, database.connection)
+            changes.outside.deferred.insert(name)
         }
     }
 }

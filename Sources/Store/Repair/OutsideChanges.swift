@@ -22,6 +22,8 @@ package struct OutsideChanges: Hashable, Sendable {
     package var dropped: [String] = []
     /// The collections that do without some of their indexes, for lack of room.
     package var unindexed: Set<String> = []
+    /// The collections that have done without them during a backfill.
+    package var deferred: Set<String> = []
 
     private static let maxDroppedCount: Int = 20
 
@@ -53,6 +55,7 @@ package struct OutsideChanges: Hashable, Sendable {
         left.alteredTables += right.alteredTables
         left.invalidIDs += right.invalidIDs
         if !right.unindexed.isEmpty { left.unindexed.formUnion(right.unindexed) }
+        if !right.deferred.isEmpty { left.deferred.formUnion(right.deferred) }
         guard !left.dropped.isEmpty || !right.dropped.isEmpty else { return }
         left.dropped = (left.dropped + right.dropped).suffix(max(maxDroppedCount, right.dropped.count))
     }
