@@ -42,6 +42,9 @@ extension Node {
             throw NodeError(end.cause == .crowded ? StoreError.overloaded : StoreError.closed)
         }
         let names: String = end.notAsked.prefix(10).joined(separator: ", ")
+        if let fault = store.diskFault {
+            throw NodeError(.behindToken, "this node cannot store the writes of \(names): \(fault.description)")
+        }
         throw NodeError(.behindToken, "this node is still fetching the writes of \(names)")
     }
 

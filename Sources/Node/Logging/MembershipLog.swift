@@ -117,7 +117,7 @@ struct MembershipLog {
             logger.log(
                 .warning, "No seed could be joined in time: going on alone, and trying again for ever",
                 [.reason: reasons.isEmpty ? "no answer from any" : reasons.joined(separator: ", ")])
-        case .leftCluster: logger.info("Left the cluster")
+        case .leftCluster: logger.info("Said farewell to the other members")
         case .serf(.userEvent(let name, let byteCount)):
             logger.log(.debug, "Serf event", [.serfName: name.prefix(128), .serfBytes: byteCount])
         case .serf(.query(let name, let asker)):

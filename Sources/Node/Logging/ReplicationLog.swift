@@ -43,7 +43,10 @@ struct ReplicationLog {
             }
         case .becameSynced: logger.info("Node is synced")
         case .attachmentChanged(isAttached: true): logger.info("Node reaches other sites through the hub")
-        case .attachmentChanged(isAttached: false): logger.info("Node talks to all members directly again")
+        case .attachmentChanged(isAttached: false):
+            logger.info(
+                "Node talks to all members directly again, since it cannot rely on the hub: see 'auto-cluster-sync status'"
+            )
         case .reconciliationFinished(let peer, let outcome):
             if outcome.rescuedCount > 0 {
                 logger.log(
@@ -211,6 +214,7 @@ extension ReconciliationError {
     var reason: String {
         switch self {
         case .exchange(let error): return "\(error)"
+        case .refused(.busy): return "the peer is busy with other comparisons"
         case .refused(let refusal): return "refused: \(refusal)"
         case .malformed: return "the peer broke the protocol"
         case .unknownRecord: return "the peer sent data of a kind that only later versions know"
