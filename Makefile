@@ -10,7 +10,7 @@
 # make test-install   builds a package that depends on a clone, and runs it as a cluster
 # make soak     runs chaos in virtual time until stopped
 # make fuzz     tries every decoder with a million inputs
-# make docs     writes the tables of settings and metrics into the documents
+# make docs     writes configs/reference.yaml from the table of settings
 # make build    builds the release executable
 # make dist     writes the executable without symbols into dist/, and the symbols beside it
 # make deb      writes the Debian package into dist/

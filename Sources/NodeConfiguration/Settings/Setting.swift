@@ -5,7 +5,7 @@ internal import Foundation
 /// `Settings` has the default as a value too. A test reads the reference file, which is made from this table, and
 /// compares.
 ///
-/// The reader, the flags, the error messages, `-h`, `configs/reference.yaml` and `docs/configuration.md` follow from
+/// The reader, the flags, the error messages, `-h` and `configs/reference.yaml` follow from
 /// the table of settings: see `SettingsTable`.
 package struct Setting: Sendable {
     /// Puts one value into the draft.

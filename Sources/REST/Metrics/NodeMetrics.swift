@@ -6,25 +6,12 @@ internal import ACSRuntime
 internal import ACSStore
 internal import AutoClusterSyncNode
 
-/// The metrics of a node. `make docs` writes `docs/metrics.md` from this table.
+/// The metrics of a node.
 ///
 /// A new metric is one entry: name, help, labels if any, and the function that reads its value.
 enum NodeMetrics {
-    /// A part of the table with its heading in the document.
-    struct Section {
-        let title: String
-        let metrics: [Metric<NodeFigures>]
-    }
-
-    static let sections = [
-        Section(title: "This program", metrics: program), Section(title: "HTTP", metrics: http),
-        Section(title: "Store", metrics: store), Section(title: "Collections", metrics: collections),
-        Section(title: "Replication", metrics: replication),
-        Section(title: "Membership", metrics: membership), Section(title: "Transport", metrics: transport),
-        Section(title: "Process", metrics: process),
-    ]
-
-    static let all = sections.flatMap(\.metrics)
+    static let all: [Metric<NodeFigures>] = Array(
+        [program, http, store, collections, replication, membership, transport, process].joined())
 
     private static let program: [Metric<NodeFigures>] = [
         .metric(

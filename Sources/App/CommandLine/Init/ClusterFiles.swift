@@ -87,7 +87,7 @@ struct ClusterFiles {
     /// `nil` is the node that stands alone.
     private func configuration(_ placement: Placement?, key: String) -> String {
         var lines: [String] = [
-            "# The files that the node reads lie beside this one. docs/configuration.md explains every setting.",
+            "# The files that the node reads lie beside this one. configs/reference.yaml explains every setting.",
             "collections_file: collections.yaml", "node:", placement?.nameLine ?? "  name: \"\(name)\"",
         ]
         if let site = placement?.siteLine { lines.append(site) }
