@@ -36,7 +36,7 @@ struct CompressionTests {
         var generator = SeededGenerator(seed: 1)
         let sums = ReconciliationMessage.sums(
             (0..<31).map { top in
-                .init(top: top, sums: (0..<256).map { $0 % 64 == top ? generator.next() : 0 })
+                .init(top: top, sums: (0..<256).map { $0 % 64 == Int(top) ? generator.next() : 0 })
             })
         let bytes = ReconciliationMessage.compressed(sums.encoded(), .rowsAndSums)
         #expect(bytes.count * 20 < sums.encoded().count)
