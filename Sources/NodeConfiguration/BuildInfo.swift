@@ -1,5 +1,5 @@
 /// The version of this program.
 package enum BuildInfo {
     /// By the rules of Semantic Versioning.
-    package static let version = "0.7.0"
+    package static let version = "0.8.0"
 }
