@@ -318,6 +318,9 @@ def test_an_undo_converts_the_values_that_it_brings_back(options):
         migrate(node, "--yes")
         command(node, "undo", "--collection", "items", "--to", then, "--yes", *options)
         assert values(node, "items") == [["a", 7]]
+        versions = node.ask("GET", "/api/items/a/history")
+        again = command(node, "undo", "--collection", "items", "--to", then, "--yes", "--json", *options)[0]
+        assert json.loads(again)["updated"] == 0 and node.ask("GET", "/api/items/a/history") == versions
 
 
 def test_a_written_null_outlives_a_delete_and_its_undo():

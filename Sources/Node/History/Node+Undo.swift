@@ -83,7 +83,7 @@ extension Node {
             undone.shortenedCount = page.count { $0.shortensLife(at: now) && $0.then.map(migration.extends) == true }
         }
         for counter in columns ?? rules.declaration.layout.fields where counter.kind == .counter {
-            let changes: [Int128] = page.compactMap { $0.incrementsTakenBack(in: counter.storedName) }
+            let changes: [Int128] = page.compactMap { $0.incrementsTakenBack(in: counter.storedName, by: rules) }
             guard !changes.isEmpty else { continue }
             undone.increments.append((counter.name, changes.count, Int64(clamping: changes.reduce(0, +))))
         }
@@ -135,10 +135,11 @@ extension PastRecord {
     }
 
     /// By how much an undo changes a counter that has had increments since; `nil`: it takes none back.
-    fileprivate func incrementsTakenBack(in name: ArraySlice<UInt8>) -> Int128? {
-        guard let then, let now, then[name].count != now[name].count, now.mayHaveIncrement(of: name, after: then)
-        else { return nil }
-        return Int128(then[name].count) - Int128(now[name].count)
+    fileprivate func incrementsTakenBack(in name: ArraySlice<UInt8>, by rules: RecordRules) -> Int128? {
+        guard let then, let now, now.mayHaveIncrement(of: name, after: then) else { return nil }
+        let change: Int128 =
+            Int128(rules.converting((name, then[name]), over: now).value.count) - Int128(now[name].count)
+        return change == 0 ? nil : change
     }
 }
 
@@ -176,7 +177,7 @@ extension RecordRules {
     fileprivate func showsSame(_ left: UserRecord, _ right: UserRecord, in columns: [CollectionLayout.Column]?) -> Bool
     {
         func values(_ record: UserRecord) -> [RecordWrite.Value] {
-            record.values.filter { name, value in
+            record.values.map { converting($0, over: right) }.filter { name, value in
                 guard name != UserRecord.expiryName || declaration.timeToLive != nil else { return false }
                 return !declaration.layout.fields.contains {
                     $0.storedName == name && FieldValue($0.content(of: .null)) == value
@@ -203,7 +204,7 @@ extension RecordRules {
         guard past.now != nil || columns == nil && past.then?.isAlive(at: now) == true else { return nil }
         var plan = WritePlan(rules: self, draft: RecordWrite(columns == nil ? .delete : .patch, past.key))
         if let then = past.then, let columns {
-            plan.draft.changes.values = columns.map { converting(($0.storedName, then[$0.storedName])) }
+            plan.draft.changes.values = columns.map { converting(($0.storedName, then[$0.storedName]), over: past.now) }
             plan.draft.changes.sets = sets
             plan.draft.isCopy = plan.draft.changes.values.contains { $0.value.isLargeSet }
             plan.update = .differing
@@ -219,10 +220,11 @@ extension RecordRules {
         return plan
     }
 
-    /// A value of an earlier type would show as null. It is converted, as by a migration.
-    private func converting(_ old: RecordWrite.Value) -> RecordWrite.Value {
+    /// A value of an earlier type would show as null, so it comes back in the declared one, if that can hold it. A value that
+    /// the record still has is left to a migration.
+    fileprivate func converting(_ old: RecordWrite.Value, over present: UserRecord?) -> RecordWrite.Value {
         guard let field = declaration.fields.first(where: { $0.column.storedName == old.name }),
-            field.column.hides(old.value), !declaration.key.contains(field.column)
+            field.column.hides(old.value), !declaration.key.contains(field.column), present?[old.name] != old.value
         else { return old }
         return (old.name, field.converted(old.value).flatMap(field.column.value) ?? old.value)
     }
@@ -231,7 +233,7 @@ extension RecordRules {
         // A null that has beaten a default has to stay a written one, or a migration would fill the default in.
         let nulls: [RecordWrite.Value] = declaration.fields.filter { $0.defaultValue != nil }.map(\.column.storedName)
             .filter { version.fields.shown($0) != nil && version[$0] == .null }.map { ($0, .null) }
-        let values: [RecordWrite.Value] = version.values.map(converting) + nulls
+        let values: [RecordWrite.Value] = version.values.map { converting($0, over: present) } + nulls
         var write = RecordWrite(.restore, version.key, values)
         write.createdAtMilliseconds = version.createdAtMilliseconds
         write.changes.sets = sets

@@ -37,7 +37,7 @@ extension Node {
         else {
             throw NodeError(
                 .unavailable,
-                "the time of this node has leapt ahead, and is not confirmed; use another node, or keep the expiries")
+                "the time of this node has leapt ahead, and is not confirmed; use another node, or --keep-expiries")
         }
         let migration = RecordMigration(
             to: rules.declaration, keepsExpiries: keepsExpiries, at: try servingStore.wallMilliseconds)
