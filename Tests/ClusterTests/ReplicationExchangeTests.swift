@@ -232,6 +232,17 @@ struct ReplicationExchangeTests {
         #expect(step?.compression == (mayCompress ? .rowsAndSums : nil))
     }
 
+    @Test("It compresses no sums for a release up to 0.7.0")
+    func compressionForOldPeer() throws {
+        var node = try open()
+        let question = ReconciliationMessage.Open(node: NodeID(2), cluster: .tested, summary: .empty, topSums: [])
+        // The flags of the terms are the last byte.
+        let bytes = ReconciliationMessage.open(question).encoded().dropLast() + [0]
+        let id = ExchangeID.accepted(1, on: .replication)
+        node.feed(.accepted(id, from: try #require(PeerAddress("10.0.0.2:1"))))
+        #expect(node.feed(.exchange(id, .received(Array(bytes)))).steps.first?.1.compression == .rows)
+    }
+
     // MARK: - Pushes
 
     @Test("Changes too large to broadcast go to a peer over one exchange, one after the other, and are counted")

@@ -43,7 +43,9 @@ extension WireSample {
             walk("gc-starts", .gc(listing)), WireSample("hash/gc-starts", computed: bytes(of: listing.digest)),
         ]
         let digest = WireSample("hash/gc", computed: bytes(of: state.digest) + bytes(of: state.mark))
-        return messages.map(walk) + opens(proposal) + dones + refusals + clusters + starts + [compressedRows, digest]
+        return messages.map(walk) + opens(proposal) + dones + refusals + clusters + starts + [
+            compressedRows, compressedSums, digest,
+        ]
     }
 
     private static func walk(_ name: String, _ message: ReconciliationMessage) -> WireSample {
@@ -98,6 +100,15 @@ extension WireSample {
             ReconciliationMessage.compressed(rows.encoded())
         } decode: { bytes in
             bytes.starts(with: [4, 15]) ? try ReconciliationMessage.decode(bytes) : nil
+        }
+    }
+
+    private static var compressedSums: WireSample {
+        let sums = ReconciliationMessage.sums([.init(top: 7, sums: (0..<256).map { $0 == 9 ? 0xABCD : 0 })])
+        return WireSample("walk/compressed-sums", sums, isReproducible: false) { sums in
+            ReconciliationMessage.compressed(sums.encoded(), .rowsAndSums)
+        } decode: { bytes in
+            bytes.starts(with: [4, 16]) ? try ReconciliationMessage.decode(bytes) : nil
         }
     }
 }
