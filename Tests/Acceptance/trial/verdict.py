@@ -23,7 +23,7 @@ def refusals(notes: Notes) -> list[str]:
         due = shift.began + START_SECONDS
         is_refused = not attempt.is_taken and due < attempt.ended < shift.ended
         is_late = min(attempt.ended, shift.ended) - max(attempt.began, due) > ANSWER_SECONDS
-        if (is_refused or is_late) and not attempt.overlaps(*notes.full_disks):
+        if is_late or is_refused and not attempt.overlaps(*notes.full_disks):
             complaints.append(
                 f"refused: {attempt.sale.receipt} by {shift.till}, {attempt.began - shift.began:.1f} s after its "
                 f"start, with {attempt.status} after {attempt.ended - attempt.began:.1f} s {attempt.problem}"
@@ -102,6 +102,7 @@ def allowed_counts(notes: Notes, attempts: list[Attempt]) -> set[tuple[int, int]
     counts = {(1, 1)}
     executions = [each for each in stored if not each.is_replayed]
     # docs/rare-cases.md: a request that two nodes have taken counts twice after a lost disk, or by a wrong time.
+    # The notes cannot tell whether only a part of it had left that disk.
     repeated = range(2, len(executions) + 1)
     if any(each.overlaps(*notes.erased) for each in executions):
         counts |= {(1, count) for count in repeated}
