@@ -72,7 +72,8 @@ struct NodeTime: Sendable {
     /// `peers`: those that are heard now. `isAlone`: the node has no other replica.
     mutating func advance(_ clockMilliseconds: Int64, peers: [PeerClock], isAlone: Bool, at now: EngineInstant) {
         if clock.note(clockMilliseconds, at: now) {
-            witnesses = .none
+            // A step before the first confirmed time counts as a start, so a witness still overrules it.
+            if peakEpoch != nil { witnesses = .none }
             line.source = nil
         }
         let witness: PeerClock? = overrulingWitness(among: peers, at: now)
