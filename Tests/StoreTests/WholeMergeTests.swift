@@ -36,6 +36,24 @@ struct WholeMergeTests {
         #expect(counts == [6, 12, 17, 27, 30])
     }
 
+    @Test("No later row shares the commit of the shared declarations, within a merge or behind it")
+    func declarations() throws {
+        let store = try SteppedStore(.test(directory.file(), clock: clock))
+        defer { store.close() }
+        func file(_ number: Int64) -> [EncodedRow] {
+            let stamp = Stamp(time: HybridTime(milliseconds: clock.milliseconds + number), origin: NodeID(7))
+            return [EncodedRow(UserRecord(key: .sharedDeclarations, presence: Register(.deleted, stamp)))]
+        }
+        store.merge(message("a", rowCount: 2) + file(0) + message("b", rowCount: 3) + file(1)) { _ in }
+        store.merge(message("c", rowCount: 4)) { _ in }
+        var counts: [Int] = []
+        while store.beginTransaction() {
+            store.commitTransaction()
+            counts.append(Int(store.summary.count))
+        }
+        #expect(counts == [3, 6, 10])
+    }
+
     @Test("A long merge has few commits, unless a client's write waits")
     func largeCommits() throws {
         let store = try SteppedStore(.test(directory.file(), clock: clock))

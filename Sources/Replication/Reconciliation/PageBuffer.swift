@@ -25,15 +25,6 @@ struct PageBuffer: Sendable {
     var isEmpty: Bool { pages.isEmpty }
     var isFull: Bool { byteCount > min(max(takenBytes, pageBytes), maxBytes) }
 
-    /// Whether the pages begin with the `LeadingRow`, or with a part of it, and have other rows too.
-    var hasLeadingRow: Bool { pages.count > 1 && pages[0].last?.key == .sharedDeclarations && pages[0].count == 1 }
-
-    /// The question that stores it alone. Its rights take effect after its commit, so no other row may share that.
-    mutating func takeLeadingRow(from watermark: Watermark) -> StoreQuestion {
-        let rows: [EncodedRow] = pages.removeFirst()
-        return question(for: rows, from: watermark, isLast: false)
-    }
-
     mutating func append(_ page: [EncodedRow]) {
         if !page.isEmpty { pages.append(page) }
         for row in page { byteCount += row.bytes.count }
@@ -45,12 +36,8 @@ struct PageBuffer: Sendable {
         var rows: [EncodedRow] = []
         rows.reserveCapacity(pages.reduce(0) { $0 + $1.count })
         for page in pages { rows += page }
-        return question(for: rows, from: watermark, isLast: isLast)
-    }
-
-    /// A single page is worth no bulk load.
-    private func question(for rows: [EncodedRow], from watermark: Watermark, isLast: Bool) -> StoreQuestion {
         guard !isBackfill else { return .backfill(rows, from: watermark, isLast: isLast) }
+        // A single page is worth no bulk load.
         return takenBytes + byteCount > pageBytes ? .bulkLoad(rows, from: watermark) : .merge(rows, from: watermark)
     }
 }

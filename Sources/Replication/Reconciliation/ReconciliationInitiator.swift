@@ -37,9 +37,7 @@ package struct ReconciliationInitiator: Reconciliation {
         case over
     }
 
-    private indirect enum AfterMerge: Sendable {
-        /// The `LeadingRow` is stored, and the pages behind it follow.
-        case pages(then: AfterMerge)
+    private enum AfterMerge: Sendable {
         case filling, resuming, batch, finishing
         /// The pages have ended, and the reconciliation with them.
         case ending(ReconciliationMessage.Done)
@@ -119,7 +117,6 @@ package struct ReconciliationInitiator: Reconciliation {
                 return storeSorted(then: after, sending: [ReconciliationMessage.rows([]).encoded()])
             }
             switch after {
-            case .pages(let next): return storePages(then: next)
             case .filling: state = .opened(isEmpty: true)
             case .resuming: state = .resuming
             case .batch: state = .batchSent
@@ -217,15 +214,11 @@ package struct ReconciliationInitiator: Reconciliation {
     }
 
     private mutating func storePages(then next: AfterMerge) -> ReconciliationTurn {
-        guard !pages.hasLeadingRow else {
-            state = .merging(then: .pages(then: next))
-            return ReconciliationTurn(then: .ask(pages.takeLeadingRow(from: gc.donorWatermark)))
-        }
         state = .merging(then: next)
         let isLast: Bool =
             switch next {
             case .ending, .reopening: true
-            case .pages, .filling, .resuming, .batch, .finishing: false
+            case .filling, .resuming, .batch, .finishing: false
             }
         return ReconciliationTurn(then: .ask(pages.take(from: gc.donorWatermark, isLast: isLast)))
     }

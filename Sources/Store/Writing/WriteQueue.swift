@@ -228,6 +228,9 @@ final class WriteQueue: @unchecked Sendable {
 
     /// Takes the next rows of the waiting merges. A merge with further rows stays the first in its queue. It is cut between
     /// two batches, unless one of them exceeds a whole transaction, as on a nearly full disk.
+    ///
+    /// The shared declarations end a transaction. Their rights take effect after its commit, so a later row in it could be
+    /// read by a withdrawn right.
     private func takeMerges(_ work: inout [Work], _ maxMergeRows: Int) {
         var rowCount = 0
         var byteCount = 0
@@ -240,7 +243,9 @@ final class WriteQueue: @unchecked Sendable {
             var end = start
             let isFirst: Bool = rowCount == 0
             let limit: Int = min(maxMergeRows, work.isEmpty ? Self.maxLoneMergeRows : Self.maxMergeRows)
-            while end < merge.rows.count, rowCount < limit, byteCount < Self.maxMergeBytes {
+            var hasDeclarations: Bool = false
+            while end < merge.rows.count, rowCount < limit, byteCount < Self.maxMergeBytes, !hasDeclarations {
+                hasDeclarations = merge.rows[end].key == .sharedDeclarations
                 byteCount += merge.rows[end].bytes.count
                 rowCount += 1
                 end += 1
@@ -252,7 +257,7 @@ final class WriteQueue: @unchecked Sendable {
             }
             if end > start || isLast { work.append(.merge(merge, start..<end)) }
             // A long part may end early.
-            guard isLast, end - start <= Self.maxMergeRows else { return }
+            guard isLast, !hasDeclarations, end - start <= Self.maxMergeRows else { return }
             dropFirstMerge()
         }
     }
