@@ -59,6 +59,22 @@ struct HistoryTests {
         scene.ends(with: [], rescued: 2)
     }
 
+    @Test("H3 without a link at first: the node serves on while it gives those todos up", arguments: GCScene.kinds)
+    func h3OldFileServesOn(kind: Kind) throws {
+        let scene = try GCScene(kind)
+        let backup = scene.backup(2)
+        for key in ["deleted", "kept"] { try scene.deleteAndCollect(key, on: [0, 1, 2]) }
+        scene.world.discardDatabase(of: 2, for: backup)
+        scene.world.cut([2])
+        scene.world.start(2)
+        try scene.until { $0.isServing(2) }
+        try scene.write(.create(text: "x"), "sale", on: 2)
+        scene.world.mend([2])
+        try scene.until(every: .microseconds(200)) { !$0.isServing(2) || $0.areEqual && $0.areSynced }
+        #expect(scene.world.isServing(2))
+        scene.ends(with: ["sale"], rescued: 2)
+    }
+
     @Test("H4: a message with a deleted todo comes a day late", arguments: GCScene.kinds)
     func h4LateMessage(kind: Kind) throws {
         let scene = try GCScene(kind)

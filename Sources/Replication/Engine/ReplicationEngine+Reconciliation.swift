@@ -124,7 +124,6 @@ extension ReplicationEngine {
     /// The store has removed these rows, which the donor has refused.
     package mutating func noteRemoved(_ rows: [RowHeader], after donor: NodeID, at now: EngineInstant) {
         guard reconciliations.isActive(with: donor), rows.contains(where: { !$0.isDeleted }) else { return }
-        lifecycle.noteRefusal(by: donor)
         noteGivenUp(at: now)
     }
 

@@ -20,8 +20,6 @@ struct Admission: Sendable {
     private static let watermarkDelay: Duration = .seconds(3)
 
     private var earliestAgreement: EngineInstant = .zero
-    /// Donors that have refused living rows of this node in a reconciliation under way.
-    private var refusers: Set<NodeID> = []
     /// Since when the stored roster has this node as out.
     private(set) var outSince: EngineInstant?
     /// Lasts beyond the return to the roster, until all replicas have this node's watermark.
@@ -32,10 +30,8 @@ struct Admission: Sendable {
     /// Whether this node is out of the roster by an order that it has to believe.
     var isShutOut: Bool { isOut && past != .evictedUnproven }
 
-    /// Whether clients could see rows that the cluster has deleted. That is so from the first refused living row until its
-    /// reconciliation ends, and while the node is shut out. An evicted node without peers cannot rejoin, and serves like
-    /// any node that is cut off.
-    func isRejoining(hasPeers: Bool) -> Bool { !refusers.isEmpty || (isShutOut && hasPeers) }
+    /// An evicted node without peers cannot rejoin, and serves like any node that is cut off.
+    func isRejoining(hasPeers: Bool) -> Bool { isShutOut && hasPeers }
 
     mutating func noteNewcomer() { past = .newcomer }
 
@@ -47,9 +43,4 @@ struct Admission: Sendable {
 
     /// All replicas run, and have this node's watermark and roster.
     mutating func noteAgreement(at now: EngineInstant) { if !isOut, now >= earliestAgreement { past = .member } }
-
-    mutating func noteRefusal(by donor: NodeID) { refusers.insert(donor) }
-
-    /// A reconciliation that this node led has ended, well or not.
-    mutating func noteEnd(with peer: NodeID) { refusers.remove(peer) }
 }

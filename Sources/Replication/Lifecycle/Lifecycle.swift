@@ -271,7 +271,6 @@ struct Lifecycle: Sendable {
         _ end: ReconciliationEnd, _ store: StoreState, _ ledger: Ledger, _ table: PeerTable, at now: EngineInstant
     ) -> Progress {
         guard let led = end.led else { return Progress() }
-        admission.noteEnd(with: end.peer)
         guard led.reason != .copy else {
             copies.tried(isCopy: end.error == .refused(.sameNode), at: now)
             return Progress()
@@ -305,9 +304,6 @@ struct Lifecycle: Sendable {
         admission.noteRoster(roster, own: id, at: now)
         precondition(!admission.isOut || admission.past != .member, "a node that is out counts as a member")
     }
-
-    /// A donor has made the store give up living rows. It may name more, so clients must not see the rest yet.
-    mutating func noteRefusal(by donor: NodeID) { admission.noteRefusal(by: donor) }
 
     /// Makes a former outsider an ordinary member once all replicas run, and have its watermark and roster. Before that, a
     /// replica may still come with a watermark from the time in which this node was out.

@@ -12,7 +12,7 @@ package enum Unavailability: Hashable, Sendable, CaseIterable {
     case otherTransport
     /// Another node has this node's name.
     case nameTaken
-    /// The node was evicted, or has rows that the cluster has deleted. It reconciles with a peer first.
+    /// The node was evicted. It reconciles with a peer first.
     case rejoining
     /// A node with the same id has started earlier, and runs.
     case copy
