@@ -199,6 +199,21 @@ struct TimekeeperTests {
         #expect(site.areRight && site[1].shifts.map(\.milliseconds) == [hour, 14 * hour])
     }
 
+    @Test("a clock that is set wrongly right after a boot in 1970 follows the node that has run all along")
+    func stepAfterBoot() {
+        let site = Site.founded(2)
+        site.stop([1])
+        site.run(hour, step: minute)
+        site[1].isCutOff = true
+        site.boot([1], in1970: [1])
+        site.run()
+        site[1].offset = 15 * hour
+        site.run()
+        site[1].isCutOff = false
+        site.run(10 * minute)
+        #expect(site.areRight)
+    }
+
     @Test("a start does not go back, and its expiries move when the clock is set", arguments: [1, 2])
     func floor(count: Int) {
         let site = Site.founded(count)
