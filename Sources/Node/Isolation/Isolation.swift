@@ -8,6 +8,7 @@ package struct Isolation: Hashable, Sendable {
     /// The advice for a node that can only dial out.
     package static let dialOutRemedy: String =
         "All nodes must reach each other: behind NAT use WireGuard, or else open its ports and check its advertise_addr"
+        + ". A congested link has the same effect"
 
     /// Whether the node has no contact with any other replica.
     package var isCutOff: Bool = false
