@@ -27,7 +27,7 @@ RUN apt-get update \
     && install -d -m 700 -o node -g node /data
 COPY --from=build /dist/auto-cluster-sync /usr/local/bin/
 COPY --from=build /dist/NOTICES /usr/local/share/doc/auto-cluster-sync/
-COPY LICENSE /usr/local/share/doc/auto-cluster-sync/
+COPY LICENSE configs/reference.yaml /usr/local/share/doc/auto-cluster-sync/
 # Kubernetes needs a number to see that the user is not root.
 USER 10001:10001
 # Without this setting Swift's library for threads logs that it may not raise their priority.

@@ -143,6 +143,7 @@ def check_image(buildah: Buildah, notice: str) -> None:
         modes = buildah("run", container, "stat", "--format=%u:%a", "/data", "/data/todos.db", "/data/backup.db")
         assert modes.split() == ["10001:700", "10001:600", "10001:600"]
         assert notice in buildah("run", container, "cat", f"/usr/local/share/doc/{NAME}/NOTICES")
+        assert "cluster:" in buildah("run", container, "cat", f"/usr/local/share/doc/{NAME}/reference.yaml")
 
 
 @pytest.mark.exhaustive
