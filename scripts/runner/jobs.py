@@ -25,7 +25,10 @@ FAULT_SUITES: set[str] = {
 SEED_SUITES: set[str] = {f"SimulationTests.{name}Tests" for name in ["Crowd", "Detection", "Meeting", "VirtualDisk"]}
 LONG_SUITES: set[str] = FAULT_SUITES | SEED_SUITES
 # These files wait for minutes, so they begin first.
-SLOW_FILES: set[str] = {"test_drill.py", "test_links.py", "test_model.py", "test_sites.py", "test_wireguard.py"}
+SLOW_FILES: set[str] = {
+    f"test_{name}.py"
+    for name in ["drill", "links", "model", "package", "sites", "till", "trial", "turns", "warnings", "wireguard"]
+}
 # The tests of these files share one lock. The wait for it must not count against the time limit of a job.
 MACHINE_FILES: set[str] = {f"test_{name}.py" for name in ["drill", "image", "package", "package_reload", "sites"]}
 # The start of the test program takes longer than most suites, so several suites of a module share one.
