@@ -19,6 +19,35 @@ struct RoundTests {
         return scene
     }
 
+    @Test("An image from within an outage keeps the later increments of its original, which only one peer has")
+    func imageInOutage() {
+        var options = WorldOptions()
+        (options.nodeCount, options.faults.duplication) = (3, 0.01)
+        let world = World(options, seed: 1)
+        func sell() {
+            world.require("the sale") { $0.write(.update(text: "y", completed: nil), key: "things/one", on: 1) }
+            world.run(seconds: 1)
+        }
+        world.found(0..<3)
+        world.write(.create(text: "x"), key: "things/one", on: 0)
+        world.run(seconds: 1)
+        for index in [0, 1] { world.kill(index) }
+        world.cut([1])
+        world.start(1)
+        sell()
+        let image = world.copyDisk(of: world.nodes[1])
+        sell()
+        world.mend([1])
+        world.run(seconds: 10)
+        world.kill(2)
+        world.discardDatabase(of: 1, for: image)
+        for index in [0, 1] { world.start(index) }
+        world.run(seconds: 10)
+        world.start(2)
+        world.require("equal replicas") { $0.isWhole && $0.areEqual }
+        #expect(world.counts(increments: 3, of: "things/one"))
+    }
+
     @Test("No delete comes back, at whichever visit an accident happens", arguments: Accident.allCases, 1...4)
     func accident(_ accident: Accident, afterVisit count: Int) throws {
         let scene = try closedShops(Kind(transport: .udp, store: count.isMultiple(of: 2) ? .sqlite : .memory))

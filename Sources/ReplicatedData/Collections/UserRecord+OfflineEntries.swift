@@ -12,12 +12,11 @@ extension UserRecord {
         guard !offline.isEmpty, !merged.isDeleted, lacksWrites(of: node, in: merged) else { return [] }
         let dropped = DroppedEntries(merged.notes)
         return offline.filter { (entry: Field) -> Bool in
+            // The file may be an image from within an outage, whose original has gone on with this share.
+            if merged.entries.shown(entry.name).map({ $0.stamp > entry.stamp }) == true { return false }
             // The sum may still be on its way, and a later stamp changes nothing else about a share.
             guard entry.isElement else { return entry.isTemporaryShare }
-            let isReplaced: Bool =
-                merged.entries.shown(entry.name).map { $0.stamp > entry.stamp } == true
-                || merged.fields.all(named: entry.fieldName).contains { $0.outdates(entry) }
-            return dropped.contains(entry) && !isReplaced
+            return dropped.contains(entry) && !merged.fields.all(named: entry.fieldName).contains { $0.outdates(entry) }
         }
     }
 
