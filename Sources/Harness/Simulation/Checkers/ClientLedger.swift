@@ -191,6 +191,14 @@ package struct ClientLedger: Sendable {
 
 // What a replica must hold in the end.
 extension ClientLedger {
+    /// An old image may delete a row once more whose delete is collected. That tombstone stands for nothing, unless this holds.
+    func hasUncollectedCreate(of key: ByteString, before end: Stamp? = nil, _ graveyard: Graveyard) -> Bool {
+        guard graveyard.graves[key] != nil, let writes = todos[key]?.presence else { return true }
+        return writes.contains { write in
+            write.value != .deleted && end.map { write.stamp < $0 } ?? true && !graveyard.hasEnded(key, write.stamp)
+        }
+    }
+
     /// What is wrong with a replica: the first fault of each kind.
     func faults(of replica: any Replica, _ graveyard: Graveyard = Graveyard()) -> [(
         checker: Violation.Checker, detail: String
@@ -209,6 +217,7 @@ extension ClientLedger {
             {
                 continue
             }
+            if rows[key] == nil, !hasUncollectedCreate(of: key, graveyard) { continue }
             let expected: Todo = todo.living.without(graveyard.rescued[key] ?? [])
             if let fault = Self.loss(expected, rows[key]?.todo) { report(fault, "\(key)") }
             if let record = rows[key]?.record, !record.isDeleted,

@@ -168,9 +168,11 @@ extension World {
             graveyard.rescued[row.key.text, default: []].append(row)
         }
         let isEnded = graveyard.hasEnded(row.key.text, row.presenceStamp)
-        guard !row.isDeleted || !isEnded && endsCreate(row) else { return }
+        let endsCreate: Bool = ledger.hasUncollectedCreate(of: row.key.text, before: row.presenceStamp, graveyard)
+        guard !row.isDeleted || !isEnded && endsCreate else { return }
         if node.rescued.insert(row.key.text).inserted { stats.rescued += 1 }
-        say("\(node.name) gives up \(row.key.text), which \(isEnded ? "was" : "was not") deleted")
+        let name: String = row.isDeleted ? "the tombstone of \(row.key.text)" : "\(row.key.text)"
+        say("\(node.name) gives up \(name), which \(isEnded ? "was" : "was not") deleted")
         // A round without the node may have collected the delete, and the floor of another round covers the row.
         // The tombstone of a sweep is as old as its record, so the floor of an earlier round may cover it.
         let isSwept: Bool =
@@ -184,8 +186,10 @@ extension World {
             }
             return floor.covers(row.presenceStamp) || lives.contains { floor.covers($0) }
         }
+        // The tombstone of an old image is as old as that image, and a replica may get it before the floor.
+        let isBackdated: Bool = isSwept || row.isDeleted && excuses.isRewound(row.presenceStamp.origin)
         let wasAwaited =
-            !node.isCopy && !isSwept
+            !node.isCopy && !isBackdated
             && graveyard.rounds.allSatisfy { round in
                 round.databases.contains(node.nodeID)
                     || !(isCovered(by: round.floor) || (isEnded && round.keys.contains(row.key.text)))
@@ -200,15 +204,6 @@ extension World {
         }
         if !graveyard.hasEnded(row.key.text, row.latestStamp) {
             graveyard.contest(row.key.text, upTo: row.latestStamp, .rescued)
-        }
-    }
-
-    /// An old image may delete a row once more whose delete is collected. That tombstone stands for nothing.
-    private func endsCreate(_ tombstone: RowHeader) -> Bool {
-        let key: ByteString = tombstone.key.text
-        guard graveyard.graves[key] != nil, let writes = ledger.todos[key]?.presence else { return true }
-        return writes.contains {
-            $0.value != .deleted && $0.stamp < tombstone.presenceStamp && !graveyard.hasEnded(key, $0.stamp)
         }
     }
 
