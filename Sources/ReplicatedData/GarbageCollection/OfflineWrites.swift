@@ -45,10 +45,14 @@ struct OfflineWrites: Hashable, Sendable {
     }
 
     /// The first time from `least` on whose successor has the tag of this process. `writer` is random for each process.
+    ///
+    /// Two starts of one image may make their first write in the same millisecond, and draw the same tag. So the lower bits
+    /// begin at a random count, which tells the two starts apart.
     static func tagged(from least: HybridTime, writer: UInt64) -> HybridTime {
-        let first: UInt16 = UInt16(1 + writer % 61) << tagShift
+        let tag: UInt16 = UInt16(1 + writer % 61) << tagShift
+        let first: UInt16 = tag + UInt16(writer / 61 % 512)
         guard least.counter >= first else { return HybridTime(milliseconds: least.milliseconds, counter: first) }
-        let hasRoom: Bool = least.counter < first + (1 << tagShift) - 1
+        let hasRoom: Bool = least.counter < tag + (1 << tagShift) - 1
         return hasRoom ? least : HybridTime(milliseconds: least.milliseconds + 1, counter: first)
     }
 
@@ -92,9 +96,8 @@ struct OfflineWrites: Hashable, Sendable {
                 continue
             }
             // The writes before the peer's watermark still wait, so the list gets a later time with the same tag.
-            let tag: UInt16 = (start.counter >> Self.tagShift) << Self.tagShift
             let first: HybridTime = max(
-                start, HybridTime(milliseconds: max(refusedUpTo.milliseconds - 1, 0), counter: tag))
+                start, Self.boundary(of: span, atMilliseconds: max(refusedUpTo.milliseconds - 1, 0)))
             if let rest = Self.part(of: span, before: first) { spans.append(rest) }
             list(first, in: &starts)
             (shared.node, shared.spans) = (
@@ -109,10 +112,20 @@ struct OfflineWrites: Hashable, Sendable {
     }
 
     /// The writes of an earlier process from before the first one that the peer lists.
+    ///
+    /// Only a `boundary` stands for a part of this span. Any other time in it is the start of another process, which has
+    /// booted the same image and drawn the same tag.
     private func unseenPart(of span: Span, by peer: GCState) -> Span? {
         guard let starts = peer.offlineStarts, !starts.mayKnow(span.lowerBound, of: node) else { return nil }
-        let listed: HybridTime? = starts[node].first { span.contains($0) && Self.haveOneTag($0, span.lowerBound) }
+        let listed: HybridTime? = starts[node].first {
+            span.contains($0) && $0 == Self.boundary(of: span, atMilliseconds: $0.milliseconds)
+        }
         return listed.map { Self.part(of: span, before: $0) } ?? span
+    }
+
+    /// The least time of a millisecond with the tag of the span. No tagged write has it.
+    private static func boundary(of span: Span, atMilliseconds milliseconds: Int64) -> HybridTime {
+        HybridTime(milliseconds: milliseconds, counter: (span.lowerBound.counter >> tagShift) << tagShift)
     }
 
     private static func part(of span: Span, before end: HybridTime) -> Span? {

@@ -1,0 +1,38 @@
+import Testing
+import Transport
+
+@testable import ACSReplicatedData
+
+@Suite("The writes of a start without peers")
+struct OfflineWritesTests {
+    private let node = NodeID(1)
+
+    private func time(_ milliseconds: Int64, counter: UInt16 = 1_025) -> HybridTime {
+        HybridTime(milliseconds: milliseconds, counter: counter)
+    }
+
+    /// An earlier process has written from 1,000 ms on. Tells whether its create at 1,500 ms stays beside this listed time.
+    private func keepsCreate(beside listed: HybridTime) -> Bool {
+        var (writes, shared, starts, peer) = (OfflineWrites(), OfflineWrites(), OfflineStarts(), GCState())
+        _ = writes.note(Stamp(time: time(1_000), origin: node), ownStarts: [])
+        starts.add([listed], of: node)
+        peer.offlineStarts = starts
+        writes.meet(peer, ownStarts: [], isTrusted: true, listingIn: &starts, shared: &shared)
+        let stamp = Stamp(time: time(1_500), origin: node)
+        return shared.contains(EncodedRow(.created(key: "sale", text: "x", atMilliseconds: 0, stamp: stamp)))
+    }
+
+    @Test("Another start of the same image with the same tag has not delivered them")
+    func sameTag() { #expect(keepsCreate(beside: time(1_200))) }
+
+    @Test("Two starts with one tag begin at different times, also in one millisecond")
+    func sameMillisecond() {
+        let first = [7, 7 + 61].map { OfflineWrites.tagged(from: time(1_000, counter: 0), writer: $0) }
+        #expect(first[0] != first[1] && first[0].counter >> 10 == first[1].counter >> 10)
+    }
+
+    @Test("The original has delivered them if a peer lists their start, or a time from which it has taken them")
+    func delivered() {
+        #expect(!keepsCreate(beside: time(1_000)) && !keepsCreate(beside: time(1_200, counter: 1_024)))
+    }
+}
