@@ -62,13 +62,17 @@ extension World {
 
     /// A write has a later stamp than the row that it changes, and than all earlier writes of its node. A stamp that
     /// had to follow a row ahead of the wall time does not count for the second rule. The writes of a batch share a stamp.
-    func check(_ row: Row, after before: Row?, isInBatch: Bool, on node: SimulatedNode, _ wall: WallReading) {
+    func check(_ written: EncodedRow, after before: Row?, isInBatch: Bool, on node: SimulatedNode, _ wall: WallReading)
+    {
+        let row: Row = written.todo
         let stamp = row.latestStamp
         if let before, row != before, stamp.time <= before.latestStamp.time {
             violate(.clock, "\(node.name) wrote \(row.key) at \(stamp.time) over \(before.latestStamp.time)")
         }
         guard stamp.origin == node.nodeID else { return }
-        guard !(before.map { wall.isAhead($0.latestStamp.time) } ?? false) else { return }
+        // A merge may have given a share a stamp that no field has.
+        let entries: [Stamp] = (written.record?.entries ?? []).map(\.stamp).filter { $0 < stamp }
+        guard !(entries + [before?.latestStamp ?? .least]).contains(where: { wall.isAhead($0.time) }) else { return }
         guard !wall.isAhead(stamp.time) || !isFloorAhead(of: wall, on: node) else { return }
         guard !isInBatch || lastTimes[node.index] != stamp else { return }
         if let last = lastTimes[node.index], last.origin == stamp.origin, stamp.time <= last.time {

@@ -177,7 +177,7 @@ extension World {
         switch (result.work, result.outcome) {
         case (.write(let write), .written(let encoded, let before)):
             let wall = reading(node)
-            check(encoded.todo, after: before, isInBatch: !write.batch.isEmpty, on: node, wall)
+            check(encoded, after: before, isInBatch: !write.batch.isEmpty, on: node, wall)
             checkTime(of: node)
             checkUnnamedFields(of: write, before, encoded.todo, on: node)
             ledger.noteTime(encoded.todo.latestStamp.time.milliseconds)
