@@ -191,7 +191,7 @@ package struct ClientLedger: Sendable {
 
 // What a replica must hold in the end.
 extension ClientLedger {
-    /// An old image may delete a row once more whose delete is collected. That tombstone stands for nothing, unless this holds.
+    /// Whether a delete of this key has anything left to end. An old image may delete a row again whose delete is collected.
     func hasUncollectedCreate(of key: ByteString, before end: Stamp? = nil, _ graveyard: Graveyard) -> Bool {
         guard graveyard.graves[key] != nil, let writes = todos[key]?.presence else { return true }
         return writes.contains { write in

@@ -186,10 +186,8 @@ extension World {
             }
             return floor.covers(row.presenceStamp) || lives.contains { floor.covers($0) }
         }
-        // The tombstone of an old image is as old as that image, and a replica may get it before the floor.
-        let isBackdated: Bool = isSwept || row.isDeleted && excuses.isRewound(row.presenceStamp.origin)
         let wasAwaited =
-            !node.isCopy && !isBackdated
+            !node.isCopy && !isSwept
             && graveyard.rounds.allSatisfy { round in
                 round.databases.contains(node.nodeID)
                     || !(isCovered(by: round.floor) || (isEnded && round.keys.contains(row.key.text)))
