@@ -1,4 +1,4 @@
-"""Release 0.7.0 cannot read the compressed sums of a comparison. Nodes on 127.0.0.1 compress nothing, so these have hosts."""
+"""Release 0.7.0 reads no compressed sums. Nodes on 127.0.0.1 compress nothing, so these have hosts of their own."""
 
 import pathlib
 
