@@ -27,8 +27,22 @@ struct OfflineWritesTests {
 
     @Test("Two starts with one tag begin at different times, also in one millisecond")
     func sameMillisecond() {
-        let first = [7, 7 + 61].map { OfflineWrites.tagged(from: time(1_000, counter: 0), writer: $0) }
+        let first = [7, 7 + 61].map { StartTag(writer: $0).first(from: time(1_000, counter: 0)) }
         #expect(first[0] != first[1] && first[0].counter >> 10 == first[1].counter >> 10)
+    }
+
+    @Test(
+        "A write has its tag, and is noted, also if the clock or the stored stamp is ahead", arguments: [true, false])
+    func ahead(isClockAhead: Bool) throws {
+        var state = GCState()
+        for id in [node, NodeID(2)] { state.roster.admit(Roster.Replica(nodeID: id, name: "node-\(id.rawValue)")) }
+        var fence = Fence(state)
+        let (far, tag) = (time(3_600_000, counter: 40_000), try #require(fence.tag(of: 7, on: node)))
+        var clock = HybridClock(bound: isClockAhead ? far : .zero)
+        let stamped = clock.next(WallReading(milliseconds: 1_000), after: isClockAhead ? .zero : far, tag: tag)
+        #expect(stamped > far && tag.marks(stamped))
+        fence.noteWrite(Stamp(time: stamped, origin: node), clock: clock.latest, writer: 7)
+        #expect(fence.hasOfflineWrites)
     }
 
     @Test("The original has delivered them if a peer lists their start, or a time from which it has taken them")

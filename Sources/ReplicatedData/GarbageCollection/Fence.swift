@@ -100,27 +100,28 @@ package struct Fence: Sendable {
         return isWrong(state.proposed) ? time : max(time, state.proposed)
     }
 
-    /// The time that a client's write has to follow: `least`, or without peers the next one with this process's tag.
-    /// `writer`: see `WriteTerms`.
-    package func tagging(_ least: HybridTime, clock: HybridTime, writer: UInt64, by node: NodeID, at wall: WallReading)
-        -> HybridTime
-    {
-        guard isOffline(node), !wall.isAhead(max(least, clock)) else { return least }
-        let now = HybridTime(milliseconds: min(wall.stampMilliseconds, Stamp.maxMilliseconds - 1))
-        return OfflineWrites.tagged(from: max(least, clock, now), writer: writer)
+    /// The tag for the stamp of a client's write; `nil` beside peers. `writer`: see `WriteTerms`.
+    package func tag(of writer: UInt64, on node: NodeID) -> StartTag? {
+        isOffline(node) ? StartTag(writer: writer) : nil
     }
 
     /// Notes that this node has written a row. Only a create, an increment or an element can be taken for a collected one.
-    package mutating func noteWrite(of row: EncodedRow, over old: EncodedRow?, by node: NodeID, clock: HybridTime) {
+    package mutating func noteWrite(
+        of row: EncodedRow, over old: EncodedRow?, by node: NodeID, clock: HybridTime, writer: UInt64
+    ) {
         guard isOffline(node), case let header = row.header, !header.isDeleted else { return }
-        if old?.header.presenceStamp != header.presenceStamp { noteWrite(header.presenceStamp, clock: clock) }
+        if old?.header.presenceStamp != header.presenceStamp {
+            noteWrite(header.presenceStamp, clock: clock, writer: writer)
+        }
         let hasNewEntry: Bool = row.record?.entries.contains { $0.stamp == header.latestStamp } == true
-        if hasNewEntry, header.latestStamp.origin == node { noteWrite(header.latestStamp, clock: clock) }
+        if hasNewEntry, header.latestStamp.origin == node {
+            noteWrite(header.latestStamp, clock: clock, writer: writer)
+        }
     }
 
-    /// The same for the stamp of such a write. A stamp beyond the `clock` follows a stored one, and no forgotten one.
-    package mutating func noteWrite(_ stamp: Stamp, clock: HybridTime) {
-        guard isOffline(stamp.origin), stamp.time <= clock else { return }
+    /// The same for the stamp of such a write. A write by SQL has no tag. Beyond the `clock`, its time may be that of any row.
+    package mutating func noteWrite(_ stamp: Stamp, clock: HybridTime, writer: UInt64) {
+        guard let tag = tag(of: writer, on: stamp.origin), stamp.time <= clock || tag.marks(stamp.time) else { return }
         let start: HybridTime = state.offlineWrites.note(stamp, ownStarts: ownStarts)
         if !ownStarts.contains(start) { ownStarts = ownStarts.suffix(OfflineStarts.maxCount - 1) + [start] }
     }

@@ -2,8 +2,7 @@ internal import Transport
 
 /// This node's creates, increments and elements from before a process's first peer. See DESIGN.md, "Offline writes".
 ///
-/// An old image stamps its writes at times at which its original has stamped others. So each start puts a *tag* into the
-/// upper bits of its stamps' counters, and only a stamp with that tag counts as its own.
+/// Only a stamp with the `StartTag` of a start counts as its own.
 ///
 ///     node u64, untold u64, count u8, count x (first u64, last u64)
 struct OfflineWrites: Hashable, Sendable {
@@ -12,8 +11,6 @@ struct OfflineWrites: Hashable, Sendable {
 
     /// A span grows by so much at a time, so that few writes have to store it.
     private static let stepMilliseconds: Int64 = 1_000
-    /// The bits of a counter below its tag.
-    private static let tagShift: UInt16 = 10
 
     private(set) var node = NodeID(0)
     private var spans: [Span] = []
@@ -36,24 +33,12 @@ struct OfflineWrites: Hashable, Sendable {
 
     /// Whether such a write has made the entry. One by SQL has no tag, so it cannot be told from those of the original.
     func contains(_ entry: UserRecord.Field) -> Bool {
-        !Self.haveOneTag(entry.stamp.time, .zero) && contains(entry.stamp)
+        !StartTag.isSame(in: entry.stamp.time, and: .zero) && contains(entry.stamp)
     }
 
     private func contains(_ stamp: Stamp) -> Bool {
         stamp.origin == node
-            && spans.contains { $0.contains(stamp.time) && Self.haveOneTag($0.lowerBound, stamp.time) }
-    }
-
-    /// The first time from `least` on whose successor has the tag of this process. `writer` is random for each process.
-    ///
-    /// Two starts of one image may make their first write in the same millisecond, and draw the same tag. So the lower bits
-    /// begin at a random count, which tells the two starts apart.
-    static func tagged(from least: HybridTime, writer: UInt64) -> HybridTime {
-        let tag: UInt16 = UInt16(1 + writer % 61) << tagShift
-        let first: UInt16 = tag + UInt16(writer / 61 % 512)
-        guard least.counter >= first else { return HybridTime(milliseconds: least.milliseconds, counter: first) }
-        let hasRoom: Bool = least.counter < tag + (1 << tagShift) - 1
-        return hasRoom ? least : HybridTime(milliseconds: least.milliseconds + 1, counter: first)
+            && spans.contains { $0.contains(stamp.time) && StartTag.isSame(in: $0.lowerBound, and: stamp.time) }
     }
 
     /// Notes a write. `ownStarts`: what this process has got here before. Returns the start of the write.
@@ -64,7 +49,7 @@ struct OfflineWrites: Hashable, Sendable {
         let end: HybridTime = max(HybridTime(milliseconds: step), write.time)
         let own: Int? = spans.lastIndex { span in
             let start: HybridTime = span.lowerBound
-            return start <= write.time && Self.haveOneTag(start, write.time) && ownStarts.contains(start)
+            return start <= write.time && StartTag.isSame(in: start, and: write.time) && ownStarts.contains(start)
         }
         if let own {
             if spans[own].upperBound < write.time { spans[own] = spans[own].lowerBound...end }
@@ -97,7 +82,7 @@ struct OfflineWrites: Hashable, Sendable {
             }
             // The writes before the peer's watermark still wait, so the list gets a later time with the same tag.
             let first: HybridTime = max(
-                start, Self.boundary(of: span, atMilliseconds: max(refusedUpTo.milliseconds - 1, 0)))
+                start, StartTag.boundary(like: start, atMilliseconds: max(refusedUpTo.milliseconds - 1, 0)))
             if let rest = Self.part(of: span, before: first) { spans.append(rest) }
             list(first, in: &starts)
             (shared.node, shared.spans) = (
@@ -118,22 +103,13 @@ struct OfflineWrites: Hashable, Sendable {
     private func unseenPart(of span: Span, by peer: GCState) -> Span? {
         guard let starts = peer.offlineStarts, !starts.mayKnow(span.lowerBound, of: node) else { return nil }
         let listed: HybridTime? = starts[node].first {
-            span.contains($0) && $0 == Self.boundary(of: span, atMilliseconds: $0.milliseconds)
+            span.contains($0) && $0 == StartTag.boundary(like: span.lowerBound, atMilliseconds: $0.milliseconds)
         }
         return listed.map { Self.part(of: span, before: $0) } ?? span
     }
 
-    /// The least time of a millisecond with the tag of the span. No tagged write has it.
-    private static func boundary(of span: Span, atMilliseconds milliseconds: Int64) -> HybridTime {
-        HybridTime(milliseconds: milliseconds, counter: (span.lowerBound.counter >> tagShift) << tagShift)
-    }
-
     private static func part(of span: Span, before end: HybridTime) -> Span? {
         end > span.lowerBound ? span.lowerBound...HybridTime(rawValue: end.rawValue - 1) : nil
-    }
-
-    private static func haveOneTag(_ one: HybridTime, _ other: HybridTime) -> Bool {
-        one.counter >> tagShift == other.counter >> tagShift
     }
 
     func append(to bytes: inout [UInt8]) {

@@ -33,12 +33,20 @@ package struct HybridClock: Sendable {
 
     /// A time for a write. It is later than the times issued before, and later than `stored`, the greatest stamp of the
     /// written row. When the counter of a millisecond is used up, the clock runs ahead of the wall.
-    package mutating func next(_ wall: WallReading, after stored: HybridTime = .zero) -> HybridTime {
+    /// With a `tag`, the time has it, however far this clock or `stored` is ahead.
+    package mutating func next(_ wall: WallReading, after stored: HybridTime = .zero, tag: StartTag? = nil)
+        -> HybridTime
+    {
         let wallTime = HybridTime(milliseconds: min(wall.stampMilliseconds, Stamp.maxMilliseconds))
         if wall.isAgreed, wall.lead(of: latest) > Self.maxLeadMilliseconds { latest = .zero }
         observe(stored, at: wall)
         latest = wallTime > latest ? wallTime : latest.successor
-        return stored < latest ? latest : Self.time(after: stored, wall)
+        if let tag { latest = tag.first(from: latest) }
+        guard stored >= latest else { return latest }
+        let untagged: HybridTime = Self.time(after: stored, wall)
+        guard let tag, untagged.milliseconds < Stamp.maxMilliseconds else { return untagged }
+        // Earlier writes after `stored` have any counter in that millisecond, so they could pass for tagged ones.
+        return tag.first(from: HybridTime(milliseconds: untagged.milliseconds + 1))
     }
 
     /// A time after a stored one that is ahead of the wall. Its counter comes from the wall clock: if this write is

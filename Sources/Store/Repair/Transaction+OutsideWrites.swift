@@ -69,7 +69,7 @@ extension Transaction {
             state.fence.noteTombstone(of: place.space.kind, arrival: place.id)
         }
         for row in written.map(\.header) where !row.isDeleted && row.presenceStamp == row.latestStamp {
-            state.fence.noteWrite(row.presenceStamp, clock: context.clock.latest)
+            state.fence.noteWrite(row.presenceStamp, clock: context.clock.latest, writer: context.shareWriter)
         }
         try state.tree.noteLoggedWrites(spoilt: writes.spoilt, state.cluster, database.connection)
         return true

@@ -110,9 +110,8 @@ extension Transaction {
 
     func stamp(after earlier: HybridTime) throws(StoreError) -> Stamp {
         let arrived: WallReading = wallReading.forWrite(arrivedAt: arrival)
-        let time: HybridTime = state.fence.tagging(
-            earlier, clock: context.clock.latest, writer: context.shareWriter, by: nodeID, at: arrived)
-        return try stamp(context.clock.next(arrived, after: time))
+        let tag: StartTag? = state.fence.tag(of: context.shareWriter, on: nodeID)
+        return try stamp(context.clock.next(arrived, after: earlier, tag: tag))
     }
 
     /// The stamp of a write that another program has made at this time: see `EditTimes`.
@@ -137,12 +136,16 @@ extension Transaction {
             state.fence.bury(old, at: wallReading)
             changes.ended.append(old)
         }
-        state.fence.noteWrite(of: row, over: old?.encoded, by: nodeID, clock: context.clock.latest)
+        noteWrite(of: row, over: old?.encoded)
         if broadcasts {
             let sent: EncodedRow = maySendDelta(of: row) ? row.withDelta(from: old?.encoded) : row
             changes.local.append(changes.packsRows ? sent.packed : sent)
         }
         return reference
+    }
+
+    private mutating func noteWrite(of row: EncodedRow, over old: EncodedRow?) {
+        state.fence.noteWrite(of: row, over: old, by: nodeID, clock: context.clock.latest, writer: context.shareWriter)
     }
 
     /// Where the rows of an `insert` come from. Those of a bulk load enter no history.
@@ -159,7 +162,7 @@ extension Transaction {
             try state.search.show(row.record, after: nil, id: id, database.connection)
             let stored: StoredRow = StoredRow(
                 reference: RowReference(RowSpace(kind, isDeleted: false), id), encoded: row)
-            if areLocal { state.fence.noteWrite(of: row, over: nil, by: nodeID, clock: context.clock.latest) }
+            if areLocal { noteWrite(of: row, over: nil) }
             let origin: NodeID? = areLocal ? nil : row.header.latestStamp.origin
             if source != .bulkLoad { try keepHistory(from: nil, to: row, origin: origin) }
             noteChange(from: nil, to: stored, origin: origin)

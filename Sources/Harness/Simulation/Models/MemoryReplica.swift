@@ -263,12 +263,12 @@ package struct MemoryReplica: Replica, Sendable {
     mutating func endBulkLoad() { (resumeKey, isBulkLoadOver) = (nil, true) }
 
     private mutating func noteWrite(of row: EncodedRow, over old: EncodedRow?) {
-        if !without.contains(.offlineCreates) { fence.noteWrite(of: row, over: old, by: nodeID, clock: clock.latest) }
+        guard !without.contains(.offlineCreates) else { return }
+        fence.noteWrite(of: row, over: old, by: nodeID, clock: clock.latest, writer: shareWriter)
     }
 
     private mutating func nextStamp(after earlier: HybridTime, at wall: WallReading) -> Stamp {
-        let tagged: HybridTime = fence.tagging(earlier, clock: clock.latest, writer: shareWriter, by: nodeID, at: wall)
-        return Stamp(time: clock.next(wall, after: tagged), origin: nodeID)
+        Stamp(time: clock.next(wall, after: earlier, tag: fence.tag(of: shareWriter, on: nodeID)), origin: nodeID)
     }
 
     @discardableResult
@@ -328,9 +328,7 @@ private final class Planner: RecordWriter {
 
     func stamp(after earlier: HybridTime) throws(StoreError) -> Stamp {
         let least: HybridTime = max(earlier, greatest ?? .zero)
-        let tagged: HybridTime? = fence?.tagging(
-            least, clock: clock.latest, writer: terms.writer, by: node, at: wallReading)
-        let time: HybridTime = clock.next(wallReading, after: tagged ?? least)
+        let time: HybridTime = clock.next(wallReading, after: least, tag: fence?.tag(of: terms.writer, on: node))
         greatest = greatest.map { _ in time }
         return Stamp(time: time, origin: node)
     }
