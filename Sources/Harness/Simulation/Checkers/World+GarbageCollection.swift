@@ -187,7 +187,7 @@ extension World {
             return floor.covers(row.presenceStamp) || lives.contains { floor.covers($0) }
         }
         let wasAwaited =
-            !node.isCopy && !isSwept
+            !node.isCopy && !isSwept && !(row.isDeleted && endsUnseenCreate(row))
             && graveyard.rounds.allSatisfy { round in
                 round.databases.contains(node.nodeID)
                     || !(isCovered(by: round.floor) || (isEnded && round.keys.contains(row.key.text)))
@@ -203,6 +203,15 @@ extension World {
         if !graveyard.hasEnded(row.key.text, row.latestStamp) {
             graveyard.contest(row.key.text, upTo: row.latestStamp, .rescued)
         }
+    }
+
+    /// Whether an old image has deleted a row that no other database has had. No round can have known that tombstone.
+    private func endsUnseenCreate(_ tombstone: RowHeader) -> Bool {
+        let image: NodeID = tombstone.presenceStamp.origin
+        let creates: [Graveyard.Create] = (ledger.todos[tombstone.key.text]?.presence ?? [])
+            .filter { $0.value != .deleted }.map { Graveyard.Create(key: tombstone.key.text, stamp: $0.stamp) }
+        return excuses.isRewound(image) && creates.allSatisfy { $0.stamp.origin == image }
+            && nodes.allSatisfy { $0.nodeID == image || $0.heldCreates.isDisjoint(with: creates) }
     }
 
     /// The node's database, or a part of it, is thrown away. Deletes are lost with it if no other floor stands for them.
