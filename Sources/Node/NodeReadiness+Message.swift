@@ -16,7 +16,7 @@ extension NodeReadiness {
         case .closed(.otherKey): "a seed has another cluster key, or only one side has one: check cluster.encrypt_key"
         case .closed(.otherTransport): "a seed has another transport: check node.transport.kind"
         case .closed(.nameTaken): "another node has this node's name: change node.name, or stop one of them"
-        case .closed(.rejoining): "the node was evicted or has old data, and catches up first"
+        case .closed(.rejoining): "the node was evicted, and catches up first"
         case .closed(.copy):
             "another node runs on a copy of this database; stop one, and run 'auto-cluster-sync adopt' on its file"
         case .closed(.retiring): "the node is leaving the cluster for good"

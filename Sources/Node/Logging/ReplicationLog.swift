@@ -153,7 +153,7 @@ struct ReplicationLog {
         case nil where isRetiring: logger.warning("Leaving has failed: this node serves data again")
         case nil: if isReady { logger.info("Node serves data again") }
         case .rejoining:
-            logger.warning("This node was evicted or has old data: it serves no data until it has caught up")
+            logger.warning("This node was evicted: it serves no data until it has caught up")
         case .nameTaken:
             logger.error(
                 "Another node has taken this node's name, so this node stops serving. It may have writes that no other node has: give it another node.name, and start it again"
