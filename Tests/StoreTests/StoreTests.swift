@@ -318,6 +318,22 @@ struct StoreTests {
         #expect(store.todoCount == 0 && store.summary.count == 400)
     }
 
+    @Test("A file and its image number their next starts apart, although both boot in 1970")
+    func startsOfImage() async throws {
+        await store.close()
+        try FileManager.default.copyItem(atPath: directory.file(), toPath: directory.file() + ".image")
+        var starts: Set<UInt64> = []
+        for (path, writer) in [(directory.file(), UInt64(7)), (directory.file() + ".image", 8)] {
+            var configuration = StoreConfiguration.test(path, clock: TestClock(0))
+            configuration.newShareWriter = { writer }
+            let booted = try Store.open(configuration)
+            #expect(booted.nodeID == store.nodeID && booted.streamStart > store.streamStart)
+            starts.insert(booted.streamStart)
+            await booted.close()
+        }
+        #expect(starts.count == 2)
+    }
+
     @Test("Known members are kept across restarts, except one with an unreadable address")
     func members() async throws {
         let addresses = try ["10.0.0.1:7946", "[::1]:7946"].map { try #require(PeerAddress($0)) }

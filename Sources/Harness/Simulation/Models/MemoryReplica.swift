@@ -92,7 +92,8 @@ package struct MemoryReplica: Replica, Sendable {
         compactions = CompactionQueue()
         replaced = ReplacedRegisters()
         if without.contains(.durableLinks) { repeatLinks = [:] }
-        lastStart = max(lastStart + 1, UInt64(clamping: wall.milliseconds))
+        let now: UInt64 = UInt64(clamping: wall.milliseconds)
+        lastStart = now > lastStart ? now : lastStart + 1 + shareWriter % 1_021
         return lastStart
     }
 
