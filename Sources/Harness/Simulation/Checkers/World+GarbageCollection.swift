@@ -17,6 +17,7 @@ extension World {
                 noteLives(of: row.key, on: node)
             }
         case (.adopt, _): noteAdoption(on: node)
+        case (.collect(.meet(let peer), _), .collected): noteOffer(by: node, to: peer.watermark)
         case (.collect(.open, _), .collected(.opened(let proposal, _))):
             if let proposal { node.noteProposal(proposal) }
             if node.replica.gc.state.round?.visited.isEmpty == true { node.roundBeganAt = now }
@@ -53,6 +54,20 @@ extension World {
         guard !node.replica.gc.state.watermark.includes(node.floorBeforeCommit) else { return }
         node.floorBeforeCommit = Watermark()
         if excuses.isRewound(node.nodeID) || dismissed.contains(node.nodeID) { noteLoss(of: node) }
+    }
+
+    /// A reconciliation has begun with a peer that would take these creates, so that peer can have them. The node is sure to
+    /// learn of their deletes only while this process runs and is not evicted.
+    private func noteOffer(by node: SimulatedNode, to floor: Watermark) {
+        let isTrusted: Bool = node.replica.gc.state.watermark.includes(floor)
+        for create in node.lonelyCreates where node.offers[create] == nil && (isTrusted || !floor.covers(create.stamp))
+        {
+            node.offers[create] = node.epoch
+        }
+        guard !node.offers.isEmpty, nodes.contains(where: { $0.replica.gc.state.roster.isOut(node.nodeID) }) else {
+            return
+        }
+        node.lonelyCreates.subtract(node.offers.keys)
     }
 
     private func noteRound(_ proposal: Proposal, of leader: SimulatedNode) {
@@ -193,7 +208,7 @@ extension World {
                     || !(isCovered(by: round.floor) || (isEnded && round.keys.contains(row.key.text)))
             }
         let create = Graveyard.Create(key: row.key.text, stamp: row.presenceStamp)
-        if !row.isDeleted, node.lonelyCreates.contains(create) {
+        if !row.isDeleted, node.lonelyCreates.contains(create), node.offers[create] ?? node.epoch == node.epoch {
             violate(.lostWrite, "\(node.name) takes \(row.key.text) for deleted, though no peer can have had it")
         }
         let isRobbed = options.faults.onlyRevert && !isEnded && !node.isReverted && !node.isOverruled

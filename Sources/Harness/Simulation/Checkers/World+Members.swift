@@ -24,6 +24,7 @@ extension World {
     /// The machine with this database, now or earlier, is no member any more.
     func dismiss(_ id: NodeID) {
         dismissed.insert(id)
+        for node in nodes where node.nodeID == id { node.lonelyCreates.subtract(node.offers.keys) }
         for node in nodes where node.nodeID == id || node.formerIDs.contains(id) { node.isMember = false }
     }
 

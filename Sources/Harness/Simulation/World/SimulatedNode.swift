@@ -86,6 +86,8 @@ final class SimulatedNode {
     var proposed: Proposal?
     /// The creates of an old image without a link, until another database has them.
     var lonelyCreates: Set<Graveyard.Create> = []
+    /// For those that a peer can have had, the `epoch` of the first such moment.
+    var offers: [Graveyard.Create: Int] = [:]
     /// `nil` while no process runs.
     var process: SimulatedProcess?
     /// Number of processes that have ended. Each event names the epoch of its process, and a later process ignores it.
