@@ -45,6 +45,17 @@ struct OfflineWritesTests {
         #expect(fence.hasOfflineWrites)
     }
 
+    @Test("A write that is ahead makes no older write before it an offline one")
+    func gap() {
+        func row(at time: HybridTime) -> EncodedRow {
+            EncodedRow(.created(key: "sale", text: "x", atMilliseconds: 0, stamp: Stamp(time: time, origin: node)))
+        }
+        var writes = OfflineWrites()
+        let start = writes.note(Stamp(time: time(1_000), origin: node), ownStarts: [])
+        _ = writes.note(Stamp(time: time(90_000), origin: node), ownStarts: [start], isAhead: true)
+        #expect([1_000, 50_000, 90_000].map { writes.contains(row(at: time($0))) } == [true, false, true])
+    }
+
     @Test("The original has delivered them if a peer lists their start, or a time from which it has taken them")
     func delivered() {
         #expect(!keepsCreate(beside: time(1_000)) && !keepsCreate(beside: time(1_200, counter: 1_024)))

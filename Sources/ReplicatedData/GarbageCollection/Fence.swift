@@ -114,7 +114,8 @@ package struct Fence: Sendable {
             noteWrite(header.presenceStamp, clock: clock, writer: writer)
         }
         let hasNewEntry: Bool = row.record?.entries.contains { $0.stamp == header.latestStamp } == true
-        if hasNewEntry, header.latestStamp.origin == node {
+        // An entry beyond the clock follows a stored one, and no forgotten one.
+        if hasNewEntry, header.latestStamp.origin == node, header.latestStamp.time <= clock {
             noteWrite(header.latestStamp, clock: clock, writer: writer)
         }
     }
@@ -122,7 +123,7 @@ package struct Fence: Sendable {
     /// The same for the stamp of such a write. A write by SQL has no tag. Beyond the `clock`, its time may be that of any row.
     package mutating func noteWrite(_ stamp: Stamp, clock: HybridTime, writer: UInt64) {
         guard let tag = tag(of: writer, on: stamp.origin), stamp.time <= clock || tag.marks(stamp.time) else { return }
-        let start: HybridTime = state.offlineWrites.note(stamp, ownStarts: ownStarts)
+        let start: HybridTime = state.offlineWrites.note(stamp, ownStarts: ownStarts, isAhead: stamp.time > clock)
         if !ownStarts.contains(start) { ownStarts = ownStarts.suffix(OfflineStarts.maxCount - 1) + [start] }
     }
 

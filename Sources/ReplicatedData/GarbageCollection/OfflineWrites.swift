@@ -42,14 +42,16 @@ struct OfflineWrites: Hashable, Sendable {
     }
 
     /// Notes a write. `ownStarts`: what this process has got here before. Returns the start of the write.
-    /// A write by SQL has no tag, so a process may have a second span.
-    mutating func note(_ write: Stamp, ownStarts: [HybridTime]) -> HybridTime {
+    /// A write by SQL has no tag, so a process may have a second span. And no span grows to a write that
+    /// `isAhead` of the clock, since the file may have older writes in between.
+    mutating func note(_ write: Stamp, ownStarts: [HybridTime], isAhead: Bool = false) -> HybridTime {
         if write.origin != node { (node, spans, untold) = (write.origin, [], nil) }
         let step: Int64 = min(write.time.milliseconds + Self.stepMilliseconds, Stamp.maxMilliseconds)
         let end: HybridTime = max(HybridTime(milliseconds: step), write.time)
         let own: Int? = spans.lastIndex { span in
             let start: HybridTime = span.lowerBound
-            return start <= write.time && StartTag.isSame(in: start, and: write.time) && ownStarts.contains(start)
+            let fits: Bool = isAhead ? span.contains(write.time) : start <= write.time
+            return fits && StartTag.isSame(in: start, and: write.time) && ownStarts.contains(start)
         }
         if let own {
             if spans[own].upperBound < write.time { spans[own] = spans[own].lowerBound...end }

@@ -44,7 +44,10 @@ struct Opening {
                         path: path, nodeID: opening.nodeID, hasher: opening.cluster.hasher, wall: wall,
                         checksIndexes: false), connection)
             }
-            opening.streamStart = try Self.nextStreamStart(connection, configuration, wall.milliseconds)
+            // With its original's number, an old image would get confirmations for broadcasts that peers drop as duplicates.
+            opening.streamStart = try Self.nextStreamStart(connection, wall.milliseconds) {
+                2 + Int64(configuration.newShareWriter() % 1_021)
+            }
             try Self.note(streamStart: opening.streamStart, connection)
         }
         connection.syncPromise(configuration)
@@ -62,7 +65,8 @@ struct Opening {
         else { throw .diskFull(path: path) }
         try self.init(of: cluster, connection, configuration)
         let wall: WallReading = configuration.wallClock()
-        streamStart = try Self.nextStreamStart(connection, configuration, wall.milliseconds)
+        // This number may never be stored, so it stays below that of any other start.
+        streamStart = try Self.nextStreamStart(connection, wall.milliseconds) { 1 }
         hasMembersOfOtherSeeds = configuration.place ?? place != place
         var isWhole: Bool = try ChangeLog.isInstalled(connection) ? connection.text(ChangeLog.ids).isEmpty : false
         if let restored = try? SavedTree.restore(of: cluster, connection) {
@@ -160,14 +164,12 @@ struct Opening {
 
     /// Greater than at every earlier start of this file. It follows the wall clock. So after an old backup was restored
     /// it is most likely also greater than at the starts since that backup.
-    ///
-    /// While the clock is behind, the step is random. With its original's number, an old image would get confirmations for
-    /// broadcasts that the peers drop as duplicates.
-    private static func nextStreamStart(
-        _ connection: borrowing Connection, _ configuration: StoreConfiguration, _ now: Int64
-    ) throws(StoreError) -> UInt64 {
+    /// While the clock is behind, it grows by `step`.
+    private static func nextStreamStart(_ connection: borrowing Connection, _ now: Int64, step: () -> Int64)
+        throws(StoreError) -> UInt64
+    {
         let last: Int64 = try connection.integer("SELECT stream_start FROM node")
-        return UInt64(bitPattern: now > last ? now : last &+ 1 &+ Int64(configuration.newShareWriter() % 1_021))
+        return UInt64(bitPattern: now > last ? now : last &+ step())
     }
 
     private static func note(streamStart: UInt64, _ connection: borrowing Connection) throws(StoreError) {

@@ -93,7 +93,7 @@ package struct MemoryReplica: Replica, Sendable {
         replaced = ReplacedRegisters()
         if without.contains(.durableLinks) { repeatLinks = [:] }
         let now: UInt64 = UInt64(clamping: wall.milliseconds)
-        lastStart = now > lastStart ? now : lastStart + 1 + shareWriter % 1_021
+        lastStart = now > lastStart ? now : lastStart + 2 + shareWriter % 1_021
         return lastStart
     }
 
