@@ -99,13 +99,18 @@ extension World {
             (proposal.watermark, Set(proposal.tombstones.map(\.key.text)), Set(whole.map(\.nodeID))))
         // A loading replica has got these keys. A later create of one of them is no part of its load.
         for node in replicas { node.loadingKeys?.subtract(proposal.tombstones.map(\.key.text)) }
+        /// The round may have visited the file that an image has replaced since, and so not have seen the image's own creates.
+        func isUnvisited(_ create: Graveyard.Create, on node: SimulatedNode) -> Bool {
+            create.stamp.origin == node.nodeID && excuses.isRewound(node.nodeID)
+                && node.discardedAt ?? .zero > leader.roundBeganAt
+        }
         for tombstone in proposal.tombstones {
             let creates = (ledger.todos[tombstone.key.text]?.presence ?? []).map {
                 Graveyard.Create(key: tombstone.key.text, stamp: $0.stamp)
             }
             // After a wrong clock, the floor covers only those creates of an evicted node that the leader saw end.
             let held = creates.filter { create in
-                replicas.contains { $0.heldCreates.contains(create) }
+                replicas.contains { $0.heldCreates.contains(create) && !isUnvisited(create, on: $0) }
                     && (proposal.watermark.covers(create.stamp) || !isAheadAndOut(create.stamp.origin, on: leader))
             }
             graveyard.bury(tombstone.todo, with: held, under: proposal.watermark)
