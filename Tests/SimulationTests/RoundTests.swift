@@ -1,4 +1,5 @@
 import ACSReplicatedData
+import ACSReplication
 @testable import ACSSimulation
 import Testing
 import Transport
@@ -17,6 +18,40 @@ struct RoundTests {
         try scene.write(.delete, "deleted", on: 0)
         scene.run(seconds: 3)
         return scene
+    }
+
+    @Test("An image's record takes in the cluster's one with its id, but no deleted one", arguments: [false, true])
+    func imageCreatesAgain(isDeleted: Bool) {
+        var options = WorldOptions()
+        (options.nodeCount, options.faults.duplication, options.replication.gcInterval) = (3, 0.01, .seconds(1))
+        let world = World(options, seed: 1)
+        func write(_ kind: WriteKind, _ key: String, on node: Int) {
+            world.require("the write") { $0.write(kind, key: key, on: node) }
+            world.run(seconds: 1)
+        }
+        world.found(0..<3)
+        let image = world.copyDisk(of: world.nodes[1])
+        world.run(seconds: 60)
+        write(.create(text: "x"), "things/one", on: 0)
+        world.kill(2)
+        world.evict(world.nodes[2].nodeID, on: 0)
+        write(.create(text: "x"), "things/other", on: 0)
+        write(.create(text: "x"), "things/receipt", on: 1)
+        for key in ["other", "receipt"] + (isDeleted ? ["one"] : []) { write(.delete, "things/\(key)", on: 0) }
+        world.require("collected deletes") { $0.nodes.prefix(2).allSatisfy { $0.replica.gc.tombstoneCount == 0 } }
+        world.kill(0)
+        world.discardDatabase(of: 1, for: image)
+        world.end(1, .powerCut)
+        world.nodes[1].clock.bootMilliseconds = 0
+        world.start(1)
+        write(.create(text: "y"), "things/one", on: 1)
+        if isDeleted { world.start(2) }
+        world.run(seconds: 10)
+        world.start(0)
+        world.run(seconds: 30)
+        let lives = Set(world.record(on: 0)?.entries.map(\.life.origin) ?? [])
+        #expect(world.violations == [])
+        #expect(isDeleted ? !lives.contains(world.nodes[0].nodeID) : lives.count == 2 && world.stats.rescued == 0)
     }
 
     @Test("An image from within an outage keeps the later increments of its original, which only one peer has")

@@ -81,6 +81,8 @@ package struct Fence: Sendable {
     /// The offline writes that peers may have taken by now. Each round waits for this node, so it gets their deletes.
     /// That holds neither for a later process, whose file may have gone back, nor after an eviction.
     private var sharedWrites = OfflineWrites()
+    /// The offline creates whose other lives have all come from replicas with the awaited watermark.
+    private var vouched: Set<RowKey> = []
 
     /// The fence at the start of a process.
     package init(_ state: GCState = GCState()) {
@@ -236,7 +238,14 @@ package struct Fence: Sendable {
     package mutating func noteMerge(of row: EncodedRow, over stored: EncodedRow?, _ trust: Trust, at wall: WallReading)
     {
         let header: RowHeader = row.header
-        if !trust.hasAwaited, row.addsLife(under: awaited, to: stored, in: row) { ticket.arrivals += 1 }
+        if !trust.hasAwaited, row.addsLife(under: awaited, to: stored, in: row) {
+            ticket.arrivals += 1
+            vouched.remove(row.key)
+        } else if hasOfflineWrites, let stored, isOfflineCreate(stored),
+            row.addsLife(under: awaited, to: stored, in: row)
+        {
+            vouched.insert(row.key)
+        }
         if let stored, case let old = stored.header {
             guard old.presenceStamp != header.presenceStamp else { return }
             guard old.presenceStamp < header.presenceStamp else { return bury(header, at: wall) }
@@ -440,8 +449,14 @@ package struct Fence: Sendable {
     }
 
     /// Whether this row stays although a donor refuses it.
-    private func spares(_ row: EncodedRow) -> Bool {
-        isPrepared && !row.header.isDeleted || state.offlineWrites.contains(row) || sharedWrites.contains(row)
+    private func spares(_ row: EncodedRow) -> Bool { isPrepared && !row.header.isDeleted || isOfflineCreate(row) }
+
+    /// Whether the row has the life of an offline create, and no other one that may be deleted.
+    private func isOfflineCreate(_ row: EncodedRow) -> Bool {
+        guard state.offlineWrites.contains(row) || sharedWrites.contains(row) else { return false }
+        let lives: Set<Stamp> = (row.record?.earlierLives ?? []).union([row.header.presenceStamp])
+        return vouched.contains(row.key)
+            || lives.allSatisfy { !awaited.covers($0) || state.offlineWrites.contains($0) || sharedWrites.contains($0) }
     }
 
     /// Refused tombstones go with the watermark, unless they are more than two pages. The others go at once.
@@ -526,6 +541,7 @@ package struct Fence: Sendable {
         guard !awaited.includes(watermark) else { return }
         awaited.join(watermark)
         ticket.arrivals += 1
+        vouched = []
     }
 }
 

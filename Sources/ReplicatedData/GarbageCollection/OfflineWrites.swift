@@ -36,7 +36,7 @@ struct OfflineWrites: Hashable, Sendable {
         !StartTag.isSame(in: entry.stamp.time, and: .zero) && contains(entry.stamp)
     }
 
-    private func contains(_ stamp: Stamp) -> Bool {
+    func contains(_ stamp: Stamp) -> Bool {
         stamp.origin == node
             && spans.contains { $0.contains(stamp.time) && StartTag.isSame(in: $0.lowerBound, and: stamp.time) }
     }
