@@ -18,8 +18,8 @@ PAIRS_OF_A_NODE = len(pairs.POINTS)
 
 
 @contextlib.contextmanager
-def serving(folder, name="node"):
-    with Node(folder, name) as node:
+def serving(folder):
+    with Node(folder, "node") as node:
         node.settings["cluster"]["declarations"] = "shared"
         node.settings["cluster"]["seeds"] = [node.address]
         http = {"admin_token": ADMIN, "token": CLIENT, "roles": {"till": {"token": TILL}}}
@@ -91,10 +91,17 @@ def check(node, numbers, seed, tally):
 
 
 def check_pairs(folder, count, seed):
-    faults, tally = [], collections.Counter()
-    for start in range(0, count, PAIRS_OF_A_NODE):
-        with serving(folder, f"node-{start}") as node:
-            faults += check(node, range(start, min(count, start + PAIRS_OF_A_NODE)), seed, tally)
+    def check_on_new_node(start):
+        own_folder, own_tally = folder / str(start), collections.Counter()
+        own_folder.mkdir()
+        with serving(own_folder) as node:
+            return check(node, range(start, min(count, start + PAIRS_OF_A_NODE)), seed, own_tally), own_tally
+
+    # One node computes while the other waits.
+    with concurrent.futures.ThreadPoolExecutor(2) as pool:
+        results = list(pool.map(check_on_new_node, range(0, count, PAIRS_OF_A_NODE)))
+    faults = [fault for found, _ in results for fault in found]
+    tally = sum((counted for _, counted in results), collections.Counter())
     print(f"{count} pairs of the seed {seed}: {dict(tally)}")
     assert not faults, f"{len(faults)} faults with --seed {seed}:\n" + "\n".join(faults[:40])
     return tally
