@@ -369,9 +369,7 @@ def anonymous_bytes(pid):
     return 0
 
 
-@pytest.mark.parametrize("count", [
-    6_000, pytest.param(1_000_000, marks=[pytest.mark.exhaustive, pytest.mark.measured], id="million"),
-])
+@pytest.mark.parametrize("count", [6_000, pytest.param(1_000_000, marks=pytest.mark.measured, id="million")])
 def test_a_migration_runs_beside_sales(count):
     """Two nodes migrate at once, while a till on each sells from records all over the collection."""
     with items({"code": "integer", "stock": "string"}, 2, ttl="1d") as nodes:
