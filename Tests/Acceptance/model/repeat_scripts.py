@@ -6,10 +6,10 @@ from .admin import backup, compact
 from .history import undo_to
 from .hosts import Host
 from .pasts import cut, rejoin, restore, start, stop
-from .repeats import misuse_key, read_latest, send_message_with_key, write_and_read_latest
+from .repeats import begin, execution_of, misuse_key, read_latest, send_message_with_key, write_and_read_latest
 from .scenes import KEY, Scene
 from .scripts import Script, expect
-from .writes import delete
+from .writes import delete, plan_delete
 
 REPEATS: dict[str, Script] = {}
 
@@ -150,6 +150,36 @@ def its_id_is_deleted_and_used_again_in_between(scene: Scene, a: Host, b: Host, 
     scene.repeat(c)
     rejoin(scene.world, c)
     expect(c, text="t2")
+
+
+def use_the_id_on_a_new_node(scene: Scene, host: Host) -> None:
+    """The tombstone goes, and a node that never had it creates the record again. Repeats leave that record alone."""
+    scene.await_collection(host)
+    stop(scene.world, host)
+    host.wipe()
+    cut(scene.world, host)
+    start(scene.world, host)
+    scene.write(host, title="t9", hits=7)
+    meet(scene, host, title="t9", hits=7)
+
+
+@repeated
+def a_new_node_uses_the_id_after_the_record_is_collected(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    add_and_cut(scene, a, c)
+    scene.repeat(c)
+    rejoin(scene.world, c)
+    scene.take(a, delete)
+    use_the_id_on_a_new_node(scene, b)
+
+
+@repeated
+def a_new_node_uses_the_id_after_its_delete_is_collected(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    scene.write(a, title="t1")
+    cut(scene.world, c)
+    scene.take(a, lambda turn: begin(turn, execution_of(turn, {KEY: plan_delete(turn)})))
+    scene.repeat(c)
+    rejoin(scene.world, c)
+    use_the_id_on_a_new_node(scene, b)
 
 
 @repeated

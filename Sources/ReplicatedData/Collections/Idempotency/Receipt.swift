@@ -85,14 +85,21 @@ package struct Receipt {
 extension Receipt.Effect {
     /// Whether a node that stores this version has the effect, or has seen it end. A receipt and its records are
     /// separate rows, so an interrupted catch-up may bring one without the other.
-    ///
-    /// - Parameter collectedUpTo: see `WriteTerms.collectedUpTo`.
-    func hasArrived(in record: UserRecord?, collectedUpTo: HybridTime) -> Bool {
-        guard let record else { return life.time <= collectedUpTo }
+    func hasArrived(in record: UserRecord) -> Bool {
         guard record.since <= life else { return true }
         if steps.last?.status == .deleted { return record.isDeleted || record.since >= life }
         return (isCreate ? record.creation(by: header.fingerprint) != nil : hasValues(in: record))
             && increments.allSatisfy { $0.life < record.since || record.includes($0, of: self) }
+    }
+
+    /// Whether the effect's life has gone with a collected tombstone. The id may be in use again: a create on a new node
+    /// knows of no such delete, so its `since` does not tell.
+    ///
+    /// - Parameter time: see `WriteTerms.collectedUpTo`.
+    func isCollected(upTo time: HybridTime, beside record: UserRecord?) -> Bool {
+        guard life.time <= time else { return false }
+        guard let record else { return true }
+        return record.life != life && !(record.fields + record.entries).contains { $0.life == life }
     }
 
     /// Records travel whole, so a later register of the same node proves it. Otherwise all values must be overwritten.

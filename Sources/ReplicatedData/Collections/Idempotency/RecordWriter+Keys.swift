@@ -74,7 +74,9 @@ extension RecordWriter {
         -> Bool
     {
         let row: EncodedRow? = try record(effect.key)?.row
-        if effect.hasArrived(in: row?.record, collectedUpTo: terms(for: effect.key).collectedUpTo) {
+        if row?.record.map(effect.hasArrived) == true
+            || effect.isCollected(upTo: terms(for: effect.key).collectedUpTo, beside: row?.record)
+        {
             progress.note(effect.steps, of: effect.key, row, at: wallReading)
             return true
         }

@@ -93,12 +93,9 @@ extension RepeatCorrector {
         throws(Failure)
     {
         guard let (stored, row) = try latest(key), let record = row.record else { return }
-        let terms: WriteTerms = terms(for: key)
         var requests: [[Receipt.Effect]] = []
         for (receipt, listed) in receipts {
-            let isSettled: Bool = listed.joined().allSatisfy {
-                $0.hasArrived(in: record, collectedUpTo: terms.collectedUpTo)
-            }
+            let isSettled: Bool = listed.joined().allSatisfy { $0.hasArrived(in: record) }
             try link(key, to: receipt, as: listed.isEmpty ? nil : isSettled ? .settled : .open)
             requests += listed
         }
