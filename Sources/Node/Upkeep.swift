@@ -151,6 +151,7 @@ struct Upkeep: Sendable {
     /// Lets the store look once a second whether its disk hangs. Never waits for the disk.
     private func watchDisk() async {
         var (wasHanging, wasOversized) = (false, false)
+        var failures = RepeatedLog(interval: .seconds(60))
         if store.diskFault == .full {
             logger.log(
                 .warning, "The disk is full: the node serves reads, and takes writes as soon as there is disk space",
@@ -165,6 +166,11 @@ struct Upkeep: Sendable {
                     [.path: store.path])
             }
             if wasHanging, !isHanging { logger.log(.info, "The disk answers again", [.path: store.path]) }
+            if let error = store.takeSyncFailure(), let repeats = failures.note("\(error)", at: SecondTick.now) {
+                logger.log(
+                    .error, "The disk has failed: writes are refused until the write-ahead log is safe in the database",
+                    [.reason: "\(error)", .repeats: repeats])
+            }
             if isOversized, !wasOversized {
                 logger.log(
                     .warning,

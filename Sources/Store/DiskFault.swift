@@ -4,7 +4,7 @@ package enum DiskFault: String, Hashable, Sendable, CaseIterable {
     case hanging
     /// Only the reserve for deletes is left, or the start or the last write found no space.
     case full
-    /// The last write failed: the files are read-only or gone, or the disk reports errors.
+    /// The last write, sync or checkpoint failed: the files are read-only or gone, or the disk reports errors.
     case failing
 
     /// `nil` if the disk is not the cause of this error.

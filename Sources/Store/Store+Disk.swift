@@ -14,8 +14,11 @@ extension Store {
     package var diskFault: DiskFault? { writer.queue.diskFault }
 
     /// Whether the disk would take a client's ordinary write now. Read from memory. On an idle node it follows the free space
-    /// within about a second. A quota or a failing disk shows only in writes, so the next successful one ends that fault.
+    /// within about a second. A quota shows only in writes, so the next successful one ends that fault.
     package var takesWrites: Bool { diskFault == nil }
+
+    /// The latest failure of a sync or a checkpoint since the last call. No request may have met it.
+    package func takeSyncFailure() -> StoreError? { writer.queue.vitals.unreportedFailure.exchange(nil) }
 
     /// As of the last `repair`; `nil`: the disk does not tell its size. Read from memory.
     package var diskSpace: DiskSpace? { writer.queue.vitals.space.value }

@@ -53,6 +53,7 @@ extension Store {
     /// Throws if a fault remains.
     package func repair(after scrub: Scrub?) async throws(StoreError) {
         try await chore { (core) throws(StoreError) in
+            core.probeDisk()
             core.measureSpace()
             try core.repair(buckets: scrub?.suspects ?? [])
             core.database.checkpointEarly()

@@ -18,6 +18,8 @@ package struct StoreConfiguration: Sendable {
     package var synchronous: Synchronous = .full
     /// Off only in the simulator: see `Mechanism.syncedPromises`.
     package var syncsPromises: Bool = true
+    /// Whether a commit on which peers rely needs a sync of its own.
+    var needsSyncOfPromises: Bool { synchronous == .normal && syncsPromises }
     /// The cluster that the node is started for; `nil`: it stands alone.
     package var place: ClusterPlace?
     /// The collections that get a table. Records of all others are stored too.
@@ -59,7 +61,7 @@ package struct StoreConfiguration: Sendable {
     /// See `onSlowQuery`.
     package var slowQueryTime: Duration = .milliseconds(500)
 
-    /// Pages of 4 KiB in the log. With more of them SQLite moves the log into the database.
+    /// Pages of 4 KiB in the log. With more of them the writer moves the log into the database.
     package var checkpointPages = 4_000
     /// The hash tree is saved only after this many rows have changed. A start reads as many in about 75 ms.
     package var minUnsavedRows = 50_000

@@ -1,7 +1,7 @@
 /// An error of the database.
 ///
 /// Errors of `Store.open` leave the file as it was. After an error, nothing of a write is visible. Only after an
-/// `ioError` or `diskHangs` may the write appear later, since the disk did not say how much of it was done.
+/// `ioError` or `diskHangs` may the write appear, since the disk did not say how much of it was done.
 package enum StoreError: Error, Hashable, Sendable {
     /// The file or its directory is missing, not writable, or no regular file; or the system is out of threads. A retry
     /// helps once that is repaired.

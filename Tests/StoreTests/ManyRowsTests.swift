@@ -68,11 +68,9 @@ struct ManyRowsTests {
     @Test("a large import that finds no room leaves nothing, and its settings end after it")
     func largeImport() async throws {
         let shop = try Shop()
-        func settings() async throws -> [Int64] {
+        func settings() async throws -> Int64 {
             try await shop.store.chore { (core) throws(StoreError) in
-                try ["cache_size", "wal_autocheckpoint"].map { (name) throws(StoreError) in
-                    try core.database.connection.integer("PRAGMA \(name)")
-                }
+                try core.database.connection.integer("PRAGMA cache_size")
             }
         }
         let (usual, many) = (try await settings(), todos((0...WriterConnection.maxUsualRowCount).map(String.init)))

@@ -26,7 +26,9 @@ struct PaceTests {
     @Test("The upkeep copies a log of a few hundred pages, and leaves a shorter one")
     func checkpoints() async throws {
         let shop = try Shop()
-        func uncopied() async throws -> Int { try await shop.store.chore { $0.database.connection.uncopiedLogPages } }
+        func uncopied() async throws -> Int {
+            try await shop.store.chore { $0.database.connection.logPages.uncopiedCount }
+        }
         try await shop.write(.create, "tea")
         try await shop.store.repair(after: nil)
         #expect(try await uncopied() > 0)

@@ -19,7 +19,7 @@ package final class NewFile: Sendable {
 
     deinit {
         close(descriptor)
-        unlink(draftPath)
+        for suffix in ["", "-journal"] + WatchedFiles.logSuffixes { unlink(draftPath + suffix) }
     }
 
     /// Blocks.
@@ -29,6 +29,10 @@ package final class NewFile: Sendable {
     package func finish(suffix: String = "") throws {
         let path = path + suffix
         guard fsync(descriptor) == 0 else { throw SystemFailure(cannot: "write \(path)") }
+        // SQLite tells of a failed checkpoint at its close only by leaving the log.
+        guard SystemFiles().size(of: draftPath + "-wal") == 0 else {
+            throw SystemFailure(code: EIO, "cannot write \(path): the disk is full, or fails")
+        }
         try Self.checkFree(path)
         try SystemFiles().rename(draftPath, to: path)
     }

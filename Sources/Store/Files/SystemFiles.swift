@@ -78,7 +78,7 @@ package struct SystemFiles: FileSystem {
     /// See `FileSystem`.
     package func rename(_ path: String, to target: String) throws(StoreError) {
         guard Glibc.rename(path, target) == 0 else { throw .ioError(path: target, reason: systemMessage(errno)) }
-        try sync(Self.split(target).directory)
+        try syncDirectory(of: target)
     }
 
     /// See `FileSystem`.
@@ -92,6 +92,16 @@ package struct SystemFiles: FileSystem {
         guard descriptor >= 0 else { throw .ioError(path: path, reason: systemMessage(errno)) }
         defer { close(descriptor) }
         guard fsync(descriptor) == 0 else { throw .ioError(path: path, reason: systemMessage(errno)) }
+    }
+
+    /// Makes the name of a file durable. Does nothing where the directory cannot be read, or has no sync.
+    func syncDirectory(of path: String) throws(StoreError) {
+        let directory: String = Self.split(path).directory
+        let descriptor: Int32 = open(directory, O_RDONLY | O_CLOEXEC)
+        defer { if descriptor >= 0 { close(descriptor) } }
+        guard descriptor >= 0 && fsync(descriptor) == 0 || errno == EACCES || errno == EINVAL else {
+            throw .ioError(path: directory, reason: systemMessage(errno))
+        }
     }
 
     /// The absolute path of an existing file, without symbolic links; `nil`: see `errno`.

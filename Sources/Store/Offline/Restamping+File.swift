@@ -52,6 +52,7 @@ extension Restamping {
         }
         try FileOwner.inherit(copyPath)
         try SystemFiles().sync(copyPath)
+        try SystemFiles().syncDirectory(of: copyPath)
         try connection.execute("PRAGMA synchronous = FULL")
         return try connection.transaction { () throws(StoreError) in
             _ = try Schema.migrate(connection, path: path) {

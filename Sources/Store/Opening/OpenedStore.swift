@@ -57,6 +57,7 @@ struct OpenedStore {
     ) throws(StoreError) {
         self.path = path
         self.lock = lock
+        let hasLeftLog: Bool = configuration.files.size(of: path + "-wal") > 0
         let connection = try Connection(path: path, mode: mode, vfsName: configuration.files.vfsName)
         let opening: Opening = try Self.read(connection, configuration, path)
         nodeID = opening.nodeID
@@ -96,7 +97,7 @@ struct OpenedStore {
         core = WriterCore(
             try WriterConnection(
                 connection, files: files, bound: opening.clock.bound, dataVersion: opening.dataVersion,
-                vitals: queue.vitals),
+                checkpointPages: configuration.checkpointPages, vitals: queue.vitals),
             state: state,
             WriterContext(nodeID: nodeID, configuration, queue: queue, clock: opening.clock, replaced: shared.replaced),
             recovery: FileRecovery(configuration, lock: lock, readers: pool, streamStart: opening.streamStart),
@@ -112,6 +113,11 @@ struct OpenedStore {
         if files.isFrozen {
             try core.showCollectionsAsTheyAre()
         } else {
+            if hasLeftLog {
+                // A sync of the last run may have failed, and the system tells no later process.
+                core.database.checkpoint()
+                core.database.syncLog()
+            }
             try core.declareCollections(source: sourced == nil ? nil : source)
         }
         try? core.endBulkLoadIfDue()
@@ -136,7 +142,7 @@ struct OpenedStore {
                     == false
             {
                 // The log of the last run may have the room that this start needs.
-                try? connection.execute("PRAGMA wal_checkpoint(TRUNCATE)")
+                do throws(StoreError) { _ = try connection.checkpoint(emptiesLog: true) } catch .diskFull {}
             }
             return try connection.withTemporaryFiles(in: configuration.files) {
                 () throws(StoreError) in try Opening(connection, configuration, path: path, checksIndexes: hasLog)

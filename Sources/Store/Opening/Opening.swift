@@ -50,7 +50,7 @@ struct Opening {
             }
             try Self.note(streamStart: opening.streamStart, connection)
         }
-        connection.syncPromise(configuration)
+        if configuration.needsSyncOfPromises { try connection.syncLog() }
         self = opening
     }
 
@@ -93,7 +93,7 @@ struct Opening {
             _ = try ClusterRecord.open(connection, configuration)
             try note(streamStart: streamStart, connection)
         }
-        connection.syncPromise(configuration)
+        if configuration.needsSyncOfPromises { try connection.syncLog() }
     }
 
     @inline(never)  // Swift 6.3 crashes when it inlines this.

@@ -82,7 +82,7 @@ struct FileRecovery {
         }
         let new = try WriterConnection(
             connection, files: WatchedFiles(database: path, in: system), bound: old.clockBound.durable,
-            dataVersion: dataVersion, vitals: old.vitals)
+            dataVersion: dataVersion, checkpointPages: configuration.checkpointPages, vitals: old.vitals)
         var moved: WriterState = state
         try moved.move(to: new.connection)
         try readers.move(to: new.files)

@@ -152,9 +152,13 @@ extension StoreError {
         case SQLITE_FULL: self = .diskFull(path: path)
         // SQLITE_IOERR_SHMSIZE: the file `-shm` cannot grow.
         case SQLITE_IOERR where code >> 8 == 19: self = .diskFull(path: path)
-        case SQLITE_IOERR where systemError == ENOSPC || systemError == EDQUOT: self = .diskFull(path: path)
+        // Not SQLITE_IOERR_FSYNC: a thin volume fails a sync with ENOSPC, and has lost the pages like any other disk.
+        case SQLITE_IOERR where code >> 8 != 4 && (systemError == ENOSPC || systemError == EDQUOT):
+            self = .diskFull(path: path)
         case SQLITE_IOERR: self = .ioError(path: path, reason: "\(message), code \(code), errno \(systemError)")
         case SQLITE_CORRUPT: self = .corrupt(path: path, reason: message)
+        // The header names a format of the schema that no SQLite has.
+        case SQLITE_ERROR where message == "unsupported file format": self = .corrupt(path: path, reason: message)
         case SQLITE_NOTADB: self = .notADatabase(path: path)
         case SQLITE_INTERRUPT: self = .cancelled
         case SQLITE_CANTOPEN, SQLITE_PERM, SQLITE_AUTH, SQLITE_READONLY:

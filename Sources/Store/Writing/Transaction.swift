@@ -90,9 +90,7 @@ struct Transaction {
         try database.checkLogLength()
         if let room { try database.checkRoomForCommit(after: room, logBytes: start.logBytes) }
         try database.commit.run()
-        if context.configuration.synchronous == .normal, makesPromise(over: committed) {
-            database.connection.syncPromise(context.configuration)
-        }
+        if context.configuration.needsSyncOfPromises, makesPromise(over: committed) { database.syncLog() }
         database.clockBound.durable = bound
         database.dataVersion.known = start.dataVersion
         context.compactions.note(changes.compactions)

@@ -136,7 +136,7 @@ final class WriteQueue: @unchecked Sendable {
     }
 
     /// See `Store.diskFault`.
-    var diskFault: DiskFault? { condition.withLock { stall.isStalled ? .hanging : vitals.failure.value } }
+    var diskFault: DiskFault? { condition.withLock { stall.isStalled ? .hanging : vitals.fault } }
 
     /// Looks whether the writer stands still: see `StallWatch`. If so, all waiting requests fail, and further ones fail
     /// at once. The writes of clients and the merges that the writer has taken fail too, though they may still be

@@ -34,14 +34,18 @@ final class WriterConnection {
     /// The size of the log at which `boundLog` has last failed; 0: it was emptied since.
     private var pinnedLogBytes: Int64 = 0
     private var gauge: DiskGauge = DiskGauge()
-    /// During an import: the calls of `relax` that its settings still last for, and the usual `wal_autocheckpoint`.
-    private var largeWrites: (turnCount: Int, checkpointPages: Int64)?
+    /// See `StoreConfiguration.checkpointPages`.
+    private let checkpointPages: Int
+    /// During an import: the calls of `relax` that its settings still last for.
+    private var largeWrites: Int?
 
     /// `bound`: the durable bound of the clock. `dataVersion`: SQLite's data version when the rows were read.
     init(
         _ connection: consuming Connection, files: WatchedFiles, bound: HybridTime, dataVersion: Int64,
-        vitals: WriterVitals
+        checkpointPages: Int, vitals: WriterVitals
     ) throws(StoreError) {
+        // SQLite ignores a failure when it syncs the directory of a new log.
+        if files.system.vfsName == nil, !files.isFrozen { try SystemFiles().syncDirectory(of: files.path) }
         begin = try Statement("BEGIN IMMEDIATE", on: connection)
         commit = try Statement("COMMIT", on: connection)
         appendToTree = try Statement(SavedTree.appendPart, on: connection)
@@ -53,6 +57,7 @@ final class WriterConnection {
         self.vitals = vitals
         self.connection = connection
         self.files = files
+        self.checkpointPages = checkpointPages
         logPath = files.path + "-wal"
     }
 
@@ -71,6 +76,10 @@ final class WriterConnection {
             throw files.error(fault)
         }
         if files.isFrozen { throw .diskFull(path: files.path) }
+        if vitals.syncFailure.value != nil {
+            _ = emptyLogAfterQuickReads()
+            if let failure = vitals.syncFailure.value { throw failure }
+        }
         if let room { makeRoom(in: room) }
     }
 
@@ -121,33 +130,27 @@ final class WriterConnection {
     /// fit into the cache would be written to the log and read back again and again.
     func expect(rowCount: Int) throws(StoreError) {
         guard rowCount > Self.maxUsualRowCount else { return }
-        let present: Int64 = try connection.integer("PRAGMA wal_autocheckpoint")
-        largeWrites = (3, largeWrites?.checkpointPages ?? present)
-        try connection.execute("PRAGMA cache_size = -\(Self.largeCacheBytes >> 10); PRAGMA wal_autocheckpoint = 0")
+        largeWrites = 3
+        try connection.execute("PRAGMA cache_size = -\(Self.largeCacheBytes >> 10)")
     }
 
-    /// Makes the checkpoint that `expect` has taken out of the commit. The next request is parsed meanwhile.
-    func checkpointAfterAnswers() {
-        guard let largeWrites, !seemsLogCut, connection.committedLogBytes > largeWrites.checkpointPages * 4_096 else {
-            return
-        }
-        try? connection.execute("PRAGMA wal_checkpoint(PASSIVE)")
-    }
+    /// Makes a checkpoint if the log is long. That of an import waits for `checkpointAfterAnswers`.
+    func checkpointAfterCommit() { if largeWrites == nil { copyLog(from: checkpointPages) } }
 
-    /// Makes a short checkpoint, so that only a busy writer gets to the long one within a commit. For the upkeep.
-    ///
-    /// Another program may restart a log that has nothing to copy, and a checkpoint at that moment could lose its commit.
-    func checkpointEarly() {
-        guard largeWrites == nil, connection.uncopiedLogPages >= Self.earlyCheckpointPages, !seemsLogCut else { return }
-        try? connection.execute("PRAGMA wal_checkpoint(PASSIVE)")
-    }
+    /// The next request of an import is parsed meanwhile.
+    func checkpointAfterAnswers() { if largeWrites != nil { copyLog(from: checkpointPages) } }
+
+    /// Makes a short checkpoint, so that only a busy writer gets to the long one after a commit. For the upkeep.
+    func checkpointEarly() { if largeWrites == nil { copyLog(from: 0, uncopiedCount: Self.earlyCheckpointPages) } }
+
+    /// Makes the commits so far durable. They stand after a failure too, but no further one follows them in this log.
+    func syncLog() { do throws(StoreError) { try connection.syncLog() } catch { _ = noteFailedSync(error) } }
 
     /// Undoes `expect` when no large writes come any more. Call this about once a second.
     func relax() throws(StoreError) {
-        largeWrites?.turnCount -= 1
-        guard let (turnCount, pages) = largeWrites, turnCount <= 0 else { return }
-        try connection.execute(
-            "PRAGMA cache_size = -\(OpenedStore.cacheBytes >> 10); PRAGMA wal_autocheckpoint = \(pages)")
+        largeWrites? -= 1
+        guard let turnCount = largeWrites, turnCount <= 0 else { return }
+        try connection.execute("PRAGMA cache_size = -\(OpenedStore.cacheBytes >> 10)")
         largeWrites = nil
         releaseMemory()
     }
@@ -263,34 +266,47 @@ final class WriterConnection {
         guard !files.isFrozen else { throw .diskFull(path: files.path) }
         vitals.letGo(connection)
         defer { vitals.watch(connection) }
-        return try connection.integer("PRAGMA wal_checkpoint(TRUNCATE)") == 0
+        guard vitals.syncFailure.value != nil else { return try copyLog(emptiesLog: true) }
+        guard connection.isLogIntact else {
+            connection.keepLogOnClose()
+            throw noteFailedSync(
+                .ioError(path: logPath, reason: "it cannot be read back; restart the node once the disk works"))
+        }
+        guard try copyLog(emptiesLog: true) else { return false }
+        // A power cut must not bring the old log back. Its pages before the gap would replace newer ones.
+        do throws(StoreError) { try connection.syncLog() } catch { throw noteFailedSync(error) }
+        vitals.syncFailure.value = nil
+        return true
+    }
+
+    /// Another program may restart a log that has nothing to copy, and a checkpoint at that moment could lose its commit.
+    private func copyLog(from pageCount: Int, uncopiedCount: Int = 1) {
+        let pages: (count: Int, uncopiedCount: Int) = connection.logPages
+        guard pages.count >= pageCount, pages.uncopiedCount >= uncopiedCount, vitals.syncFailure.value == nil,
+            !seemsLogCut
+        else { return }
+        _ = try? copyLog(emptiesLog: false)
+    }
+
+    /// Every checkpoint goes through here, so its callers may drop the error.
+    private func copyLog(emptiesLog: Bool) throws(StoreError) -> Bool {
+        do throws(StoreError) { return try connection.checkpoint(emptiesLog: emptiesLog) } catch {
+            throw DiskFault(error) == .failing ? noteFailedSync(error) : error
+        }
+    }
+
+    /// See DESIGN.md, "A failed sync".
+    private func noteFailedSync(_ error: StoreError) -> StoreError {
+        connection.forgetCheckpoints()
+        vitals.syncFailure.value = error
+        vitals.unreportedFailure.value = error
+        return error
     }
 }
 
 extension Connection {
-    /// The pages of the log that no checkpoint has copied: `mxFrame` less `nBackfill` (https://sqlite.org/walformat.html,
-    /// section 2.1).
-    var uncopiedLogPages: Int {
-        var file: UnsafeMutablePointer<sqlite3_file>?
-        var header: UnsafeMutableRawPointer?
-        guard sqlite3_file_control(handle, "main", SQLITE_FCNTL_FILE_POINTER, &file) == SQLITE_OK,
-            file?.pointee.pMethods.pointee.xShmMap(file, 0, 32_768, 0, &header) == SQLITE_OK, let header
-        else { return 0 }
-        return Int(header.load(fromByteOffset: 16, as: UInt32.self))
-            - Int(header.load(fromByteOffset: 96, as: UInt32.self))
-    }
-
-    /// With `synchronous: normal`, makes the commits so far durable. Call this after one on which peers rely.
-    ///
-    /// The commit stands whatever happens here, so a failure is left to the next checkpoint.
-    func syncPromise(_ configuration: StoreConfiguration) {
-        guard configuration.synchronous == .normal, configuration.syncsPromises else { return }
-        var log: UnsafeMutablePointer<sqlite3_file>?
-        guard sqlite3_file_control(handle, "main", SQLITE_FCNTL_JOURNAL_POINTER, &log) == SQLITE_OK else { return }
-        _ = log?.pointee.pMethods?.pointee.xSync(log, SQLITE_SYNC_NORMAL)
-    }
-
-    /// Applies the settings of the writer. Throws `cannotOpen` for a file that is read-only.
+    /// Applies the settings of the writer. Throws `cannotOpen` for a file that is read-only. The writer makes its own
+    /// checkpoints, since SQLite hides the errors of automatic ones.
     func prepareForWriting(_ configuration: StoreConfiguration, path: String) throws(StoreError) {
         guard !isReadOnly else { throw .cannotOpen(path: path, reason: "the file is read-only") }
         try execute(
@@ -299,7 +315,7 @@ extension Connection {
             PRAGMA cache_size = -\(OpenedStore.cacheBytes >> 10);
             PRAGMA temp_store = MEMORY;
             PRAGMA secure_delete = FAST;
-            PRAGMA wal_autocheckpoint = \(configuration.checkpointPages);
+            PRAGMA wal_autocheckpoint = 0;
             PRAGMA journal_size_limit = \(WriterConnection.maxUsualLogBytes);
             """)
     }

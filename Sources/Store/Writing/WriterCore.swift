@@ -60,6 +60,7 @@ final class WriterCore {
             let item: CommitNews.Item = try transaction.commit(over: committed, news.shared)
             state = transaction.state
             news.publish(item)
+            database.checkpointAfterCommit()
             return value
         } catch {
             database.rollBack(after: error)
@@ -100,6 +101,10 @@ final class WriterCore {
         lookForRoom(for: work)
         do throws(StoreError) {
             try transact { (transaction) throws(StoreError) in for piece in work { try piece.run(&transaction) } }
+            // The commit stands, but it may lie behind a gap in the log.
+            if context.configuration.synchronous == .normal, let error = database.vitals.syncFailure.value {
+                throw error
+            }
             if room?.admitsWrites == false { noteFailure(.diskFull(path: path)) } else { noteSuccess() }
             for piece in work {
                 // The rows are stored whatever happens here, and each repair tries again.
@@ -159,6 +164,22 @@ final class WriterCore {
         database.vitals.failure.value = nil
     }
 
+    /// Lets the fault `failing` end without a client's write, since a load balancer sends none to such a node. Call this
+    /// between transactions.
+    func probeDisk() {
+        guard database.vitals.fault == .failing else { return }
+        do throws(StoreError) {
+            // SQLite writes the first page for this, though nothing changes.
+            try transact { (transaction) throws(StoreError) in
+                let version: Int64 = try database.connection.integer("PRAGMA user_version")
+                try database.connection.execute("PRAGMA user_version = \(version)")
+            }
+        } catch { return noteFailure(error) }
+        database.syncLog()
+        atFailure = nil
+        database.vitals.failure.value = nil
+    }
+
     /// Lets the fault `full` begin and end without a write, and keeps the `Ballast`. Call this between transactions.
     ///
     /// A write that has failed on an ample disk has met a quota. Only another write shows the end of that.
@@ -182,6 +203,7 @@ final class WriterCore {
         guard let new = try recovery.recover(database, moving: &state) else { return }
         let wasRemoved: Bool = !database.files.isFrozen || database.files.fault != nil
         database = new
+        database.vitals.syncFailure.value = nil
         if wasRemoved { news.publish(OutsideChanges(recoveredFiles: 1)) }
     }
 }

@@ -21,6 +21,10 @@ final class WriterVitals: Sendable {
     let awaitReads: LockedBox<(@Sendable () -> Bool)?> = LockedBox(nil)
     /// The fault that the last write met, or that `WriterCore.measureSpace` has found.
     let failure = LockedBox<DiskFault?>(nil)
+    /// The failure of a sync or a checkpoint, until the log is emptied.
+    let syncFailure = LockedBox<StoreError?>(nil)
+    /// See `Store.takeSyncFailure`.
+    let unreportedFailure = LockedBox<StoreError?>(nil)
     /// See `Store.diskSpace`.
     let space = LockedBox<DiskSpace?>(nil)
     /// Whether the log was larger than `WriterConnection.maxUsualLogBytes` after the last try to empty it.
@@ -29,6 +33,9 @@ final class WriterVitals: Sendable {
     let logBytes: LockedBox<Int64> = LockedBox(0)
     /// `nil` without a writer thread, so the simulator does not depend on the processor.
     let thread: LockedBox<ThreadActivity?> = LockedBox(nil)
+
+    /// See `Store.diskFault`.
+    var fault: DiskFault? { syncFailure.value == nil ? failure.value : .failing }
 
     /// The further looks that one sync of an oversized log, or of its checkpoint, may take. A sync shows no progress.
     var syncLooks: Int { Int(max(0, logBytes.value - WriterConnection.maxUsualLogBytes) / Self.bytesPerLook) }
