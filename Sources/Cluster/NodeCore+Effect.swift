@@ -103,7 +103,7 @@ extension NodeCore {
         case waitEnded(UInt64, Wait.End)
         /// Let the store replace the records that expired up to this wall time by tombstones. The core awaits no report.
         case sweep(upTo: Int64)
-        /// Let the store build the indexes that a bulk load has left out, and report `.bulkLoadEnded`.
+        /// Let the store build the indexes that a bulk load or a backfill has left out, and report `.bulkLoadEnded`.
         case endBulkLoad
         /// Let the store take over all that other programs have committed by now, noticed or not, and report `.editsTaken`.
         /// One such request is under way at a time.

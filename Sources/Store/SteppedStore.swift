@@ -121,14 +121,16 @@ package final class SteppedStore {
         _ rows: [EncodedRow], from floor: Watermark = Watermark(), mode: MergeMode = .ordinary,
         then reply: @escaping (Result<MergeOutcome, StoreError>) -> Void
     ) {
+        if case .backfill = mode { opened.rows.shared.isBackfillAbandoned.set(false) }
         opened.queue.submit(MergeRequest(rows: rows, from: floor, mode: mode, reply: reply))
     }
 
     /// See `Store.endBulkLoad`.
     package func endBulkLoad(then reply: @escaping (Result<Void, StoreError>) -> Void) {
         opened.rows.shared.isBulkLoadOver.set(true)
+        opened.rows.shared.isBackfillAbandoned.set(true)
         opened.queue.submit(
-            chore: Chore(reply: reply) { (core) throws(StoreError) in try core.endBulkLoadIfDue() })
+            chore: Chore(reply: reply) { (core) throws(StoreError) in try core.buildMissingIndexes() })
     }
 
     /// See `Store.collect`.

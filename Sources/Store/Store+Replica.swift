@@ -31,6 +31,7 @@ extension Store {
         async throws(StoreError)
         -> MergeOutcome
     {
+        if case .backfill = mode { self.rows.shared.isBackfillAbandoned.set(false) }
         let result: Result<MergeOutcome, StoreError> = await withCheckedContinuation { continuation in
             writer.queue.submit(
                 MergeRequest(rows: rows, from: floor, mode: mode, reply: FirstAnswer(continuation).take))
@@ -41,11 +42,12 @@ extension Store {
     /// Whether the file lacks its indexes for lists.
     package var isBulkLoading: Bool { rows.shared.resumeKey != nil }
 
-    /// Builds the indexes that a bulk load has left out. Writes wait meanwhile, for a second or two per million rows. If
-    /// this throws, each `repair` tries again.
+    /// Builds the indexes that a bulk load or an unfinished backfill has left out. Writes wait meanwhile, for a second or
+    /// two per million rows. If this throws, each `repair` tries again.
     package func endBulkLoad() async throws(StoreError) {
         rows.shared.isBulkLoadOver.set(true)
-        try await chore { (core) throws(StoreError) in try core.endBulkLoadIfDue() }
+        rows.shared.isBackfillAbandoned.set(true)
+        try await chore { (core) throws(StoreError) in try core.buildMissingIndexes() }
     }
 
     /// See `StoreQuestion.adopt`. Writes wait meanwhile, for a second per million rows. Readers do not.

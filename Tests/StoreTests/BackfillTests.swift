@@ -41,10 +41,12 @@ struct StoreBackfillTests {
         #expect(try shop.rows(Self.indexCount) == ["1"])
     }
 
-    @Test("and so does the upkeep, if no further batch comes")
+    @Test("and so does the core's word that no donor is left")
     func abandoned() async throws {
         let shop = try await backfilled()
-        for _ in 0..<DeferredIndexes.maxIdleTurns { try await shop.store.repair(after: nil) }
+        try await shop.store.repair(after: nil)
+        #expect(try shop.rows(Self.indexCount) == ["0"])
+        try await shop.store.endBulkLoad()
         #expect(try shop.rows(Self.indexCount) == ["1"])
     }
 }

@@ -28,7 +28,7 @@ package enum ReplicationEffect: Hashable, Sendable {
     case waitEnded(UInt64, Wait.End)
     /// Have the store replace the records that expired up to this wall time by tombstones.
     case sweep(upTo: Int64)
-    /// Have the store build the indexes that a bulk load has left out, then call `bulkLoadEnded`.
+    /// Have the store build the indexes that a bulk load or a backfill has left out, then call `bulkLoadEnded`.
     case endBulkLoad
     case emit(ReplicationEvent)
 }

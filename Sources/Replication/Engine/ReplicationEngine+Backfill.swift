@@ -17,6 +17,11 @@ extension ReplicationEngine {
         return true
     }
 
+    /// See `Backfill.releaseIndexes`. A node that does not serve yet needs no indexes.
+    mutating func reviewBackfill() -> [Effect] {
+        lifecycle.isOpen && reconciliations.backfill.releaseIndexes(store, table) ? [.endBulkLoad] : []
+    }
+
     /// See `Backfill.isFruitless`.
     package func givesUpBackfill(from donor: NodeID) -> Bool { reconciliations.backfill.isFruitless(with: donor) }
 

@@ -111,7 +111,7 @@ extension ReplicationEngine {
         case .bulkLoad(let rows, let watermark), .merge(let rows, let watermark):
             return .merge(rows, from: doubtsAll ? watermark.doubted : watermark)
         case .backfill(let rows, let watermark, let isLast):
-            reconciliations.backfill.note(rows, store, at: now)
+            reconciliations.backfill.note(rows, isLast: isLast, store, at: now)
             return .backfill(rows, from: doubtsAll ? watermark.doubted : watermark, isLast: isLast)
         case .collect(.forget(let rows)) where mayDoubt:
             let hasForked: Bool = reconciliations[peer]?.hasForked == true

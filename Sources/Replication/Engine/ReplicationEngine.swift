@@ -81,7 +81,7 @@ package struct ReplicationEngine: Sendable {
             effects += lookForObstacles(at: now)
             effects += regularHeartbeat(at: now) + tellFirstPeer(at: now)
             effects += advanceGC(at: now) + askCopy(at: now) + advanceComparisons(at: now)
-            effects += reportProgress(at: now)
+            effects += reportProgress(at: now) + reviewBackfill()
         }
         compareWithHub(at: now)
         effects += advanceFirstSync(at: now) + judgeProof()

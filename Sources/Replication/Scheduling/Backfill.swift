@@ -11,11 +11,14 @@ internal import Transport
 ///
 /// 1. The till's next reconciliation with the office begins with a backfill. Meanwhile the till neither leads nor serves
 ///    one with another node that would bring the same rows.
-/// 2. The link breaks. The next reconciliation with any peer that is ahead goes on after the last key.
+/// 2. The link breaks. The next reconciliation with any peer that is ahead goes on after the last key. If there is
+///    none, the store builds the indexes that it has dropped.
 /// 3. The comparison hands the till's own rows over, and finds what has changed behind that key.
 struct Backfill: Sendable {
     /// Reconciliations in a row that may fail without a new key. Plain comparisons then take over.
     private static let maxMissCount: Int = 8
+    /// The first of them is the one that broke.
+    private static let maxMissCountWithoutIndexes: Int = 2
 
     /// How long the pages may bring hardly any new row. Each start begins at the least key, so a till on a slow link could
     /// otherwise fetch the same rows each day.
@@ -38,6 +41,8 @@ struct Backfill: Sendable {
     private var progress: Progress?
     /// The rows of the last donor. They may include many that this node refuses, which must not begin a backfill each time.
     private var fetchedCount: UInt64 = 0
+    /// Whether the store may have dropped indexes, and waits for the last batch to build them.
+    private var defersIndexes: Bool = false
 
     init(_ configuration: ReplicationConfiguration) {
         minRowCount = configuration.uses(.backfill) ? configuration.minBackfillRows : .max
@@ -77,7 +82,8 @@ struct Backfill: Sendable {
     }
 
     /// These rows are about to be stored. The `LeadingRow` comes out of its turn.
-    mutating func note(_ rows: [EncodedRow], _ store: StoreState, at now: EngineInstant) {
+    mutating func note(_ rows: [EncodedRow], isLast: Bool, _ store: StoreState, at now: EngineInstant) {
+        defersIndexes = !isLast
         guard let key = rows.last?.key, key != .sharedDeclarations, let last = progress else { return }
         let gainedAt: EngineInstant = store.summary.count >= last.hopedCount ? now : last.gainedAt
         progress?.gainedAt = gainedAt
@@ -87,9 +93,23 @@ struct Backfill: Sendable {
         progress?.missCount = 0
     }
 
+    /// Returns `true` once if the store lacks indexes and no donor is left. The peers that are ahead get two tries without a
+    /// new key, so a short break costs no build.
+    mutating func releaseIndexes(_ store: StoreState, _ table: PeerTable) -> Bool {
+        guard defersIndexes else { return false }
+        if let donor, table.has(donor) { return false }
+        let mayResume: Bool =
+            progress.map { $0.missCount <= Self.maxMissCountWithoutIndexes } == true
+            && table.peers.contains { isAhead(table[report: $0.nodeID].rowCount, of: store.summary.count) }
+        defersIndexes = mayResume
+        return !mayResume
+    }
+
     mutating func handle(_ end: ReconciliationEnd) {
         if donor == nil, end.outcome?.isComplete == true { progress = nil }
         guard end.led != nil, donor == end.peer, let missCount = progress?.missCount else { return }
+        // The last batch may be the one that has failed.
+        if end.error == .store { defersIndexes = true }
         progress?.donor = nil
         progress?.missCount = missCount + 1
         let mayGoOn: Bool =

@@ -1,4 +1,5 @@
 internal import ACSReplicatedData
+internal import ACSRuntime
 
 /// The collections that do without their indexes for lists during a backfill. Its rows come in key order, so each would
 /// change a random page of such an index. One build at the end writes each page once.
@@ -7,15 +8,12 @@ internal import ACSReplicatedData
 struct DeferredIndexes {
     /// A collection that gains fewer records in a transaction keeps its indexes, so its lists stay quick.
     static let minRowCount: Int = 256
-    /// A backfill that has stored nothing for so many repairs, about five minutes, counts as over. A slow link needs
-    /// minutes for a batch.
-    static let maxIdleTurns: Int = 300
 
     private var collections: Set<String> = []
-    private var turnsLeft: Int = 0
+    /// Whether the last batch is stored.
+    var isOver: Bool = false
 
-    /// Whether indexes are missing, and their backfill is over.
-    var areDue: Bool { turnsLeft == 0 && !collections.isEmpty }
+    var isEmpty: Bool { collections.isEmpty }
 
     func contains(_ collection: String) -> Bool { collections.contains(collection) }
 
@@ -26,16 +24,12 @@ struct DeferredIndexes {
             try connection.execute("DROP INDEX IF EXISTS \(layout.name(ofIndex: columns).quotedForSQL)")
         }
     }
-
-    mutating func noteBatch(isLast: Bool) { turnsLeft = isLast ? 0 : Self.maxIdleTurns }
-
-    mutating func noteRepair() { turnsLeft = max(0, turnsLeft - 1) }
 }
 
 extension Transaction {
     /// A backfill has stored these rows, which were news.
     mutating func noteBackfill(of rows: [EncodedRow], isOver: Bool) throws(StoreError) {
-        state.tables.deferred.noteBatch(isLast: isOver)
+        state.tables.deferred.isOver = isOver
         // An index that finds no room at the end would stay missing.
         guard !isOver, room?.admitsBuild(share: 1) != false else { return }
         var counts: [String: Int] = [:]
@@ -51,9 +45,10 @@ extension Transaction {
 }
 
 extension WriterCore {
-    /// Builds the indexes that a backfill has left out, once it is over. Writes wait meanwhile.
+    /// Builds the indexes that a backfill has left out, once it is over or has no donor. Writes wait meanwhile.
     func endBackfillIfDue() throws(StoreError) {
-        guard state.tables.deferred.areDue else { return }
+        let deferred: DeferredIndexes = state.tables.deferred
+        guard !deferred.isEmpty, deferred.isOver || news.shared.isBackfillAbandoned.isSet else { return }
         try transact(Transaction.Options(sortsInFiles: true)) { (transaction) throws(StoreError) in
             transaction.state.tables.deferred = DeferredIndexes()
             try transaction.reconcileCollections()

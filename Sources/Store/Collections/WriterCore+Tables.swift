@@ -67,6 +67,12 @@ extension WriterCore {
         }
     }
 
+    /// Ends a bulk load and a backfill, as far as they are over.
+    func buildMissingIndexes() throws(StoreError) {
+        try endBulkLoadIfDue()
+        try endBackfillIfDue()
+    }
+
     /// Builds the indexes that a bulk load has left out, once its end was asked for.
     func endBulkLoadIfDue() throws(StoreError) {
         guard news.shared.isBulkLoadOver.isSet, news.shared.resumeKey != nil else { return }

@@ -21,9 +21,7 @@ extension WriterCore {
     func repair(buckets: [UInt16]) throws(StoreError) {
         try? database.relax()
         try repairRows(buckets: buckets)
-        try endBulkLoadIfDue()
-        state.tables.deferred.noteRepair()
-        try endBackfillIfDue()
+        try buildMissingIndexes()
         // The next call tries again. Writes report a fault of the disk.
         try? trimHistory()
     }

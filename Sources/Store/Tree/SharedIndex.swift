@@ -23,6 +23,8 @@ final class SharedIndex: @unchecked Sendable {
     private var lastBulkKey: RowKey?
     /// The end of the bulk load was asked for. No other one begins.
     let isBulkLoadOver: AtomicFlag = AtomicFlag()
+    /// No batch of a backfill has come since that was last asked for.
+    let isBackfillAbandoned: AtomicFlag = AtomicFlag()
     /// For `Store.rebuild`.
     let replaced = LockedBox(ReplacedRegisters())
     /// See `Store.committedRowCount`.
