@@ -75,13 +75,13 @@ def destroy(file: pathlib.Path, *places: int) -> int:
 
 
 def replace_database(node: Node) -> str:
-    """Follows the manual, and returns the output of its first commands."""
-    def follow(code: str) -> str:
+    """Follows the manual, and returns the output of its first commands, which lose rows."""
+    def follow(code: str, status: int = 0) -> str:
         code = code.replace("auto-cluster-sync", shlex.quote(executable())).replace("http://localhost:8080", node.url)
-        return run("bash", "-ec", f"cd {shlex.quote(str(node.database.parent))}; exec 2>&1\n{code}")
+        return run("bash", "-ec", f"cd {shlex.quote(str(node.database.parent))}; exec 2>&1\n{code}", statuses=(status,))
 
     restore, probe = blocks("troubleshooting.md", "Replacing a database")
-    output = follow(restore)
+    output = follow(restore, 3)
     assert sorted(path.name for path in node.database.parent.iterdir()) == ["damaged", "todos.db"]
     node.start()
     follow(probe)
@@ -138,7 +138,7 @@ def test_a_truncated_file_gives_its_first_rows(lone: Node, tmp_path: pathlib.Pat
     lone.stop()
     last = query(lone.database, "SELECT max(pageno) FROM dbstat WHERE name = 'acs_records'")[0]
     os.truncate(lone.database, (last - 1) * PAGE_BYTES)
-    result = json.loads(run(executable(), "restore", lone.database, tmp_path / "new.db", "--json"))
+    result = json.loads(run(executable(), "restore", lone.database, tmp_path / "new.db", "--json", statuses=(3,)))
     assert 250 < result["record_count"] < 303 and "cannot be read" in result["warning"]
 
 

@@ -1,6 +1,8 @@
 """`restore` finds the intact rows that SQLite cannot reach, and takes none from a free page."""
 
+import contextlib
 import json
+import os
 import pathlib
 import shutil
 import subprocess
@@ -10,7 +12,7 @@ from collections.abc import Iterator
 import pytest
 from harness.clients import Client
 from harness.files import back_up, connected, execute, query
-from harness.nodes import PATIENCE_SECONDS, Node, await_settled, eventually, executable, run, start_cluster
+from harness.nodes import PATIENCE_SECONDS, Failure, Node, await_settled, eventually, executable, run, start_cluster
 from test_clocks import DAY, YEAR, library, shop, timestamp  # noqa: F401 (two are fixtures)
 
 COLLECTIONS = {"sales": {"fields": {"memo": "string", "count": "counter"}}}
@@ -119,11 +121,11 @@ def destroy(file, numbers, byte=b"\xee"):
             bytes_of_file.write(byte * PAGE_BYTES)
 
 
-def restore(file, node):
+def restore(file, node, status=0):
     """Returns the result. The damaged files must stay as they are."""
-    files = [each for each in [file, pathlib.Path(f"{file}-wal")] if each.exists()]
+    files = [each for suffix in ["", "-wal", "-journal"] if (each := pathlib.Path(f"{file}{suffix}")).exists()]
     before = [each.read_bytes() for each in files]
-    result = json.loads(run(executable(), "restore", file, node.database, "--json"))
+    result = json.loads(run(executable(), "restore", file, node.database, "--json", statuses=(status,)))
     assert [each.read_bytes() for each in files] == before
     assert "The file is sound." in run(executable(), "check", node.database)
     node.start_ready()
@@ -141,16 +143,16 @@ DAMAGE = {
     "schema": lambda file: pages(file, "sqlite_schema", "pageno > 1"),
     "header": lambda file: [1],
 }
-# The log has a header of its own.
-CASES = [(damage, has_log) for damage in DAMAGE for has_log in [False, True] if (damage, has_log) != ("header", True)]
 
 
-@pytest.mark.parametrize(("damage", "has_log"), CASES)
+@pytest.mark.parametrize("has_log", [False, True])
+@pytest.mark.parametrize("damage", DAMAGE)
 def test_each_intact_row_is_saved_and_no_other(original, tmp_path, damage, has_log):
     file = original.copy(tmp_path, has_log)
     destroy(file, DAMAGE[damage](file), b"\0" if has_log else b"\xee")
     with declared(tmp_path) as node:
-        result = restore(file, node)
+        # Without a schema, no index shows that these are all rows.
+        result = restore(file, node, 3 if damage == "schema" else 0)
         assert content(node) == original.content
         assert (result["record_count"], result["todo_count"]) == tuple(map(len, original.content))
         assert result["rescued_count"] == 0 and "seed" not in result.get("warning", "")
@@ -163,7 +165,7 @@ def test_without_a_free_list_the_rows_below_a_destroyed_root_are_rescued(origina
     file = original.copy(tmp_path, has_log=False)
     destroy(file, damage(file) + root(file, "acs_records") + root(file, "todos"))
     with declared(tmp_path) as node:
-        result = restore(file, node)
+        result = restore(file, node, 3)
         assert content(node) == ({}, {})
         rescued = [json.loads(line) for line in run(executable(), "rescued", "list", "--url", node.url).splitlines()]
         assert len(rescued) == result["rescued_count"]
@@ -207,7 +209,7 @@ def test_a_wrong_number_of_cells_hides_no_row(original, tmp_path, tables, damage
     for page in [find(file, table)[0] for table in tables]:
         overwrite(file, page, offset, change)
     with declared(tmp_path) as node:
-        assert restore(file, node)["warning"]
+        assert "warning" not in restore(file, node)
         assert content(node) == original.content and deletes(node.database) == deletes(original.file)
 
 
@@ -218,14 +220,14 @@ def test_a_leaf_that_looks_empty_gets_a_warning_and_a_destroyed_index_none(origi
     assert "warning" not in json.loads(run(executable(), "restore", file, tmp_path / "whole.db", "--json"))
     file.write_bytes(before)
     overwrite(file, leaf, 0, EMPTY_LEAF)
-    assert "rows cannot be read" in run(executable(), "restore", file, tmp_path / "partial.db", "--json")
+    assert "rows cannot be read" in run(executable(), "restore", file, tmp_path / "partial.db", "--json", statuses=(3,))
 
 
 def test_without_a_free_list_the_deletes_below_a_destroyed_root_are_kept(original, tmp_path):
     file = original.copy(tmp_path, has_log=False)
     destroy(file, [1] + root(file, "acs_tombstones") + root(file, "tombstones"))
     with declared(tmp_path) as node:
-        assert restore(file, node)["rescued_count"] == 0
+        assert restore(file, node, 3)["rescued_count"] == 0
         assert content(node) == original.content and set(deletes(node.database)) >= set(deletes(original.file))
 
 
@@ -246,7 +248,7 @@ def test_an_outdated_delete_does_not_end_a_later_life(tmp_path, tables):
         file = node.database.rename(tmp_path / "damaged.db")
         expected = deletes(file)
         destroy(file, [1] + [root(file, table)[0] for table in tables])
-        restore(file, node)
+        restore(file, node, 3)
         run(executable(), "rescued", "restore", "--all", "--url", node.url)
         assert content(node) == before and deletes(node.database) == expected
 
@@ -262,7 +264,7 @@ def test_a_delete_from_before_a_restamping_is_left_out(shop, tmp_path):  # noqa:
     lost = pages(till.database, "acs_tombstones", "path = '/'")[0]
     scale = query(till.database, "PRAGMA page_size")[0] // PAGE_BYTES
     destroy(till.database, [1, (lost - 1) * scale + 1])
-    run(executable(), "restore", till.database, tmp_path / "new.db")
+    run(executable(), "restore", till.database, tmp_path / "new.db", statuses=(3,))
     assert not deletes(tmp_path / "new.db")
 
 
@@ -271,7 +273,7 @@ def test_the_messages_name_the_next_command(original, tmp_path):
     destroy(file, [1] + root(file, "acs_records"))
     check = subprocess.run([executable(), "check", file], capture_output=True, text=True, timeout=PATIENCE_SECONDS)
     assert check.returncode == 1 and "auto-cluster-sync restore" in check.stderr
-    output = run(executable(), "restore", file, tmp_path / "new.db")
+    output = run(executable(), "restore", file, tmp_path / "new.db", statuses=(3,))
     assert "set aside" in output and "auto-cluster-sync rescued restore --all" in output
 
 
@@ -281,7 +283,7 @@ def test_a_destroyed_leaf_brings_no_older_version_of_its_rows_back(original, tmp
     lost = sum(query(file, f"SELECT ncell FROM dbstat WHERE pageno IN {tuple(leaves)}"))
     destroy(file, leaves + root(file, "acs_records"))
     with declared(tmp_path) as node:
-        assert "rows cannot be read" in restore(file, node)["warning"]
+        assert "rows cannot be read" in restore(file, node, 3)["warning"]
         sales = content(node)[0]
         assert len(sales) == len(original.content[0]) - lost and sales.items() <= original.content[0].items()
 
@@ -305,7 +307,8 @@ def test_a_transaction_that_the_log_has_in_part_does_not_count(original, tmp_pat
     log.write_bytes(frames[:-1] + bytes([frames[-1] ^ 1]))
     destroy(file, lost)
     with declared(tmp_path) as node:
-        restore(file, node)
+        # A damaged commit looks the same.
+        restore(file, node, 3)
         assert content(node) == original.content
 
 
@@ -352,7 +355,155 @@ def test_a_collected_delete_loses_against_a_life_that_only_a_peer_has(tmp_path):
         office.ask("PUT", f"/api/sales/{SALES[0]}", {"count": 1})
         before, file = content(office), till.database.rename(tmp_path / "damaged.db")
         destroy(file, [1] + pages(file, "acs_tombstones", "path = '/'"))
-        assert "20 deletes" in run(executable(), "restore", file, till.database)
+        assert "20 deletes" in run(executable(), "restore", file, till.database, statuses=(0, 3))
         till.start_ready()
         await_settled(nodes)
         assert content(office) == content(till) == before
+
+
+def log_of(file):
+    return pathlib.Path(f"{file}-wal")
+
+
+def leave_hot_journal(file):
+    """Another program has died while it removed all records. The file has a part of that."""
+    journal = pathlib.Path(f"{file}-journal")
+    with connected(file) as connection:
+        connection.executescript("""
+            PRAGMA journal_mode = DELETE; PRAGMA cache_size = 1; BEGIN;
+            PRAGMA user_version = 1; DELETE FROM acs_records; DELETE FROM sales
+        """)
+        # Another process reads them, since closing a file would end the locks of this one.
+        run("cp", file, journal, file.parent.parent)
+    for each in [file, journal]:
+        (file.parent.parent / each.name).replace(each)
+
+
+def copy_with(original, directory, companion):
+    file = original.copy(directory, has_log=companion in ("-wal", "-shm"))
+    if companion == "-shm":
+        shutil.copyfile(f"{original.file}-shm", f"{file}-shm")
+    if companion == "-journal":
+        leave_hot_journal(file)
+    return file
+
+
+def starts(file, directory):
+    """Whether a node serves on a copy of the files."""
+    shutil.copytree(file.parent, directory / "copy")
+    with declared(directory, "trial") as node:
+        node.settings["node"]["database"]["path"] = str(directory / "copy" / file.name)
+        with contextlib.suppress(Failure):
+            node.start_ready()
+        return node.process.poll() is None
+
+
+# The offset and the new bytes.
+HEADERS = {
+    "zeros": (0, bytes(PAGE_BYTES)),
+    "magic": (3, b"?"),
+    "larger pages": (16, b"\x10\0"),
+    "impossible pages": (16, b"\0\3"),
+    "write version": (18, b"\7"),
+    "reserved bytes": (20, b"\x10"),
+    "schema format": (44, b"\0\0\0\x77"),
+    "user version": (60, b"\x77"),
+}
+
+
+@pytest.mark.parametrize("companion", ["", "-wal", "-shm", "-journal"])
+@pytest.mark.parametrize("damage", HEADERS)
+def test_check_and_adopt_refuse_the_header_that_a_node_refuses_and_restore_repairs_it(
+    original, tmp_path, damage, companion
+):
+    file = copy_with(original, tmp_path, companion)
+    overwrite(file, 1, *HEADERS[damage])
+    if starts(file, tmp_path):
+        assert companion, "only another file can supply the header"
+        assert "The file is sound." in run(executable(), "check", file)
+        run(executable(), "adopt", file)
+        return
+    assert "sound" not in run(executable(), "check", file, statuses=(1,))
+    with declared(tmp_path) as node:
+        assert "warning" not in restore(file, node)
+        assert content(node) == original.content
+    run(executable(), "adopt", file, statuses=(1,))
+
+
+@pytest.mark.parametrize("size", [0, 1, 99, 40 * PAGE_BYTES + 1])
+def test_the_log_beside_a_truncated_file_stays_and_gives_its_rows(original, tmp_path, size):
+    file = original.copy(tmp_path, has_log=True)
+    os.truncate(file, size)
+    assert not starts(file, tmp_path)
+    for command in ["check", "adopt"]:
+        run(executable(), command, file, statuses=(1,))
+    assert log_of(file).read_bytes() == log_of(original.file).read_bytes()
+    with declared(tmp_path) as node:
+        restore(file, node, 3)
+        run(executable(), "rescued", "restore", "--all", "--url", node.url)
+        assert content(node)[0]["last"] == original.content[0]["last"]
+
+
+def test_a_column_with_a_damaged_name_is_a_fault(original, tmp_path):
+    file = original.copy(tmp_path, has_log=False)
+    file.write_bytes(file.read_bytes().replace(b"stream_start", b"stream_stert"))
+    assert not starts(file, tmp_path)
+    assert "node.stream_start is missing" in run(executable(), "check", file, statuses=(1,))
+    with declared(tmp_path) as node:
+        restore(file, node)
+        assert content(node) == original.content
+
+
+@pytest.mark.parametrize("has_trunks", [True, False])
+@pytest.mark.parametrize("page", [root, full_leaf], ids=["root", "leaf"])
+def test_zeros_in_place_of_the_free_list_revive_no_record(original, tmp_path, page, has_trunks):
+    file = original.copy(tmp_path, has_log=False)
+    lost = page(file, "acs_records")[:1]
+    while not has_trunks and file.read_bytes()[32:36] != bytes(4):
+        [trunk] = free_trunk(file)
+        overwrite(file, 1, 32, file.read_bytes()[(trunk - 1) * PAGE_BYTES :][:4])
+        destroy(file, [trunk], b"\0")
+    overwrite(file, 1, 32, bytes(8))
+    destroy(file, lost)
+    with declared(tmp_path) as node:
+        restore(file, node, 3)
+        assert not set(content(node)[0]) & set(DELETED)
+
+
+def test_a_pointer_to_a_free_page_revives_no_record(original, tmp_path):
+    file = original.copy(tmp_path, has_log=False)
+    used, content_of_file = set(query(file, "SELECT pageno FROM dbstat")), file.read_bytes()
+    free = next(
+        number
+        for number, start in enumerate(range(0, len(content_of_file), PAGE_BYTES), 1)
+        if number not in used
+        and content_of_file[start] == EMPTY_LEAF[0]
+        and f"sales/{DELETED[70]}".encode() in content_of_file[start : start + PAGE_BYTES]
+    )
+    # The last child of an inner page is at offset 8.
+    inner = pages(file, "acs_records", "pagetype = 'internal'")[-1]
+    overwrite(file, inner, 8, free.to_bytes(4, "big"))
+    with declared(tmp_path) as node:
+        restore(file, node, 3)
+        assert content(node) == original.content
+
+
+@pytest.mark.parametrize("offset", [0, 100], ids=["header", "frame"])
+def test_a_delete_behind_damage_in_the_log_counts(tmp_path, offset):
+    with declared(tmp_path) as node:
+        use_small_pages(node)
+        node.start_ready()
+        Client(node).load("sales", [{"id": name} for name in SALES[:50]])
+        node.stop()
+        node.start_ready()
+        node.add("first")
+        node.ask("DELETE", f"/api/sales/{SALES[0]}")
+        node.kill()
+        file = node.database.rename(tmp_path / "damaged.db")
+        log_of(node.database).rename(log_of(file))
+        for suffix in ["-shm", "-lock"]:
+            os.remove(f"{node.database}{suffix}")
+        overwrite(log_of(file), 1, offset, b"\xee" * 8)
+        overwrite(file, 1, 0, b"?")
+        restore(file, node, 3)
+        assert set(content(node)[0]) == set(SALES[1:50])

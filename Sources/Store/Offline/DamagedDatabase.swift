@@ -22,20 +22,39 @@ package struct DamagedDatabase {
         package fileprivate(set) var lacksCluster: Bool = false
     }
 
-    private let path: String
+    /// No release will have such a version of the tables, so a header that states one is damaged.
+    private static let leastAbsurdVersion: Int = 100
+
+    private let file: CommittedFile
     /// Why SQLite cannot read the header or the schema.
     private var schemaFault: StoreError?
+
+    private var path: String { file.path }
 
     /// `nil` for a sound file, for a backup, and for a file whose schema is not that of a node. If the schema cannot be
     /// read, only `salvage` can tell.
     package init?(_ name: String) {
-        guard let path = SystemFiles.resolved(name) else { return nil }
-        self.path = path
+        guard let path = SystemFiles.resolved(name), !Self.isSound(path), let file = try? CommittedFile(path) else {
+            return nil
+        }
+        self.file = file
         do throws(StoreError) {
-            guard try !Self.isBackup(path), (try? FileCheck(path))?.faults.isEmpty != true else { return nil }
+            guard try !Self.isBackup(file.path) else { return nil }
         } catch {
-            guard error.isDamage else { return nil }
+            guard Self.isDamage(error) else { return nil }
             schemaFault = error
+        }
+    }
+
+    /// A function of its own, so that the check lets go of its `CommittedFile`.
+    @inline(never)
+    private static func isSound(_ path: String) -> Bool { (try? FileCheck(path))?.faults.isEmpty == true }
+
+    private static func isDamage(_ error: StoreError) -> Bool {
+        switch error {
+        case .newerVersion(_, let found, _): found >= leastAbsurdVersion
+        case .ioError, .failed: true
+        default: error.isDamage
         }
     }
 
@@ -48,12 +67,15 @@ package struct DamagedDatabase {
     ///
     /// The floor stays behind. With it, the new database would take each row that it lacks for a deleted one.
     package func salvage(into target: String) throws(StoreError) -> Salvage {
+        defer { extendLifetime(file) }
         let revision = FileRevision(of: path)
         let source: Connection = try open()
         var salvage = Salvage()
         var pages: DamagedPages?
         let hasClusterTables: Bool = (try? source.execute("SELECT 1 FROM cluster, members, collection LIMIT 0")) != nil
-        if schemaFault != nil || !hasClusterTables { pages = try DamagedPages(path) }
+        // SQLite does not tell whether it has read the whole log.
+        let hasLog: Bool = SystemFiles().size(of: path + "-wal") > 0
+        if schemaFault != nil || !hasClusterTables || hasLog { pages = try DamagedPages(path) }
         if let schemaFault, pages?.isBackup == true { throw schemaFault }
         let store: SteppedStore
         if let found = pages?.used, !hasClusterTables {
@@ -66,23 +88,10 @@ package struct DamagedDatabase {
         do {
             defer { Self.close(store, at: target) }
             for space in schemaFault == nil ? try RowSpace.all(in: source) : RowSpace.allCases {
-                var batch = Batch(of: space, into: store)
-                let isWhole: Bool = try Self.read(space, of: source, into: &batch, &salvage)
-                // A scan passes over rows without an error if a page has a wrong number of cells.
-                let verdict: Connection.TableVerdict = source.verdict(on: space.tables)
-                if !isWhole || verdict != .sound {
-                    let found: DamagedPages = if let pages { pages } else { try DamagedPages(path) }
-                    pages = found
-                    try found.used.scan(space) { (row) throws(StoreError) in try batch.add(row) }
-                    if verdict == .miscounted || !found.hasSoundTrees(space) {
-                        salvage.lacksRows = true
-                        brokenSpaces.append(space)
-                        try found.scanDoubtfulDeletes(space) { (row) throws(StoreError) in try batch.add(row) }
-                    }
-                }
-                try batch.finish(&salvage)
+                if try !merge(space, of: source, &pages, into: store, &salvage) { brokenSpaces.append(space) }
             }
         }
+        if !brokenSpaces.isEmpty || pages?.hasLostCommits == true { salvage.lacksRows = true }
         salvage.rescuedCount = try pages?.rescueDoubtful(of: brokenSpaces, into: target) ?? 0
         for query in ["SELECT 1 FROM acs_edits WHERE collection <> ''", RowTables.findRemoval]
         where (try? source.integer(query)) == 1 {
@@ -94,12 +103,45 @@ package struct DamagedDatabase {
         return salvage
     }
 
+    /// Merges the intact rows of one space. Returns `false` if others may lie on pages that are not known to be in use.
+    /// `pages` are read when they are first needed.
+    private func merge(
+        _ space: RowSpace, of source: borrowing Connection, _ pages: inout DamagedPages?, into store: SteppedStore,
+        _ salvage: inout Salvage
+    ) throws(StoreError) -> Bool {
+        let batch = Batch(of: space, into: store)
+        // A scan passes over rows without an error if a page has a wrong number of cells. It may also meet deleted ones.
+        let verdict: Connection.TableVerdict = source.verdict(on: space.tables)
+        var isWhole: Bool = verdict == .sound ? try Self.read(space, of: source, &salvage, batch.add) : false
+        if !isWhole {
+            let found: DamagedPages = if let pages { pages } else { try DamagedPages(path) }
+            pages = found
+            var keys: IndexedKeys? = found.keys(of: space)
+            var hasStrayRow: Bool = false
+            func take(_ row: EncodedRow) throws(StoreError) {
+                // A delete is safe to merge, wherever it lay.
+                if keys?.noteFound(row.key) == false, !space.isDeleted {
+                    hasStrayRow = true
+                } else {
+                    try batch.add(row)
+                }
+            }
+            let isScanned: Bool = verdict != .sound ? try Self.read(space, of: source, &salvage, take) : false
+            try found.used.scan(space, take)
+            let hasSoundTrees: Bool = verdict != .miscounted && found.hasSoundTrees(space)
+            isWhole = !hasStrayRow && (keys?.areAllFound ?? hasSoundTrees)
+            if keys == nil, !isScanned { salvage.lacksRows = true }
+            if !isWhole { try found.scanDoubtfulDeletes(space, batch.add) }
+        }
+        try pages?.scanLostDeletes(space, batch.add)
+        try batch.finish(&salvage)
+        return isWhole
+    }
+
     /// An empty database stands in for a file that SQLite cannot open.
     private func open() throws(StoreError) -> Connection {
-        do throws(StoreError) { return try FileCheck.open(path, mayBeTruncated: true) } catch {
-            guard error.isDamage else { throw error }
-            return try Connection(path: ":memory:", mode: .readWrite)
-        }
+        guard schemaFault == nil else { return try Connection(path: ":memory:", mode: .readWrite) }
+        return try FileCheck.open(path, mayBeTruncated: true)
     }
 
     private static func makeStore(at target: String, inClusterOf source: borrowing Connection, _ salvage: inout Salvage)
@@ -141,7 +183,8 @@ package struct DamagedDatabase {
 
     /// Takes the rows that SQLite can reach. Returns `false` if it has met damage, or a todo whose stamps may be lost.
     private static func read(
-        _ space: RowSpace, of source: borrowing Connection, into batch: inout Batch, _ salvage: inout Salvage
+        _ space: RowSpace, of source: borrowing Connection, _ salvage: inout Salvage,
+        _ take: (EncodedRow) throws(StoreError) -> Void
     ) throws(StoreError) -> Bool {
         var hasDamagedRow: Bool = false
         var lacksStamps: Bool = false
@@ -154,16 +197,16 @@ package struct DamagedDatabase {
                 }
                 return false
             }
-            try batch.add(row)
+            try take(row)
             return true
         }
         if lacksStamps { salvage.lacksEdits = true }
-        if !isWhole || hasDamagedRow { salvage.lacksRows = true }
+        if hasDamagedRow { salvage.lacksRows = true }
         return isWhole && !hasDamagedRow && !lacksStamps
     }
 
     /// Merges the rows of one space, some at a time, and counts them.
-    private struct Batch {
+    private final class Batch {
         private static let maxBytes: Int = 1 << 20
 
         private let space: RowSpace
@@ -178,13 +221,13 @@ package struct DamagedDatabase {
             self.store = store
         }
 
-        mutating func add(_ row: EncodedRow) throws(StoreError) {
+        func add(_ row: EncodedRow) throws(StoreError) {
             rows.append(row)
             bytes += row.bytes.count
             if bytes >= Self.maxBytes { try flush() }
         }
 
-        mutating func finish(_ salvage: inout Salvage) throws(StoreError) {
+        func finish(_ salvage: inout Salvage) throws(StoreError) {
             try flush()
             if passedOverCount > 0 { salvage.lacksRows = true }
             switch space {
@@ -194,7 +237,7 @@ package struct DamagedDatabase {
             }
         }
 
-        private mutating func flush() throws(StoreError) {
+        private func flush() throws(StoreError) {
             guard !rows.isEmpty else { return }
             let outcome: MergeOutcome = try store.commit { store.merge(rows, then: $0) }
             mergedCount += zip(rows, outcome.isNews).count { $1 && !$0.key.isBookkeeping }

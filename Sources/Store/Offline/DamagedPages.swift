@@ -21,6 +21,19 @@ struct DamagedPages {
 
     func hasSoundTrees(_ space: RowSpace) -> Bool { survey.sound.isSuperset(of: space.tables) }
 
+    /// Whether damage in the log has cut commits off.
+    var hasLostCommits: Bool { !file.lostPages.isEmpty }
+
+    /// The keys that the space had at the last commit; `nil`: their index is damaged.
+    func keys(of space: RowSpace) -> IndexedKeys? {
+        survey.pages(ofIndex: space.keyIndex, in: file).flatMap { IndexedKeys(on: $0, of: file) }
+    }
+
+    /// Calls `take` on the tombstones in the commits that the log has lost. The rows that they end are still in the file.
+    func scanLostDeletes(_ space: RowSpace, _ take: (EncodedRow) throws(StoreError) -> Void) throws(StoreError) {
+        if space.isDeleted, hasLostCommits { try FoundRows(on: file.lostPages, of: file).scan(space, take) }
+    }
+
     /// Calls `take` on the tombstones of this space that may lie on free pages.
     ///
     /// An outdated tombstone loses against each later life of its key, as one in an old backup does. It is left out if
@@ -53,7 +66,7 @@ struct DamagedPages {
     /// Returns their number. No store may have `target` open.
     func rescueDoubtful(of broken: [RowSpace], into target: String) throws(StoreError) -> Int {
         let spaces: [RowSpace] = RowSpace.allCases.filter { broken.contains(RowSpace($0.kind, isDeleted: false)) }
-        guard !spaces.isEmpty, !survey.doubtful.isEmpty else { return 0 }
+        guard !spaces.isEmpty else { return 0 }
         let found = try FoundRows(on: survey.used + survey.doubtful, of: file)
         let connection = try Connection(path: target, mode: .readWrite)
         return try connection.transaction { () throws(StoreError) in
@@ -87,4 +100,6 @@ struct DamagedPages {
 extension RowSpace {
     /// The tables that its rows are read from.
     var tables: [String] { self == .todos ? [rawValue, "stamps"] : [rawValue] }
+
+    fileprivate var keyIndex: String { self == .todos ? "idx_todos_extern_id" : "sqlite_autoindex_\(rawValue)_1" }
 }

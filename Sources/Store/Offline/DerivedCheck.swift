@@ -8,8 +8,9 @@ package struct DerivedCheck: Sendable {
     /// Reads the whole file again. Finds nothing if the pages of its rows are damaged.
     package init(after check: FileCheck) throws(StoreError) {
         guard check.integrityFaults.isEmpty else { return }
+        defer { extendLifetime(check) }
         let revision = FileRevision(of: check.path)
-        let inspection = try Inspection(path: check.path, mode: FileCheck.open(check.path).mode)
+        let inspection = try Inspection(path: check.file.path, mode: FileCheck.open(check.file.path).mode)
         var parts: [DerivedPart] = try PageCheck(inspection.connection).parts
         for kind in DerivedKind.allCases {
             if parts.isEmpty { parts = try kind.data.verify(inspection).filter(\.isDamage) }

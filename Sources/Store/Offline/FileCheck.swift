@@ -32,9 +32,11 @@ package struct FileCheck: Sendable {
 
     /// Absolute.
     package let path: String
+    /// What is read in its place.
+    let file: CommittedFile
     /// The first faults that SQLite finds in pages and indexes, other than those of derived data.
     package private(set) var integrityFaults: [String] = []
-    /// The version of the tables, and the tables, indexes and triggers of this version that are missing.
+    /// The version of the tables, and the tables, columns, indexes and triggers of this version that are missing.
     package private(set) var schema: (version: Int, missing: [String])
     /// The node, and the name of its cluster; empty for a node that stands alone. `nil` if damage hides them.
     package private(set) var owner: (nodeID: NodeID, clusterName: String)?
@@ -49,13 +51,15 @@ package struct FileCheck: Sendable {
     /// The records have only a part of a large write by SQL.
     package let isTakingEdits: Bool
 
-    /// Reads the whole file: some seconds for a million rows. Throws if the file is missing, is not a node's, or has no
-    /// readable schema.
+    /// Reads the whole file: some seconds for a million rows. Throws if the file is missing, is not a node's, or has a
+    /// header or a schema that a node refuses.
     package init(_ name: String) throws(StoreError) {
         guard let path = SystemFiles.resolved(name) else { throw .cannotOpen(path: name, reason: systemMessage(errno)) }
         self.path = path
+        try Self.checkHeader(path)
+        file = try CommittedFile(path)
         let revision = FileRevision(of: path)
-        let connection = try Self.open(path)
+        let connection = try Self.open(file.path)
         schema = (Int(try Schema.version(of: connection, path: path) ?? 0), [])
         isBulkLoading = try BulkLoad.isUnderWay(connection)
         isTakingEdits = EditLog.isPartlyTaken(connection)
@@ -88,7 +92,7 @@ package struct FileCheck: Sendable {
     /// Hands over the todos of the file, some at a time, in the order of their keys' bytes.
     package func todos(_ take: ([Item]) throws -> Void) throws {
         let revision = FileRevision(of: path)
-        let connection = try Self.open(path)
+        let connection = try Self.open(file.path)
         let select = try Statement(RowTables.valuesInKeyOrder, on: connection)
         var todos: [Item] = []
         while try select.step() {
@@ -106,7 +110,7 @@ package struct FileCheck: Sendable {
     /// collection's table, if the file has one; an empty table comes as one empty piece. Returns `false` if the file has neither a table nor a record.
     package func records(in collection: String, _ take: ([Item], CollectionLayout?) throws -> Void) throws -> Bool {
         let revision = FileRevision(of: path)
-        let connection = try Self.open(path)
+        let connection = try Self.open(file.path)
         guard try connection.integer("SELECT 1 FROM sqlite_schema WHERE name = 'acs_tables'") == 1 else { return false }
         let layout = try connection.layout(of: collection)
         var last: RowKey?
@@ -121,24 +125,41 @@ package struct FileCheck: Sendable {
 
     /// Whether other programs have written to the collection's table, and `records` lacks that.
     package func hasWaitingEdits(in collection: String) throws(StoreError) -> Bool {
-        let connection = try Self.open(path)
+        let connection = try Self.open(file.path)
         guard try connection.kind(of: "acs_edits") == "table" else { return false }
         return try EditLog.length(of: collection, connection) > 0
     }
 
     /// Opens a snapshot of a node's file. `mayBeTruncated`: only a read of a missing page fails then.
     static func open(_ path: String, mayBeTruncated: Bool = false) throws(StoreError) -> Connection {
-        var status = stat()
-        guard stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG else {
-            throw .cannotOpen(path: path, reason: "it is not a regular file")
-        }
-        guard status.st_size > 0 else { throw .cannotOpen(path: path, reason: "it is empty") }
+        try checkSize(path)
         let isInUse = ["-wal", "-journal"].contains { access(path + $0, F_OK) == 0 }
         do throws(StoreError) {
             return try open(path, as: .inspection(isImmutable: !isInUse), mayBeTruncated)
         } catch .diskFull {
             return try open(path, as: .frozen, mayBeTruncated)
         }
+    }
+
+    /// SQLite takes the header from the log if that has one. A node reads the file's own.
+    private static func checkHeader(_ path: String) throws(StoreError) {
+        try checkSize(path)
+        let connection = try Connection(path: path, mode: .inspection(isImmutable: true))
+        guard let header = connection.beginningOfFile(count: DatabaseFile.headerBytes) else {
+            throw .ioError(path: path, reason: "its header cannot be read")
+        }
+        _ = try DatabaseFile(readOnly: path).content(header: header)
+    }
+
+    /// SQLite must not see a file without a whole header. It may take that for a new database, and remove the log.
+    private static func checkSize(_ path: String) throws(StoreError) {
+        var status = stat()
+        guard stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG else {
+            throw .cannotOpen(path: path, reason: "it is not a regular file")
+        }
+        guard status.st_size < DatabaseFile.headerBytes else { return }
+        let content: DatabaseFile.Content = try DatabaseFile(readOnly: path).content()
+        throw content == .nothing ? .cannotOpen(path: path, reason: "it is empty") : .notADatabase(path: path)
     }
 
     private static func open(_ path: String, as mode: Connection.Mode, _ mayBeTruncated: Bool) throws(StoreError)
@@ -167,7 +188,16 @@ package struct FileCheck: Sendable {
         if try BulkLoad.isUnderWay(connection) {
             found.formUnion(Schema.listIndexConditions.keys.map { "index \($0)" })
         }
-        return try new.texts(objects).filter { !found.contains($0) }
+        var missing: [String] = try new.texts(objects).filter { !found.contains($0) }
+        // One flipped bit in the schema renames a column.
+        try RecordTable.install(new)
+        for table in try new.texts("SELECT name FROM sqlite_schema WHERE type = 'table' ORDER BY name")
+        where found.contains("table \(table)") {
+            let columns = "SELECT name FROM temp.pragma_table_info(\(table.literalForSQL))"
+            let present = Set(try connection.texts(columns).map { $0.lowercased() })
+            missing += try new.texts(columns).filter { !present.contains($0) }.map { "column \(table).\($0)" }
+        }
+        return missing
     }
 }
 

@@ -4,38 +4,46 @@ internal import Glibc
 /// The pages of a database as its last commit has left them, read without SQLite. The file and its log stay as they are.
 /// See https://sqlite.org/fileformat2.html.
 final class PageFile {
-    private static let pageSizes: [Int] = (9...16).map { 1 << $0 }
-    /// A file without a header shows the size of its pages within so many bytes.
+    /// A file shows the size of its pages within so many bytes.
     private static let sampleBytes: Int = 4 << 20
-    private static let logHeaderBytes: Int = 32
-    private static let frameHeaderBytes: Int = 24
 
     private let file: Int32
     /// Negative without a log.
     private let log: Int32
     private var pageBytes: Int = 0
-    /// Where the log has the last committed version of a page.
+    /// Where the log has the last committed version of a page. Negative numbers stand for the `lostPages`.
     private var logOffsets: [Int: Int] = [:]
     private(set) var usableBytes: Int = 0
     private(set) var pageCount: Int = 0
     /// The first page; `nil`: its header is destroyed.
     private(set) var header: [UInt8]?
+    /// The pages of the commits that damage in the log has cut off. They are newer than all others.
+    private(set) var lostPages: [Int] = []
 
     init(_ path: String) throws(StoreError) {
         let file: Int32 = open(path, O_RDONLY | O_CLOEXEC)
         guard file >= 0 else { throw .cannotOpen(path: path, reason: systemMessage(errno)) }
         self.file = file
-        log = open(path + "-wal", O_RDONLY | O_CLOEXEC)
+        let log: Int32 = open(path + "-wal", O_RDONLY | O_CLOEXEC)
+        self.log = log
         guard log >= 0 || errno == ENOENT else { throw .cannotOpen(path: path + "-wal", reason: systemMessage(errno)) }
-        readLog()
-        if logOffsets.isEmpty {
-            pageBytes = Self.read(FilePage.fileHeaderBytes, at: 0, of: file).flatMap(Self.pageSize) ?? likelyPageSize()
-            pageCount = lseek(file, 0, SEEK_END) / pageBytes
+        let readLog: LogFrames.Read = { Self.read($0, at: $1, of: log) }
+        let frames = LogFrames(readLog)
+        logOffsets = frames.offsets
+        let start: [UInt8]? =
+            logOffsets[1].flatMap { readLog(FilePage.fileHeaderBytes, $0) }
+            ?? Self.read(FilePage.fileHeaderBytes, at: 0, of: file)
+        let stated: Int? = start.flatMap(Self.pageSize)
+        chooseLayout(
+            sizes: frames.size.map { [$0.pageBytes] } ?? (stated.map { [$0] } ?? []) + LogFrames.pageSizes,
+            reservedBytes: Int(start?[20] ?? 0))
+        pageCount = frames.size?.pageCount ?? lseek(file, 0, SEEK_END) / pageBytes
+        if stated == pageBytes { header = page(1) }
+        for offset in frames.lostOffsets(pageBytes: pageBytes, readLog) {
+            let number: Int = -1 - lostPages.count
+            lostPages.append(number)
+            logOffsets[number] = offset
         }
-        usableBytes = pageBytes
-        guard let first = page(1), Self.pageSize(inHeader: first) == pageBytes else { return }
-        header = first
-        usableBytes = max(480, pageBytes - Int(first[20]))
     }
 
     deinit {
@@ -45,7 +53,10 @@ final class PageFile {
 
     /// The usable bytes; `nil`: the file lacks that page, or the disk cannot read it.
     func page(_ number: Int) -> [UInt8]? {
-        guard number >= 1, number <= pageCount else { return nil }
+        number != 0 && number <= pageCount ? read(page: number) : nil
+    }
+
+    private func read(page number: Int) -> [UInt8]? {
         if let offset = logOffsets[number] { return Self.read(usableBytes, at: offset, of: log) }
         return Self.read(usableBytes, at: (number - 1) * pageBytes, of: file)
     }
@@ -59,69 +70,23 @@ final class PageFile {
     private static func pageSize(inHeader header: [UInt8]) -> Int? {
         let stated: Int = header.bigEndian(2, at: 16)
         let size: Int = stated == 1 ? 65_536 : stated
-        return header.starts(with: "SQLite format 3\0".utf8) && pageSizes.contains(size) ? size : nil
+        return header.starts(with: "SQLite format 3\0".utf8) && LogFrames.pageSizes.contains(size) ? size : nil
     }
 
-    /// The size that gives the most sound pages.
-    private func likelyPageSize() -> Int {
-        let soundCounts: [(size: Int, count: Int)] = Self.pageSizes.map { size in
-            let count: Int = (2...Self.sampleBytes / size).count { number in
-                Self.read(size, at: (number - 1) * size, of: file).flatMap { FilePage((number, .tree), bytes: $0) }
-                    != nil
-            }
-            return (size, count)
-        }
-        return soundCounts.reduce(soundCounts[0]) { $1.count > $0.count ? $1 : $0 }.size
-    }
-
-    /// Section 4. The frames count up to the last commit before the first wrong salt or checksum.
-    private func readLog() {
-        guard let start = Self.read(Self.logHeaderBytes, at: 0, of: log), start.bigEndian(4, at: 0) | 1 == 0x377f_0683,
-            case let size = start.bigEndian(4, at: 8), Self.pageSizes.contains(size)
-        else { return }
-        var checksum = LogChecksum(isBigEndian: start[3] & 1 == 1)
-        checksum.add(start[..<24])
-        guard checksum.isStated(in: start, at: 24) else { return }
-        var uncommitted: [Int: Int] = [:]
-        var offset: Int = Self.logHeaderBytes
-        while let frame = Self.read(Self.frameHeaderBytes + size, at: offset, of: log) {
-            checksum.add(frame[..<8])
-            checksum.add(frame[Self.frameHeaderBytes...])
-            guard frame[8..<16] == start[16..<24], checksum.isStated(in: frame, at: 16) else { return }
-            uncommitted[frame.bigEndian(4, at: 0)] = offset + Self.frameHeaderBytes
-            offset += frame.count
-            guard case let committedCount = frame.bigEndian(4, at: 4), committedCount > 0 else { continue }
-            logOffsets.merge(uncommitted) { $1 }
-            uncommitted = [:]
-            pageBytes = size
-            pageCount = committedCount
-        }
-    }
-}
-
-/// The running checksum of a log: section 4.2.
-private struct LogChecksum {
-    private let isBigEndian: Bool
-    private var first: UInt32 = 0
-    private var second: UInt32 = 0
-
-    init(isBigEndian: Bool) { self.isBigEndian = isBigEndian }
-
-    /// Takes a multiple of eight bytes.
-    mutating func add(_ bytes: ArraySlice<UInt8>) {
-        bytes.withUnsafeBytes { words in
-            func word(at offset: Int) -> UInt32 {
-                let stored: UInt32 = words.loadUnaligned(fromByteOffset: offset, as: UInt32.self)
-                return isBigEndian ? UInt32(bigEndian: stored) : UInt32(littleEndian: stored)
-            }
-            for offset in stride(from: 0, to: words.count, by: 8) {
-                first &+= word(at: offset) &+ second
-                second &+= word(at: offset + 4) &+ first
+    /// Takes the first layout that gives the most sound pages, since the header may be wrong.
+    private func chooseLayout(sizes: [Int], reservedBytes: Int) {
+        var best: (pageBytes: Int, usableBytes: Int, soundCount: Int) = (0, 0, -1)
+        for size in sizes {
+            for usable in reservedBytes == 0 ? [size] : [size, max(480, size - reservedBytes)] {
+                pageBytes = size
+                usableBytes = usable
+                let count: Int = (2...Self.sampleBytes / size).count { number in
+                    read(page: number).flatMap { FilePage((number, .tree), bytes: $0) } != nil
+                }
+                if count > best.soundCount { best = (size, usable, count) }
             }
         }
-    }
-
-    func isStated(in bytes: [UInt8], at offset: Int) -> Bool {
-        bytes.bigEndian(4, at: offset) == Int(first) && bytes.bigEndian(4, at: offset + 4) == Int(second)
+        pageBytes = best.pageBytes
+        usableBytes = best.usableBytes
     }
 }

@@ -83,6 +83,12 @@ extension PageFile {
         }
     }
 
+    /// The same for a page of an index; `nil`: some of its entries cannot be read.
+    func allRows(on number: Int) -> [PageRow]? {
+        let rows: [PageRow] = rows(on: number)
+        return rows.count == treePage(number)?.cells.count ? rows : nil
+    }
+
     /// The pages below an inner page.
     func children(of number: Int) -> [Int] {
         guard let page = treePage(number), !page.isLeaf else { return [] }

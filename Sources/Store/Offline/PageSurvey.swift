@@ -9,21 +9,28 @@ struct PageSurvey {
     private(set) var doubtful: [Int] = []
     /// The tables whose entries in the schema can be read, with their root pages.
     private(set) var roots: [String: Int] = [:]
+    /// The same for indexes.
+    private var indexRoots: [String: Int] = [:]
+    private let free: Set<Int>
     /// The wanted tables whose roots lead only to sound pages.
     private(set) var sound: Set<String> = []
 
     /// Reads the whole file. `tables`: those whose pages are wanted.
     init(_ file: PageFile, tables: [String]) {
-        let listed: Set<Int>? = Self.freeList(of: file)
         let all: Range<Int> = 1..<file.pageCount + 1
-        let free: Set<Int> = listed ?? Set(all.flatMap { Self.trunk($0, of: file)?.pages ?? [] })
+        let trunks: [[Int]] = all.compactMap { Self.trunk($0, of: file)?.pages }
+        var listed: Set<Int>? = Self.freeList(of: file)
+        // Zeros in the header pass for an empty list. The pages of the real one are still there.
+        if trunks.contains(where: { $0.count > 1 && listed?.contains($0[0]) == false }) { listed = nil }
+        let free: Set<Int> = listed ?? Set(trunks.joined())
+        self.free = free
         let others: [Int] = all.filter { !free.contains($0) }
         for number in others {
-            for row in file.rows(on: number) where row.values.count == 5 && row.begins(with: "tttit") {
-                guard row.values[0] == .text(Array("table".utf8)), case .text(let name) = row.values[1],
-                    case .integer(let root) = row.values[3]
-                else { continue }
-                roots[String(decoding: name, as: UTF8.self)] = root
+            for row in file.rows(on: number) where row.values.count == 5 && row.begins(with: "ttti") {
+                guard case .text(let bytes) = row.values[1], case .integer(let root) = row.values[3] else { continue }
+                let name = String(decoding: bytes, as: UTF8.self)
+                if row.values[0] == .text(Array("table".utf8)) { roots[name] = root }
+                if row.values[0] == .text(Array("index".utf8)) { indexRoots[name] = root }
             }
         }
         var linked: Set<Int> = []
@@ -42,6 +49,15 @@ struct PageSurvey {
         }
         used = linked.sorted()
         doubtful = others.filter { !linked.contains($0) }
+    }
+
+    /// The pages of an index; `nil`: some are damaged.
+    func pages(ofIndex name: String, in file: PageFile) -> Set<Int>? {
+        var pages: Set<Int> = []
+        guard let root = indexRoots[name], Self.walk(from: root, of: file, avoiding: free, into: &pages) else {
+            return nil
+        }
+        return pages
     }
 
     /// `nil`: the list does not have the length that the file's header states, or that header is destroyed.
@@ -74,7 +90,8 @@ struct PageSurvey {
         var isSound: Bool = true
         var waiting: [Int] = [root]
         while let number = waiting.popLast() {
-            guard !free.contains(number), let bytes = file.page(number), linked.insert(number).inserted else {
+            guard number > 0, !free.contains(number), let bytes = file.page(number), linked.insert(number).inserted
+            else {
                 isSound = false
                 continue
             }

@@ -62,10 +62,12 @@ package struct StampSurvey: Sendable {
         let file = try DatabaseFile(name, in: SystemFiles())
         switch try file.content() {
         case .nothing: throw .cannotOpen(path: file.path, reason: "it is missing or empty")
-        case .other: throw .notADatabase(path: file.path)
-        case .database(Schema.applicationID, let version): try Schema.checkVersion(version, path: file.path)
-        case .database:
-            let connection = try Connection(path: file.path, mode: .inspection(isImmutable: !file.hasCompanion("-wal")))
+        case .own: break
+        case .unmarked, .unfinished:
+            let committed = try CommittedFile(file.path)
+            defer { extendLifetime(committed) }
+            let connection = try Connection(
+                path: committed.path, mode: .inspection(isImmutable: !file.hasCompanion("-wal")))
             guard try Schema.version(of: connection, path: file.path) != nil else {
                 throw .foreign(path: file.path, found: "no node has opened it yet")
             }

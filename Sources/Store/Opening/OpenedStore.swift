@@ -165,23 +165,15 @@ struct OpenedStore {
                 reason:
                     "it was removed, and \(file.path + FileRecovery.suffix) may hold its data. Give that file this "
                     + "name if 'auto-cluster-sync check' finds it sound; otherwise remove it")
-        case .nothing: return
-        case .other: throw .notADatabase(path: file.path)
-        case .database(Schema.applicationID, let version): return try Schema.checkVersion(version, path: file.path)
-        case .database: break
+        case .nothing, .unfinished, .own: return
+        case .unmarked: break
         }
         // A log beside the file is part of the database. Reading it takes shared memory, the file `-shm`, which stays:
         // another program that has opened the database meanwhile would go on with an unlinked file.
-        let hasJournal = file.hasCompanion("-journal")
-        do throws(StoreError) {
-            let isImmutable = !hasJournal && !file.hasCompanion("-wal")
-            try inspect(file.path, as: .inspection(isImmutable: isImmutable), of: file, vfsName, cancellation)
-        } catch .cannotOpen where hasJournal {
-            // The journal is hot, and a connection that only reads cannot roll it back.
-            try HotJournal.withCopy(of: file.path) { (copy) throws(StoreError) in
-                try inspect(copy, as: .readWrite, of: file, vfsName, cancellation)
-            }
-        }
+        let committed = try CommittedFile(file.path)
+        defer { extendLifetime(committed) }
+        let isImmutable = !file.hasCompanion("-journal") && !file.hasCompanion("-wal")
+        try inspect(committed.path, as: .inspection(isImmutable: isImmutable), of: file, vfsName, cancellation)
     }
 
     /// `path`: that of the file, or of its copy. A function of its own, so that the connection closes at the end.

@@ -232,7 +232,7 @@ struct InstallScript {
             fi
             install -d -m 700 -o $name -g $name $data
             rm -f $data/restored.db
-            $name restore ../backup.db $data/restored.db $founds >/dev/null
+            $name restore ../backup.db $data/restored.db $founds >/dev/null || [ $? = 3 ]
             systemctl stop $name
             # The package has started a standalone node, which may have data.
             set_database_aside

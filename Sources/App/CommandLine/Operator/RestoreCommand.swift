@@ -19,7 +19,8 @@ struct RestoreCommand: ParsableCommand {
 
         From the damaged database of a stopped node, it takes all records, todos and deletes that are intact. Keep \
         the -wal file beside that database. A damaged backup is refused.
-        """, failure: "no database was made")
+        """, failure: "no database was made",
+        more: "3 if the database was made, but may lack rows or writes of the damaged one")
 
     @Argument(help: "A file that 'backup' has made, or a damaged database. It stays as it is.", completion: .file())
     var file: String
@@ -58,8 +59,8 @@ struct RestoreCommand: ParsableCommand {
         var next: String = nextSteps
         if salvage.rescuedCount > 0 {
             next +=
-                "\nAlso saved, but set aside: \(salvage.rescuedCount.counted("intact row")). The list of free pages is "
-                + "damaged, so rows that you had deleted may be among them.\n"
+                "\nAlso saved, but set aside: \(salvage.rescuedCount.counted("intact row")). The file does not show "
+                + "whether they were in use, so rows that you had deleted may be among them.\n"
                 + "Once the node runs and is synced, 'auto-cluster-sync rescued list' shows them, and "
                 + "'auto-cluster-sync rescued restore --all' brings them back."
         }
@@ -71,6 +72,7 @@ struct RestoreCommand: ParsableCommand {
                 "warning": warning?.json,
             ]))
         warning?.show()
+        if salvage.lacksRows || salvage.lacksEdits { throw CopyWarning.exit }
     }
 
     private func finish(_ target: NewFile) throws {
