@@ -7,16 +7,27 @@ import collections
 import contextlib
 import dataclasses
 import random
+from collections.abc import Callable, Iterable, Iterator
 
 import pytest
 from harness import shops
-from harness.hubs import await_attached
 from harness.nodes import Failure, eventually, require
 from trial import plan
-from trial.firm import SHOPS, TILLS, Firm
-from trial.notes import FIRST_STOCK, NOT_LISTENING, UNANSWERED, Attempt, Books, Ledger, Look, Notes, Period, Sale
+from trial.firm import SHOPS, Firm
+from trial.notes import FIRST_STOCK, NOT_LISTENING, UNANSWERED, Attempt, Books, Ledger, Look, Notes, Period, Probe, Sale
 from trial.office import ledger_of
-from trial.verdict import NAMING_SECONDS, gaps, miscounts, refusals, silences
+from trial.prober import Prober
+from trial.verdict import (
+    ANSWER_SECONDS,
+    HANG_SECONDS,
+    NAMING_SECONDS,
+    false_alarms,
+    gaps,
+    miscounts,
+    refusals,
+    shortfalls,
+    silences,
+)
 from trial.watcher import Watcher
 
 SHOWN_COMPLAINT_COUNT = 20
@@ -40,7 +51,7 @@ def audit(firm: Firm) -> list[str]:
             return [f"{place} has another stock than the books"]
         if not firm.office.is_followed(records):
             return [f"{place}: the last prices or fields are missing"]
-        if not firm.office.is_migrated(records):
+        if firm.office.is_revised and not firm.office.is_migrated(records):
             return [f"{place}: a record is not migrated"]
     return []
 
@@ -73,7 +84,7 @@ def close_the_week(firm: Firm) -> None:
 
 
 def require_hub(firm: Firm) -> None:
-    await_attached([firm.machines[till] for till in TILLS])
+    firm.await_hub()
     for host, machine in firm.machines.items():
         require(all(each["kind"] != "hub" for each in machine.info()["warnings"]), f"{host} warns of its hub")
 
@@ -93,28 +104,65 @@ def repeat_counts(attempts: list[Attempt]) -> dict[str, int]:
     return counts
 
 
-@pytest.mark.measured
-@pytest.mark.isolated("net")
-def test_each_sale_counts_once_and_no_till_refuses_one(transport: str, pytestconfig: pytest.Config) -> None:
+def require_slow_disks(firm: Firm) -> None:
+    for attempt in firm.notes.attempts:
+        least = firm.machines[attempt.shift.till].sync_milliseconds / 1_000
+        require(not attempt.is_executed or attempt.ended - attempt.began >= least, f"no sync has slowed {attempt}")
+
+
+@contextlib.contextmanager
+def played(steps: Callable[[Firm, random.Random], Iterable[plan.Step]], transport: str, seed: int) -> Iterator[Firm]:
+    """The firm after these steps, with its nodes still running."""
     shops.skip_without_tunnels()
-    seed = pytestconfig.option.seed
     with contextlib.ExitStack() as ends:
         firm = Firm(transport, random.Random(f"firm {seed}"), ends)
         firm.set_up()
-        with Watcher(firm.office.machine, firm.notes):
-            plan.play(firm, random.Random(seed))
+        with contextlib.ExitStack() as clients:
+            clients.enter_context(Watcher(firm.office.machine, firm.notes))
+            for machine in firm.machines.values():
+                clients.enter_context(Prober(machine, firm.notes))
+            plan.play(firm, steps(firm, random.Random(seed)))
+        yield firm
+
+
+def require_clean_verdict(firm: Firm, seed: int, answer_seconds: float) -> None:
+    notes = firm.notes
+    print("Attempts by status:", dict(collections.Counter(attempt.status for attempt in notes.attempts)))
+    print(f"The slowest sale took {max(attempt.ended - attempt.began for attempt in notes.attempts):.1f} s")
+    verdict = [
+        refusals(notes, answer_seconds),
+        false_alarms(notes, answer_seconds),
+        silences(notes),
+        shortfalls(notes),
+        [complaint for books in notes.books for complaint in gaps(notes, books)],
+        lasting_complaints(firm),
+    ]
+    shown = [line for complaints in verdict for line in complaints[:SHOWN_COMPLAINT_COUNT]]
+    require(not shown, "\n".join([f"--seed {seed} has {sum(map(len, verdict))} complaints:", *shown]))
+    require_hub(firm)
+    require_slow_disks(firm)
+
+
+@pytest.mark.extended
+@pytest.mark.isolated("net")
+def test_tills_keep_selling_while_the_hub_passes_an_import_on(transport: str, pytestconfig: pytest.Config) -> None:
+    """The short form. It runs beside other suites, so it bounds an answer only by the time that tells a hang."""
+    seed = pytestconfig.option.seed
+    with played(plan.hour, transport, seed) as firm:
+        require_clean_verdict(firm, seed, HANG_SECONDS)
+
+
+@pytest.mark.measured
+@pytest.mark.isolated("net")
+def test_each_sale_counts_once_and_no_till_refuses_one(transport: str, pytestconfig: pytest.Config) -> None:
+    seed = pytestconfig.option.seed
+    with played(plan.week, transport, seed) as firm:
         close_the_week(firm)
-        incomplete = [complaint for books in firm.notes.books for complaint in gaps(firm.notes, books)]
-        verdict = [refusals(firm.notes), silences(firm.notes), incomplete, lasting_complaints(firm)]
-        if not any(verdict):
-            require_hub(firm)
+        require_clean_verdict(firm, seed, ANSWER_SECONDS)
     attempts = firm.notes.attempts
-    print("Attempts by status:", dict(collections.Counter(attempt.status for attempt in attempts)))
     sales, repeats = {attempt.sale for attempt in attempts}, repeat_counts(attempts)
     print("Repeats:", repeats)
     print("Sales that count again:", sum(sale.count_in(firm.notes.stocks[-1]) > 1 for sale in sales))
-    shown = [line for complaints in verdict for line in complaints[:SHOWN_COMPLAINT_COUNT]]
-    require(not shown, "\n".join([f"--seed {seed} has {sum(map(len, verdict))} complaints:", *shown]))
     days = {attempt.created_at.partition("T")[0] for attempt in attempts if attempt.created_at}
     require(len(days) > plan.DAY_COUNT, f"too few days have passed: {days}")
     require(repeats["replayed in another shop"] and repeats["executed in another shop"], f"too few repeats: {repeats}")
@@ -227,3 +275,25 @@ def test_the_verdict_finds_a_till_that_cannot_sell_while_the_office_shows_it_as_
             assert len(silences(Notes([attempt(FIRST), *later], looks=[look, look]))) == count
     assert not silences(Notes([attempt(FIRST), attempt(SECOND, at=50)], looks=[Look(0, late, set())]))
     assert silences(Notes([attempt(FIRST, 507)], looks=[Look(0, late, set())]))
+
+
+def test_the_verdict_finds_a_probe_that_fails_or_waits_while_the_node_runs() -> None:
+    for status, began, seconds, count in [
+        (200, 10, 4.9, 0),
+        (200, 10, 5.1, 1),
+        (503, 1, 0.1, 1),
+        (503, 60, 0.1, 0),
+        (UNANSWERED, 4.8, 0.1, 0),
+        (UNANSWERED, 5.1, 0.1, 1),
+        (UNANSWERED, 59, 2, 0),
+        (UNANSWERED, 50, 11, 1),
+    ]:
+        notes = Notes(full_disks=[SHIFT], slow_links=[SHIFT], probes=[Probe(SHIFT, began, began + seconds, status)])
+        assert len(false_alarms(notes)) == count
+
+
+def test_the_verdict_finds_a_reading_that_is_missing_changed_or_invented() -> None:
+    readings = {"a": {"wind": 1}, "b": {"wind": 2}}
+    assert not shortfalls(Notes(readings=readings, copies={"south": readings}))
+    for copy in {"a": {"wind": 1}}, readings | {"b": {"wind": 3}}, readings | {"c": {"wind": 3}}:
+        assert len(shortfalls(Notes(readings=readings, copies={"south": readings, "west": copy}))) == 1

@@ -4,12 +4,13 @@ import re
 
 from .nodes import Node, eventually
 
+STARTED: str = "Starting as a member"
 ATTACHED: str = "Node reaches other sites through the hub"
 DETACHED: str = "Node talks to all members directly again"
 
 
 def is_attached(till: Node) -> bool:
-    return re.findall(f"{ATTACHED}|{DETACHED}", till.log.read_text())[-1:] == [ATTACHED]
+    return re.findall(f"{STARTED}|{ATTACHED}|{DETACHED}", till.log.read_text())[-1:] == [ATTACHED]
 
 
 def await_attached(tills: list[Node]) -> None:

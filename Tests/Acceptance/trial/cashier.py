@@ -48,6 +48,9 @@ class Cashier:
         self.notes = notes
         self.chance = random.Random(seed)
         self.is_time_wrong = False
+        self.pause_seconds: float = PAUSE_SECONDS
+        # When the request began that is under way.
+        self.waiting_since = math.inf
         self.hurry = threading.Event()
         self.thread = concurrent.futures.ThreadPoolExecutor(1)
         self.shift = Period(till.name, 0, 0)
@@ -72,7 +75,7 @@ class Cashier:
             if repeat := self.repeats.take(self.till.name):
                 self.repeat(repeat)
             self.serve_customer()
-            self.hurry.wait(PAUSE_SECONDS)
+            self.hurry.wait(self.pause_seconds)
 
     def serve_customer(self) -> None:
         now = self.repeats.now()
@@ -98,7 +101,7 @@ class Cashier:
             {"method": "PATCH", "url": f"/api/products/{sale.product}", "body": {"stock": {"$add": -sale.quantity}}},
         ]
         key = {"Idempotency-Key": sale.key}
-        began = time.monotonic()
+        began = self.waiting_since = time.monotonic()
         created_at, problem, is_replayed = "", "", False
         try:
             status, headers, content = self.till.exchange("POST", "/api/_batch", {"requests": requests}, key)
@@ -113,4 +116,5 @@ class Cashier:
                 created = datetime.datetime.strptime(created_at, "%Y-%m-%dT%H:%M:%S.%f%z").timestamp()
                 self.is_time_wrong = abs(created - self.repeats.now()) > KEY_SECONDS
         ended = time.monotonic()
+        self.waiting_since = math.inf
         return Attempt(sale, self.shift, began, ended, status, created_at, problem, is_replayed, self.is_time_wrong)

@@ -53,13 +53,21 @@ def boots_in_1970_with_only_ipv4(firm: Firm, *tills: str) -> Iterator[None]:
         firm.machines[till].set_ipv6(True)
 
 
+def narrow_lines(firm: Firm, kilobits: dict[str, int]) -> Iterator[None]:
+    """`kilobits` has the rates of some shops."""
+    for shop, rate in kilobits.items():
+        firm.set_line(shop, rate)
+    before = {shop: firm.internet.delay_count(shop) for shop in kilobits}
+    yield
+    for shop, count in before.items():
+        require(firm.internet.delay_count(shop) > count, f"the link of {shop} has delayed no packet")
+        firm.set_line(shop)
+
+
 def slow_link(firm: Firm, shop: str) -> Iterator[None]:
     period = Period(shop, time.monotonic())
     firm.notes.slow_links.append(period)
-    firm.internet.throttle(shop, "64kbit")
-    yield
-    require(firm.internet.delay_count(shop), f"the link of {shop} has delayed no packet")
-    firm.internet.throttle(shop, None)
+    yield from narrow_lines(firm, {shop: 64})
     period.ended = time.monotonic()
 
 

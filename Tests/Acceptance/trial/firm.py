@@ -4,32 +4,42 @@ import contextlib
 import random
 import signal
 import time
+from collections.abc import Callable
 
 from harness.files import on_disk
-from harness.nodes import PATIENCE_SECONDS, ROOT, await_settled, executable, require, run
+from harness.hubs import await_attached
+from harness.nodes import PATIENCE_SECONDS, Failure, await_settled, executable, require, run
 from harness.shops import HUB, Internet, ip
 
 from .cashier import Cashier, customers
-from .machine import CLOCK_LIBRARY, FOLDERS, WORK, Machine
+from .machine import FOLDERS, WORK, Machine, build_shims
 from .notes import Notes
 from .office import DECLARATIONS, Office, write_declarations
 from .repeats import Repeats
+from .verdict import HANG_SECONDS
 
 SHOPS = {"north": ["north-1", "north-2"], "south": ["south"], "west": ["west"]}
 TILLS = [till for tills in SHOPS.values() for till in tills]
 HOSTS = [HUB, *TILLS]
-DISK_MEGABYTES = 64
+DISK_MEGABYTES = 256
+# What a sync takes on each host's disk. The seed deals them out.
+SYNC_MILLISECONDS = [5, 10, 20, 30, 30]
+# The rates of the shops' lines during the import. On other days all have the first.
+LINE_KILOBITS = [1_000, 512, 128]
 # Cashiers sell without a pause for so long before a kill, so that it meets sales under way.
 RUSH_SECONDS = 0.03
+POLL_SECONDS = 2
 
 
 class Firm:
     def __init__(self, transport: str, chance: random.Random, ends: contextlib.ExitStack) -> None:
         run("mount", "-t", "tmpfs", "tmpfs", WORK)
         (WORK / "wireguard").mkdir()
-        run("cc", "-shared", "-fPIC", "-O1", "-o", CLOCK_LIBRARY, ROOT / "Tests/ProcessTests/Shims/clock.c", "-ldl")
+        build_shims()
         ip("link set lo up", "link add internet up type bridge")
         self.internet = Internet("internet", SHOPS)
+        for shop in SHOPS:
+            self.set_line(shop)
         write_declarations([], is_revised=False)
         hosts = ["--hub", HUB, "--hosts", ",".join(map("+".join, SHOPS.values()))]
         run(executable(), "init", FOLDERS, *hosts, "--from", DECLARATIONS, "--transport", transport)
@@ -37,7 +47,9 @@ class Firm:
         self.chance = chance
         self.notes = Notes()
         self.skipped_seconds = 0
-        self.machines = {host: Machine(host, self.internet.names(host)) for host in HOSTS}
+        disks = dict(zip(HOSTS, chance.sample(SYNC_MILLISECONDS, len(HOSTS)), strict=True))
+        print("Milliseconds of a sync:", disks)
+        self.machines = {host: Machine(host, self.internet.names(host), disks[host]) for host in HOSTS}
         # A machine runs while it has no reason to be off.
         self.reasons = {host: {"night"} for host in HOSTS}
         self.office = Office(self.machines[HUB], self.notes, chance)
@@ -65,6 +77,26 @@ class Firm:
         self.office.import_products()
         await_settled(machines)
         self.halt(HOSTS, signal.SIGTERM)
+
+    def set_line(self, shop: str, kilobits: int = LINE_KILOBITS[0]) -> None:
+        self.internet.throttle(shop, f"{kilobits}kbit")
+
+    def require_answers(self) -> None:
+        """Ends the trial if a till hangs. It may use a whole core, and each later step would wait for it in vain."""
+        for till, cashier in self.cashiers.items():
+            if time.monotonic() - cashier.waiting_since > HANG_SECONDS:
+                status = [probe.status for probe in self.notes.probes if probe.life.till == till][-1:]
+                raise Failure(f"hung: {till} has not answered a sale for {HANG_SECONDS} s; /health/live says {status}")
+
+    def holds_within(self, seconds: float, condition: Callable[[], object]) -> bool:
+        """A wait that takes as long as the lines need, while the tills must answer."""
+        end = time.monotonic() + seconds
+        while not condition():
+            self.require_answers()
+            if time.monotonic() > end:
+                return False
+            time.sleep(POLL_SECONDS)
+        return True
 
     def now(self) -> float:
         return time.time() + self.skipped_seconds
@@ -121,12 +153,20 @@ class Firm:
         machine, cashier = self.machines[host], self.cashiers.get(host)
         if cashier:
             cashier.end_shift()
-        machine.stop()
+        machine.signal_node(signal.SIGTERM)
+        machine.await_end()
         if cashier:
             cashier.await_end()
         machine.start_node()
         if cashier:
             cashier.begin_shift()
+
+    def sell_every(self, seconds: float) -> None:
+        for cashier in self.cashiers.values():
+            cashier.pause_seconds = seconds
+
+    def await_hub(self) -> None:
+        await_attached([self.machines[till] for till in TILLS])
 
     def stop_selling(self) -> None:
         for cashier in self.cashiers.values():

@@ -9,23 +9,30 @@ import subprocess
 import time
 
 from harness.clients import Client, Record
-from harness.nodes import Node, eventually, executable, keep_logs, require, run
+from harness.nodes import ROOT, Node, eventually, executable, keep_logs, require, run
 from harness.shops import ip
 from harness.sites import in_network
 from harness.stand_ins import NAME, make_system, write_scripts
 
 from .filler import Filler
+from .notes import Period
 
 # A file system in memory that ends with the test's namespaces.
 WORK = pathlib.Path("/run")
 FOLDERS = WORK / "firm"
-CLOCK_LIBRARY = WORK / "clock.so"
+SHIMS = WORK / "shims.so"
+
+
+def build_shims() -> None:
+    """The library that gives a process its machine's clock and slow disk."""
+    sources = [ROOT / "Tests/ProcessTests/Shims" / name for name in ["clock.c", "slow_syncs.c"]]
+    run("cc", "-shared", "-fPIC", "-O1", "-o", SHIMS, *sources, "-ldl")
 
 
 class Machine(Node):
     """It has a network, a tunnel, a clock and a disk of its own. Requests come from a program beside the node."""
 
-    def __init__(self, name: str, names: str) -> None:
+    def __init__(self, name: str, names: str, sync_milliseconds: int) -> None:
         """`names` is its /etc/hosts."""
         self.home = WORK / name
         super().__init__(self.home, name)
@@ -33,7 +40,9 @@ class Machine(Node):
         self.port = 8080
         self.token = (self.folder / "tokens").read_text().strip()
         self.has_battery = True
-        self.started = 0.0
+        self.sync_milliseconds = sync_milliseconds
+        # From the start of its last process to the signal that ends it.
+        self.life = Period(name, 0, 0)
         # Its `systemctl` makes this file, and waits until it is gone.
         self.restart_request = self.home / "restart"
         self.filler: Filler | None = None
@@ -41,7 +50,11 @@ class Machine(Node):
         (self.home / "wireguard").mkdir()
         (self.home / "hosts").write_text(names)
         (self.home / "clock").write_bytes(bytes(8))
-        self.environment = {"LD_PRELOAD": str(CLOCK_LIBRARY), "CLOCK_OFFSET_FILE": str(self.home / "clock")}
+        self.environment = {
+            "LD_PRELOAD": str(SHIMS),
+            "CLOCK_OFFSET_FILE": str(self.home / "clock"),
+            "SYNC_MILLISECONDS": str(sync_milliseconds),
+        }
 
     @property
     def data(self) -> pathlib.Path:
@@ -64,6 +77,12 @@ class Machine(Node):
                 path = page.next
         return records
 
+    def admin_command(self, *words: object) -> list[str]:
+        """The command line for these words of the executable, to be run `inside`."""
+        variables = [f"{name}={value}" for name, value in self.environment.items()]
+        target = ["--url", "http://127.0.0.1:8080", "--token-file", self.folder / "admin-tokens"]
+        return list(map(str, ["env", *variables, executable(), *words, *target]))
+
     def install(self) -> None:
         """Also writes `shell`, which runs a command on this host. The test starts the tunnel and the node itself."""
         restart = f"touch {self.restart_request}; while [ -e {self.restart_request} ]; do sleep 0.1; done"
@@ -82,7 +101,7 @@ class Machine(Node):
 
     def start_node(self) -> None:
         command = [executable(), "-config", self.home / "system/etc" / NAME / "config.yaml"]
-        self.started = time.monotonic()
+        self.life = Period(self.name, time.monotonic())
         environment = os.environ | self.environment | {"AUTO_CLUSTER_SYNC_BACKUPS": str(self.data / "backups")}
         with self.log.open("a") as log, self.inside():
             self.process = subprocess.Popen(command, cwd=self.data, env=environment, stdout=log, stderr=log)
@@ -90,6 +109,7 @@ class Machine(Node):
 
     def signal_node(self, number: int) -> None:
         require(self.process.poll() is None, f"{self.name} has ended by itself, with {self.process.returncode}")
+        self.life.ended = time.monotonic()
         self.process.send_signal(number)
 
     def start_tunnel(self) -> None:

@@ -110,6 +110,18 @@ class Look:
     named: set[str]
 
 
+@dataclasses.dataclass(frozen=True)
+class Probe:
+    """A request for /health/live."""
+
+    # From the start of the host's last process to the signal that ends it.
+    life: Period
+    began: float
+    ended: float
+    status: int
+    text: str = ""
+
+
 @dataclasses.dataclass
 class Notes:
     attempts: list[Attempt] = dataclasses.field(default_factory=list)
@@ -124,3 +136,8 @@ class Notes:
     stocks: list[dict[str, int]] = dataclasses.field(default_factory=list)
     books: list[Books] = dataclasses.field(default_factory=list)
     looks: list[Look] = dataclasses.field(default_factory=list)
+    probes: list[Probe] = dataclasses.field(default_factory=list)
+    # The fields of the readings that `import` has taken, by their ids.
+    readings: dict[str, dict[str, object]] = dataclasses.field(default_factory=dict)
+    # The same, as a client has read them on each host.
+    copies: dict[str, dict[str, dict[str, object]]] = dataclasses.field(default_factory=dict)

@@ -11,7 +11,7 @@ from harness.clients import Record, same
 from harness.files import query
 from harness.importing import has
 from harness.manual import blocks
-from harness.nodes import executable, require, run
+from harness.nodes import require, run
 
 from .cashier import PRODUCTS
 from .machine import WORK, Machine
@@ -20,6 +20,7 @@ from .notes import FIRST_STOCK, Books, Ledger, Notes
 DECLARATIONS = WORK / "collections.yaml"
 CURRENCY = "EUR"
 SHELVES = {product: number for number, product in enumerate(PRODUCTS, 1)}
+READING_FIELDS = {"at": "timestamp", **dict.fromkeys(["power", "wind", "expected_power", "direction"], "number")}
 # The office stays open for so long if a run of its nightly job has to wait.
 JOB_SECONDS = 20
 # Gives the manual's job its token.
@@ -39,6 +40,7 @@ def write_declarations(added: list[tuple[str, str]], is_revised: bool) -> None:
     collections = {
         "products": {"fields": {"price": "integer", "stock": "counter", **shelf}, "history": "7d"},
         "sales": {"fields": {"receipt": "string", **currency}, "history": "7d"},
+        "readings": {"fields": READING_FIELDS},
     }
     for name, field in added:
         collections[name]["fields"] = {field: "string"} | collections[name]["fields"]
@@ -58,23 +60,21 @@ class Office:
         self.notes = notes
         self.chance = chance
         self.added: list[tuple[str, str]] = []
-        self.prices: dict[str, int] = {}
+        self.prices: dict[str, int | None] = dict.fromkeys(PRODUCTS)
         self.is_revised = False
         self.migrated_counts = {"products": 0, "sales": 0}
 
     def command(self, *words: object, text: str = "", statuses: tuple[int, ...] = (0,)) -> str:
         self.machine.await_state("ready", path="/health/ready")
-        clock = [f"{name}={value}" for name, value in self.machine.environment.items()]
-        target = ["--url", "http://127.0.0.1:8080", "--token-file", self.machine.folder / "admin-tokens"]
         with self.machine.inside():
-            return run("env", *clock, executable(), *words, *target, text=text, statuses=statuses)
+            return run(*self.machine.admin_command(*words), text=text, statuses=statuses)
 
     def import_products(self) -> None:
         rows = "".join(f"{product},{FIRST_STOCK},{shelf}\n" for product, shelf in SHELVES.items())
         self.command("import", "--collection", "products", text="id,stock,shelf\n" + rows)
 
     def import_prices(self) -> None:
-        self.prices = {product: self.prices.get(product, 0) + self.chance.randint(1, 999) for product in PRODUCTS}
+        self.prices = {product: (price or 0) + self.chance.randint(1, 999) for product, price in self.prices.items()}
         rows = "".join(f"{product},{price}\n" for product, price in self.prices.items())
         self.command("import", "--collection", "products", "--update", text="id,price\n" + rows)
 

@@ -5,20 +5,22 @@ import functools
 import random
 import signal
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 
 from harness.shops import HUB
 
-from . import faults, rollout
-from .firm import HOSTS, SHOPS, TILLS, Firm
+from . import faults, readings, rollout
+from .firm import HOSTS, LINE_KILOBITS, SHOPS, TILLS, Firm
 
 # The real seconds of a working day. With the profile `wan`, nodes may take 15 s to find each other.
 DAY = 24
-# The days with faults. A quiet one follows.
+# The days with faults. The day of the import follows.
 DAY_COUNT = 4
 WEEK = DAY * DAY_COUNT
 # The second of a day at which the office feeds its books. It closes a second later.
 EVENING = 18
+# The tills sell so seldom during the import. At the week's pace, their sales would take much of the narrowest line.
+CALM_PAUSE_SECONDS = 2
 
 
 @dataclasses.dataclass(frozen=True)
@@ -53,7 +55,6 @@ def routine(firm: Firm, chance: random.Random) -> Iterator[Step]:
     yield step(WEEK, "24 hours pass", firm.skip_days, 1)
     yield step(WEEK, "all open", firm.switch_on, HOSTS, "night")
     yield step(WEEK + 6, "the office runs firm/install again", rollout.complete, firm)
-    yield step(WEEK + 8, "the last customer leaves", firm.stop_selling)
 
 
 def trouble(firm: Firm, chance: random.Random) -> Iterator[Step]:
@@ -95,11 +96,49 @@ def trouble(firm: Firm, chance: random.Random) -> Iterator[Step]:
     yield from steps(faults.old_card, span(1.6, 3.5), till())
 
 
-def play(firm: Firm, chance: random.Random) -> None:
+def bulk(firm: Firm, chance: random.Random, at: float, count: int, cuts_power: bool) -> Iterator[Step]:
+    """One shop imports readings, and the hub passes them on while the tills sell. It lasts as long as the lines need.
+
+    The importing shop has the widest line, and a shop with one till the narrowest: these carry the readings once.
+    """
+    narrowest = chance.choice([shop for shop, tills in SHOPS.items() if len(tills) == 1])
+    source, other = chance.sample([shop for shop in SHOPS if shop != narrowest], 2)
+    kilobits = dict(zip([source, other, narrowest], LINE_KILOBITS, strict=True))
+    till = chance.choice(SHOPS[source])
+    lines = faults.narrow_lines(firm, kilobits)
+    yield step(at, "fewer customers come", firm.sell_every, CALM_PAUSE_SECONDS)
+    yield step(at, "the tills come to rely on the hub", firm.await_hub)
+    yield step(at, f"the lines get these kbit/s: {kilobits}", next, lines)
+    yield step(at, f"{till} imports {count} readings", readings.import_at, firm, till, count, chance.random())
+    if cuts_power:
+        dark = chance.choice([other, narrowest])
+        cut = faults.power_cut(firm, *SHOPS[dark])
+        for verb, seconds in ("begins", chance.uniform(5, 30)), ("ends", chance.uniform(0.5, 3)):
+            at += seconds
+            yield step(at, f"power_cut {verb}: {', '.join(SHOPS[dark])}", next, cut, None)
+    yield step(at, "the readings spread", readings.await_everywhere, firm)
+    yield step(at, "the lines recover", next, lines, None)
+    yield step(at, "the last customer leaves", firm.stop_selling)
+
+
+def week(firm: Firm, chance: random.Random) -> Iterator[Step]:
+    yield from routine(firm, chance)
+    yield from trouble(firm, chance)
+    yield from bulk(firm, chance, WEEK + 8, 50_000, cuts_power=True)
+
+
+def hour(firm: Firm, chance: random.Random) -> Iterator[Step]:
+    """The short plan. Its readings still fill several of the hub's batches."""
+    yield step(0, "all open", firm.switch_on, HOSTS, "night")
+    yield from bulk(firm, chance, 0, 1_500, cuts_power=False)
+
+
+def play(firm: Firm, plan: Iterable[Step]) -> None:
     """A slow step delays all later ones, so that a busy machine does not crowd them."""
-    steps = sorted([*routine(firm, chance), *trouble(firm, chance)], key=lambda each: each.at)
+    steps = sorted(plan, key=lambda each: each.at)
     for each, following in zip(steps, [*steps[1:], steps[-1]], strict=True):
         end = time.monotonic() + following.at - each.at
         print(time.strftime("%F %T", time.gmtime(firm.now())), each.text, flush=True)
+        firm.require_answers()
         each.action()
         time.sleep(max(0, end - time.monotonic()))

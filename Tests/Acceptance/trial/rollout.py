@@ -83,6 +83,6 @@ def complete(firm: Firm) -> None:
         return status == 0
 
     eventually("firm/install reaches all hosts", reaches_all)
-    restarted = [host for host in HOSTS if firm.machines[host].started > began]
+    restarted = [host for host in HOSTS if firm.machines[host].life.began > began]
     require(restarted == lacking, f"firm/install has restarted {restarted}, but {lacking} lacked the role")
     require(all(has_role(firm, host) for host in HOSTS), "a host lacks the role")

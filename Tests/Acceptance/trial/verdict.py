@@ -1,5 +1,6 @@
 """Each sale that reached a surviving disk is in the books and in the stock exactly once, a till with disk space
-refused none after its first 5 s, and the office has named each till that could not sell.
+refused none after its first 5 s, and the office has named each till that could not sell. Each host
+has all imported readings, and no probe has asked for a restart.
 
 A sale is a batch. If its card is destroyed, the receipt and the increment are judged each by itself.
 """
@@ -7,27 +8,53 @@ A sale is a batch. If its card is destroyed, the receipt and the increment are j
 import bisect
 import collections
 
-from .notes import FIRST_STOCK, Attempt, Books, Ledger, Notes, Sale
+from .notes import FIRST_STOCK, UNANSWERED, Attempt, Books, Ledger, Notes, Sale
 
-START_SECONDS = 5
-# A till that keeps its customer waiting for longer has refused the sale.
+# A till that keeps its customer waiting for longer has refused the sale. A node has as long for its start.
 ANSWER_SECONDS = 5
+# A node that answers no request for so long hangs, however busy the machine is. The package's watchdog waits as long.
+HANG_SECONDS = 30
 # docs/cluster.md: with the profile `wan`, "a crash takes about a minute to show".
 NAMING_SECONDS = 75
 
 
-def refusals(notes: Notes) -> list[str]:
+def refusals(notes: Notes, seconds: float = ANSWER_SECONDS) -> list[str]:
     complaints = []
     for attempt in notes.attempts:
         shift = attempt.shift
-        due = shift.began + START_SECONDS
+        due = shift.began + seconds
         is_refused = not attempt.is_taken and due < attempt.ended < shift.ended
-        is_late = min(attempt.ended, shift.ended) - max(attempt.began, due) > ANSWER_SECONDS
+        is_late = min(attempt.ended, shift.ended) - max(attempt.began, due) > seconds
         if is_late or is_refused and not attempt.overlaps(*notes.full_disks):
             complaints.append(
                 f"refused: {attempt.sale.receipt} by {shift.till}, {attempt.began - shift.began:.1f} s after its "
                 f"start, with {attempt.status} after {attempt.ended - attempt.began:.1f} s {attempt.problem}"
             )
+    return complaints
+
+
+def false_alarms(notes: Notes, seconds: float = ANSWER_SECONDS) -> list[str]:
+    """A restart would mend none of the trial's faults, so a running node is always live."""
+    complaints = []
+    for probe in notes.probes:
+        life = probe.life
+        due = life.began + seconds
+        has_failed = probe.status != 200 and (due if probe.status == UNANSWERED else life.began) < probe.ended
+        is_late = min(probe.ended, life.ended) - max(probe.began, due) > seconds
+        if is_late or has_failed and probe.ended < life.ended:
+            complaints.append(
+                f"dead: {life.till}, {probe.began - life.began:.1f} s after its start, with {probe.status} "
+                f"after {probe.ended - probe.began:.1f} s {probe.text}"
+            )
+    return complaints
+
+
+def shortfalls(notes: Notes) -> list[str]:
+    complaints = []
+    for host, copy in notes.copies.items():
+        wrong = sorted(key for key in {*notes.readings, *copy} if copy.get(key) != notes.readings.get(key))
+        if wrong:
+            complaints.append(f"unequal: {len(wrong)} readings on {host}, such as {wrong[0]}: {copy.get(wrong[0])}")
     return complaints
 
 

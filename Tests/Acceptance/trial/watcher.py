@@ -44,4 +44,4 @@ class Watcher:
                 continue
             if status == 200:
                 named = {member["name"] for member in json.loads(content)["members"] if is_named(member)}
-                self.notes.looks.append(Look(self.office.started, asked, named))
+                self.notes.looks.append(Look(self.office.life.began, asked, named))
