@@ -1,8 +1,8 @@
 internal import ACSReplication
 internal import Transport
 
-/// The merges of the last batch of changes. The next batch is taken when they are done, and messages that arrive
-/// meanwhile wait. Also tells whether a message has waited, since it then shows an earlier time than its sender's clock
+/// Asks for the next batch of changes when the merges of the last one are done. So a slow disk fills the transport's queue
+/// and nothing else. Also tells whether a message has waited, since it then shows an earlier time than its sender's clock
 /// does.
 struct ChangeIntake: Sendable {
     /// A message that has waited for this long does not show its sender's clock any more.
@@ -14,6 +14,7 @@ struct ChangeIntake: Sendable {
 
     private var merges: Set<MergeToken> = []
     private var isRebuilding: Bool = false
+    private var awaitsBatch: Bool = false
     /// When the first batch was taken behind which messages may still wait.
     private var waitingSince: EngineInstant?
     /// When the last merge ended. Messages that waited for it are taken at once.
@@ -21,7 +22,14 @@ struct ChangeIntake: Sendable {
     private var lastInput = EngineInstant.zero
     private var staleUntil = EngineInstant.zero
 
-    var isMerging: Bool { !merges.isEmpty || isRebuilding }
+    private var isMerging: Bool { !merges.isEmpty || isRebuilding }
+
+    /// Whether to ask the driver for a batch now. Call this after each input.
+    mutating func takeRequest() -> Bool {
+        guard !awaitsBatch, !isMerging else { return false }
+        awaitsBatch = true
+        return true
+    }
 
     /// Notes the time of an input. After a pause the first messages are old, however soon they are taken.
     mutating func noteInput(at now: EngineInstant) {
@@ -29,8 +37,9 @@ struct ChangeIntake: Sendable {
         lastInput = now
     }
 
-    /// Whether the messages of a batch that is taken now have just arrived.
-    mutating func isFresh(count: Int, at now: EngineInstant) -> Bool {
+    /// The driver hands over a batch. Returns whether its messages have just arrived.
+    mutating func noteBatch(count: Int, at now: EngineInstant) -> Bool {
+        awaitsBatch = false
         defer {
             if count >= NodeCore.maxArrivals {
                 waitingSince = waitingSince ?? now

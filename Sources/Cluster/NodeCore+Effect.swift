@@ -10,7 +10,7 @@ extension NodeCore {
         /// The first input, given once: the seeds as `host:port`, the members of an earlier run, and whether the store is
         /// in a bulk load.
         case begin(seeds: [String], knownMembers: [KnownMember], isBulkLoading: Bool = false)
-        /// Messages of one channel. On `replication` at most `wantedArrivals(on:)`.
+        /// At most `maxArrivals` messages of one channel. On `replication` this is the answer to `.takeChanges`.
         case arrived([Arrival], on: Channel)
         /// The transport reports that a peer gets this node's broadcasts from now on.
         case connected
@@ -90,6 +90,9 @@ extension NodeCore {
         case holdClock(ClockHold)
         /// Let the store move these expiries, and report `.expiriesShifted`. One such request is under way at a time.
         case shiftExpiries(ExpiryShift)
+        /// Wait for messages on `replication`, and hand them over by one `.arrived`. Until the next such effect, they stay in
+        /// the transport's bounded queue. One such request is under way at a time.
+        case takeChanges
         /// Merge the rows, and report `.merged` or `.mergeFailed`.
         case merge(MergeToken, [EncodedRow])
         /// Have the store rebuild these rows from their deltas, and report `.rebuilt`.

@@ -78,19 +78,7 @@ package struct NodeCore: Sendable {
         return founding.awaitedSeeds(membership, moment.gc.roster, hasPeers: !replication.peers.isEmpty)
     }
 
-    /// Most messages of a channel that the core takes now. On replication there are none while the last batch is being
-    /// merged, so that a slow disk fills the transport's queue and nothing else.
-    ///
-    /// This and the next question are `mutating` only because the compiler copies the whole core for another one.
-    @inline(never)
-    package mutating func wantedArrivals(on channel: Channel) -> Int {
-        switch channel {
-        case .membership: Self.maxArrivals
-        case .replication: changes.isMerging ? 0 : Self.maxArrivals
-        }
-    }
-
-    /// See `ReplicationEngine.isCommon`.
+    /// See `ReplicationEngine.isCommon`. It is `mutating` only because the compiler copies the whole core otherwise.
     @inline(never)
     package mutating func isCommon(_ version: UInt8) -> Bool { ReplicationEngine.isCommon(version, in: &replication) }
 
@@ -145,6 +133,7 @@ package struct NodeCore: Sendable {
         carryOut(replication.reviewLifecycle(at: moment.time), moment, &out)
         carryOut(replication.advanceWaits(at: moment.time), moment, &out)
         if replication.takeEditRequest(at: moment.time) { out.append(.takeEdits) }
+        if changes.takeRequest() { out.append(.takeChanges) }
         findDeadline()
         return out
     }
@@ -158,7 +147,7 @@ package struct NodeCore: Sendable {
             foundCluster(moment, &out)
         case .arrived(let arrivals, on: .replication):
             membership.noteArrivals(arrivals)
-            let areFresh = changes.isFresh(count: arrivals.count, at: moment.time)
+            let areFresh = changes.noteBatch(count: arrivals.count, at: moment.time)
             let effects = replication.receive(
                 arrivals, areFresh: areFresh, at: moment.time)
             takeIn(effects, moment, &out)

@@ -76,8 +76,10 @@ public final class BatchQueue<Element: Sendable>: @unchecked Sendable {
     }
 
     /// Waits for elements and takes at most `limit`. Returns `nil` when the calling task is cancelled, and after
-    /// `finish` once the queue is empty. Only one task may wait at a time.
+    /// `finish` once the queue is empty. Only one task may wait at a time. `limit` must be positive: a loop over empty
+    /// batches would never suspend.
     @inlinable public func next(limit: Int = .max) async -> [Element]? {
+        precondition(limit > 0, "a batch of \(limit) elements")
         while !Task.isCancelled {
             switch take(limit) {
             case .batch(let batch): return batch

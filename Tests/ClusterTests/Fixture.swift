@@ -113,5 +113,6 @@ extension [NodeCore.Effect] {
         compactMap { if case .merge(let token, let rows) = $0 { (token, rows) } else { nil } }
     }
     var saves: Int { count { if case .saveMembers = $0 { true } else { false } } }
+    var takesChanges: Bool { contains { if case .takeChanges = $0 { true } else { false } } }
     var opensAPI: Bool { contains { if case .beginServing = $0 { true } else { false } } }
 }

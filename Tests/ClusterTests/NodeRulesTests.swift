@@ -38,7 +38,8 @@ struct NodeRulesTests {
     @Test("The core takes no further batch of changes while one is being merged")
     func intake() throws {
         var node = try TestedCore()
-        #expect(node.core.wantedArrivals(on: .replication) == NodeCore.maxArrivals)
+        check(node.feed(.begin(seeds: [], knownMembers: [])).takesChanges)
+        check(!node.feed(.tick).takesChanges, "one request is under way at a time")
         let stamp = Stamp(time: HybridTime(milliseconds: 1), origin: NodeID(9))
         let row = EncodedRow(.created(key: "k", text: "t", atMilliseconds: 1, stamp: stamp))
         let message =
@@ -47,9 +48,8 @@ struct NodeRulesTests {
         node.feed(.arrived([arrival], on: .replication))
         let (token, rows) = try #require(node.effects.merges.first)
         #expect(rows == [row])
-        #expect(node.core.wantedArrivals(on: .replication) == 0)
-        node.feed(.merged(token, MergeOutcome(isNews: [true])))
-        #expect(node.core.wantedArrivals(on: .replication) == NodeCore.maxArrivals)
+        check(!node.effects.takesChanges && !node.pass(.seconds(2)).takesChanges)
+        check(node.feed(.merged(token, MergeOutcome(isNews: [true]))).takesChanges)
     }
 
     @Test("Members are saved after a change, at most once a second")
@@ -127,26 +127,26 @@ struct NodeRulesTests {
         func at(_ milliseconds: Int) -> EngineInstant { .zero + .milliseconds(milliseconds) }
         let token = MergeToken(number: 1)
         intake.noteInput(at: at(10))
-        check(intake.isFresh(count: 3, at: at(10)))
+        check(intake.noteBatch(count: 3, at: at(10)))
         intake.note([.merge(token, [])], at: at(10))
         intake.noteInput(at: at(800))
         intake.noteMerged(token, at: at(800))
-        check(!intake.isFresh(count: 3, at: at(800)))
-        check(intake.isFresh(count: 3, at: at(810)))
+        check(!intake.noteBatch(count: 3, at: at(800)))
+        check(intake.noteBatch(count: 3, at: at(810)))
         // A full batch: more messages may be waiting.
-        check(intake.isFresh(count: NodeCore.maxArrivals, at: at(900)))
+        check(intake.noteBatch(count: NodeCore.maxArrivals, at: at(900)))
         intake.noteInput(at: at(1_500))
-        check(!intake.isFresh(count: 3, at: at(1_500)))
-        check(intake.isFresh(count: 3, at: at(1_510)))
+        check(!intake.noteBatch(count: 3, at: at(1_500)))
+        check(intake.noteBatch(count: 3, at: at(1_510)))
         intake.noteInput(at: at(9_000))
-        check(!intake.isFresh(count: 3, at: at(9_000)))
+        check(!intake.noteBatch(count: 3, at: at(9_000)))
         intake.noteInput(at: at(10_400))
-        check(intake.isFresh(count: 3, at: at(10_600)))
+        check(intake.noteBatch(count: 3, at: at(10_600)))
         // The merge has long been over, and its batch was the last one that waited.
         intake.note([.merge(token, [])], at: at(10_600))
         intake.noteMerged(token, at: at(10_620))
         intake.noteInput(at: at(11_500))
-        check(intake.isFresh(count: 3, at: at(11_500)))
+        check(intake.noteBatch(count: 3, at: at(11_500)))
     }
 
     @Test(

@@ -139,7 +139,7 @@ struct ReplicationExchangeTests {
             node.feed(.exchange(id, .received(push([row("k\(number)")], sequence: number))))
             let (token, rows) = try #require(node.effects.merges.first)
             #expect(rows.map(\.key.text) == [ByteString("k\(number)")] && node.effects.steps.isEmpty)
-            #expect(node.core.wantedArrivals(on: .replication) > 0, "arrivals do not wait for it")
+            check(node.feed(.arrived([], on: .replication)).takesChanges, "arrivals do not wait for it")
             if isDone {
                 let answer = node.feed(.merged(token, MergeOutcome(isNews: [true]))).steps.first?.1
                 #expect(

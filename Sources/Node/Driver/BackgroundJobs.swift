@@ -13,6 +13,7 @@ final class BackgroundJobs: Sendable {
     enum Job {
         case dial(ExchangeID, PeerAddress)
         case serve(ExchangeID, any Exchange)
+        case merge(NodeDriver.Merge)
         case resolve(String)
         case adopt(ClusterIdentity)
         case collect(GCRequest)
@@ -73,6 +74,7 @@ final class BackgroundJobs: Sendable {
         switch job {
         case .dial(let id, let peer): await ExchangeRunner.dial(id, peer, for: driver)
         case .serve(let id, let exchange): await ExchangeRunner(id, over: exchange).run(for: driver)
+        case .merge(let merge): await driver.carryOut([merge])
         case .resolve(let seed): await driver.feed(.resolved(seed, await Resolver.shared.addresses(of: seed)))
         case .saveKeys(let file): await driver.feed(.keysSaved(isDone: await keys.save(file)))
         case .takeEdits: await driver.takeEdits()

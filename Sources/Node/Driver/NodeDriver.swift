@@ -11,12 +11,12 @@ internal import Transport
 ///
 /// One function, which does not suspend, calls the core and hands off the effects. Work that takes time (a dial, an
 /// exchange, a look-up) runs in a task of its own, and its result comes back as an input. The task that brought rows
-/// awaits their merge, so a slow disk fills the transport's bounded queue and nothing else.
+/// awaits their merge. Each turn of a loop suspends, so that no task keeps the actor from the others.
 ///
 /// The driver only connects the core with parts that own their state. A part that suspends takes the driver as an `isolated`
 /// parameter, so it runs on this actor and reaches the core without a hop.
 package actor NodeDriver {
-    private enum Merge {
+    enum Merge: Sendable {
         case rows(MergeToken, [EncodedRow])
         case deltas(Rebuilding)
     }
@@ -33,6 +33,8 @@ package actor NodeDriver {
     private var gateKeeper: GateKeeper
     nonisolated let positions = Positions()
     nonisolated let commitWaits = CommitWaits()
+    /// The open `.takeChanges` of the core.
+    nonisolated let changeRequests = BatchQueue<Void>(maxCount: 1)
 
     init(
         core: NodeCore, keys: NodeKeys, store: Store, clock: HeldClock, gate: ServingGate,
@@ -170,8 +172,11 @@ package actor NodeDriver {
     }
 
     /// Hands one input to the core, and awaits the merges that it asks for.
-    func feed(_ input: NodeCore.Input) async {
-        var merges: [Merge] = take(input)
+    func feed(_ input: NodeCore.Input) async { await carryOut(take(input)) }
+
+    /// Awaits these merges, and those that follow from their results.
+    func carryOut(_ first: [Merge]) async {
+        var merges: [Merge] = first
         while !merges.isEmpty {
             switch merges.removeFirst() {
             case .deltas(let request): merges += take(.rebuilt(await store.rebuild(request)))
@@ -198,13 +203,14 @@ package actor NodeDriver {
             await alarm.wait()
             guard !Task.isCancelled else { return }
             if let transport = network.transport { await TransportListener(transport).takeWaiting(for: self) }
-            await feed(.tick)
+            // Timers wait for no disk.
+            for merge in take(.tick) { jobs.add(.merge(merge)) }
         }
     }
 
     private func announceCommits() async {
         var (takenCount, droppedCount) = (0, 0)
-        while var rows = await store.committed.next(limit: 4_096) {
+        while var rows = await store.committed.nextTurn(limit: 4_096) {
             // A commit enters the queue at once, so the rest of a batch is there.
             while rows.last?.isJoinedToNext == true, let next = store.committed.takeNow(limit: 1).first {
                 rows.append(next)
@@ -219,7 +225,7 @@ package actor NodeDriver {
     }
 
     private func confirmLateWrites() async {
-        while await commitWaits.lateGroups.next() != nil { confirmWrites() }
+        while await commitWaits.lateGroups.nextTurn() != nil { confirmWrites() }
     }
 
     /// Answers the writes whose rows have their numbers, or begins their waits for replicas.
@@ -254,6 +260,7 @@ package actor NodeDriver {
                 jobs.add(.dial(id, peer))
             case .exchange(let id, let step): network.steps(of: id)?.append([step])
             case .abandon(let id): network.abandon(id)
+            case .takeChanges: changeRequests.append(CollectionOfOne(()))
             case .merge(let token, let rows): merges.append(.rows(token, rows))
             case .rebuild(let request): merges.append(.deltas(request))
             case .saveKeys(let file): jobs.add(.saveKeys(file))
@@ -297,9 +304,6 @@ package actor NodeDriver {
     private static func ownHead(of core: inout NodeCore) -> UInt64 { core.replication.ownHead.head }
 
     // MARK: - For the parts
-
-    /// The most messages that the next `.arrived` may have.
-    func wantedArrivals(on channel: Channel) -> Int { core.wantedArrivals(on: channel) }
 
     /// Tells the core of an exchange that a peer has opened, and gives the exchange a task.
     func serve(_ exchange: any Exchange, on channel: Channel) async {

@@ -11,10 +11,9 @@ struct TransportListener {
     /// Runs until cancelled.
     func run(for driver: isolated NodeDriver) async {
         await withDiscardingTaskGroup { group in
-            for channel in Channel.allCases {
-                group.addTask { await receive(on: channel, for: driver) }
-                group.addTask { await accept(on: channel, for: driver) }
-            }
+            group.addTask { await receiveMembership(for: driver) }
+            group.addTask { await receiveChanges(for: driver) }
+            for channel in Channel.allCases { group.addTask { await accept(on: channel, for: driver) } }
             group.addTask { await reportEvents(to: driver) }
         }
     }
@@ -26,7 +25,7 @@ struct TransportListener {
         let arrivals: BatchQueue<Arrival> = transport.arrivals(on: .membership)
         var count = arrivals.waiting.count
         while count > 0, !Task.isCancelled {
-            let batch = arrivals.takeNow(limit: min(count, driver.wantedArrivals(on: .membership)))
+            let batch = arrivals.takeNow(limit: min(count, NodeCore.maxArrivals))
             guard !batch.isEmpty else { return }
             await driver.feed(.arrived(batch, on: .membership))
             count -= batch.count
@@ -34,24 +33,33 @@ struct TransportListener {
         }
     }
 
-    private func receive(on channel: Channel, for driver: isolated NodeDriver) async {
-        let arrivals: BatchQueue<Arrival> = transport.arrivals(on: channel)
-        // `feed` returns when the merges of the last batch are over, so the core wants more.
-        while let batch = await arrivals.next(limit: driver.wantedArrivals(on: channel)) {
-            await driver.feed(.arrived(batch, on: channel))
+    private func receiveMembership(for driver: isolated NodeDriver) async {
+        let arrivals: BatchQueue<Arrival> = transport.arrivals(on: .membership)
+        while let batch = await arrivals.nextTurn(limit: NodeCore.maxArrivals) {
+            await driver.feed(.arrived(batch, on: .membership))
+        }
+    }
+
+    /// Carries out each `.takeChanges`.
+    private func receiveChanges(for driver: isolated NodeDriver) async {
+        let arrivals: BatchQueue<Arrival> = transport.arrivals(on: .replication)
+        while await driver.changeRequests.next() != nil,
+            let batch = await arrivals.nextTurn(limit: NodeCore.maxArrivals)
+        {
+            await driver.feed(.arrived(batch, on: .replication))
         }
     }
 
     private func accept(on channel: Channel, for driver: isolated NodeDriver) async {
         let exchanges: BatchQueue<any Exchange> = transport.exchanges(on: channel)
-        while let batch = await exchanges.next() {
+        while let batch = await exchanges.nextTurn() {
             for exchange in batch { await driver.serve(exchange, on: channel) }
         }
     }
 
     private func reportEvents(to driver: isolated NodeDriver) async {
         let queue: BatchQueue<TransportEvent> = transport.events
-        while let events = await queue.next() {
+        while let events = await queue.nextTurn() {
             for event in events { driver.note(event) }
             for case .unheard(let peer, let publisher) in events {
                 await driver.feed(.unheard(peer, publisher: publisher))

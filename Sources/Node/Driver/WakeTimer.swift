@@ -22,9 +22,10 @@ struct WakeTimer: Sendable {
     mutating func arm(for deadline: EngineInstant) { self.deadline = deadline }
 
     /// Returns at the deadline, or when the task is cancelled. It may return earlier. It sets the timer on the caller's
-    /// actor, so no `move` of that actor comes in between.
+    /// actor, so no `move` of that actor comes in between. It suspends also if the deadline has passed, since only
+    /// another task of that actor may be able to move it.
     func wait() async {
-        guard deadline > clock.now else { return }
+        guard deadline > clock.now else { return await Task.yield() }
         setTimer()
         _ = await rings.next()
     }

@@ -68,6 +68,8 @@ package struct Violation: Hashable, Sendable, CustomStringConvertible {
         case queueBound = "queue bound"
         /// A table of a core holds more than its limit.
         case memoryBound = "memory bound"
+        /// A core neither waits nor makes progress.
+        case busyLoop = "busy loop"
         /// See `ReplicationEngine.brokenInvariants`.
         case invariant
         /// A stamp or the number of a start is not later than an earlier one of the same node, or a stamp is not later

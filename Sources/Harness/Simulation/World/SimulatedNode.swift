@@ -216,6 +216,10 @@ final class SimulatedProcess {
     var unread: [(content: [UInt8], from: Int)] = []
     /// When the next wake is scheduled.
     var wakeAt: EngineInstant?
+    /// The ticks in a row after which the core's deadline was still due.
+    var overdueCount: Int = 0
+    /// Whether the core awaits the answer to `.takeChanges`.
+    var wantsChanges: Bool = false
     /// Changes that wait until the core takes them. The oldest ones are dropped, as in the queue of a plugin.
     let inbox = BatchQueue<Arrival>(maxBytes: maxInboxBytes, maxCount: .max) { $0.message.count + 64 }
     let startedAt: EngineInstant

@@ -83,14 +83,21 @@ extension World {
         schedule(.process(.wake, index, epoch: nodes[index].epoch), at: deadline)
     }
 
-    /// Hands over changes that have arrived, as many as the core takes now.
+    /// Carries out `.takeChanges` as soon as changes have arrived.
     func takeChanges(_ index: Int) {
-        while let process = nodes[index].process, process.inbox.waiting.count > 0 {
+        while let process = nodes[index].process, process.wantsChanges, process.inbox.waiting.count > 0 {
             guard !process.isBusy, process.held.isEmpty else { return }
-            let wanted = process.withCore { $0.wantedArrivals(on: .replication) }
-            guard wanted > 0 else { return }
-            feed(.arrived(process.inbox.takeNow(limit: wanted), on: .replication), to: index)
+            process.wantsChanges = false
+            feed(.arrived(process.inbox.takeNow(limit: NodeCore.maxArrivals), on: .replication), to: index)
         }
+    }
+
+    /// Gives the core its `.tick`. A core that asks for one tick after the other at once would occupy a processor.
+    func tick(_ index: Int) {
+        order(.tick, on: index)
+        guard let process = nodes[index].process else { return }
+        process.overdueCount = process.withCore { $0.nextDeadline } <= now ? process.overdueCount + 1 : 0
+        if process.overdueCount == 100 { violate(.busyLoop, "the ticks of \(nodes[index].name) move no deadline") }
     }
 
     private func carryOut(_ effect: NodeCore.Effect, of index: Int) {
@@ -119,6 +126,7 @@ extension World {
             feed(.expiriesShifted(isDone: true), to: index)
         case .shiftExpiries(let shift): commit(.shift(shift), on: index)
         case .merge(let token, let rows): commit(.merge(token, rows, from: trusted(.unknown, by: node)), on: index)
+        case .takeChanges: node.process?.wantsChanges = true
         case .rebuild(let request): rebuild(request, on: index)
         case .collect(let request):
             if case .amend(let roster, _?, _, _) = request { checkAmendment(roster, by: node) }

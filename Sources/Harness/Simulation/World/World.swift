@@ -290,7 +290,7 @@ package final class World {
         case .wake:
             guard let process = nodes[index].process, process.wakeAt == now else { return }
             process.wakeAt = nil
-            if !process.isPaused { order(.tick, on: index) }
+            if !process.isPaused { tick(index) }
         case .resume: resume(index)
         case .unread: readUnread(index)
         case .begin: beginTransaction(index)
