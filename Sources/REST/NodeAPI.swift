@@ -46,7 +46,8 @@ package struct NodeAPI: Sendable {
         let showsFaults: Bool = wantsToken || settings.http.hasNoStrangers
         let areProbesLocal: Bool = settings.http.adminAddress?.isLoopback == true
         let health: HealthEndpoints = HealthEndpoints(
-            readiness: { parts.readiness }, diskFault: { parts.node.figures?.diskFault },
+            readiness: { parts.readiness }, standstill: { parts.node.standstill },
+            diskFault: { parts.node.figures?.diskFault },
             isCutOff: { parts.node.isCutOff }, lacksMajority: { parts.node.lacksMajority },
             status: { await status.report(isForOperator: wantsToken, showsFaults: showsFaults) }, transport: kind,
             adminStatus: { await status.report(isForOperator: true, showsFaults: true) })

@@ -24,6 +24,9 @@ extension Problem {
     static func notReady(_ readiness: NodeReadiness) -> Self {
         Self(status: .serviceUnavailable, detail: readiness.message, headers: [.retryAfter: "1"])
     }
+    static func standstill(_ part: Standstill) -> Self {
+        Self(status: .serviceUnavailable, detail: part.message, headers: [.retryAfter: "1"])
+    }
     static func cannotStore(_ fault: DiskFault) -> Self {
         Self(
             status: .serviceUnavailable, detail: "the node takes no writes: \(fault.description)",

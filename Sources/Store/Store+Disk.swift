@@ -13,6 +13,9 @@ extension Store {
     /// Why the disk takes no writes; `nil`: no fault is known. Read from memory.
     package var diskFault: DiskFault? { writer.queue.diskFault }
 
+    /// Whether the writer stands still for good. As of the last `watchDisk`.
+    package var isWriterStuck: Bool { writer.queue.isStuck }
+
     /// Whether the disk would take a client's ordinary write now. Read from memory. On an idle node it follows the free space
     /// within about a second. A quota shows only in writes, so the next successful one ends that fault.
     package var takesWrites: Bool { diskFault == nil }

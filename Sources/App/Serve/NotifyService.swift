@@ -30,10 +30,10 @@ struct NotifyService: Service {
         await cancelWhenGracefulShutdown {
             var isStarted = false
             repeat {
-                // The watchdog gets no sign of life while the pool of threads or the driver is stuck.
-                await parts.node.look { _, _ in }
-                let readiness = parts.readiness
-                var lines = ["WATCHDOG=1", "STATUS=\(readiness.message)"]
+                // The watchdog gets no sign of life while the pool of threads is stuck, or `/health/live` fails.
+                var lines: [String] =
+                    parts.node.standstill.map { ["STATUS=\($0.message)"] }
+                    ?? ["WATCHDOG=1", "STATUS=\(parts.readiness.message)"]
                 let isOpen = parts.node.figures != nil
                 if !isStarted { lines.append(isOpen ? "READY=1" : "EXTEND_TIMEOUT_USEC=30000000") }
                 if send(lines), isOpen { isStarted = true }

@@ -21,6 +21,9 @@ package actor NodeDriver {
         case deltas(Rebuilding)
     }
 
+    /// The core has a deadline in each second. No busy machine delays it by this much.
+    private static let maxTickPause: Duration = .seconds(20)
+
     private var core: NodeCore
     private let store: Store
     private let clock: HeldClock
@@ -31,6 +34,8 @@ package actor NodeDriver {
     private var handOver = HandOverWatch()
     private var alarm: WakeTimer
     private var gateKeeper: GateKeeper
+    /// `nil` unless the timers run.
+    private let lastTick: LockedBox<EngineInstant?> = LockedBox(nil)
     nonisolated let positions = Positions()
     nonisolated let commitWaits = CommitWaits()
     /// The open `.takeChanges` of the core.
@@ -74,6 +79,9 @@ package actor NodeDriver {
 
     /// The time of the engines.
     nonisolated var now: EngineInstant { clock.engine.now }
+
+    /// Whether the timers stand still for good. It needs no turn of the actor.
+    nonisolated var isStuck: Bool { lastTick.value.map { now - $0 > Self.maxTickPause } ?? false }
 
     /// Reads the current state of the core.
     package func look<Answer: Sendable>(_ read: @Sendable (NodeCore, Moment) -> Answer) -> Answer { read(core, moment) }
@@ -198,7 +206,9 @@ package actor NodeDriver {
     }
 
     private func keepTime() async {
+        defer { lastTick.value = nil }
         while !Task.isCancelled {
+            lastTick.value = now
             alarm.arm(for: core.nextDeadline)
             await alarm.wait()
             guard !Task.isCancelled else { return }

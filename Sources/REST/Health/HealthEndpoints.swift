@@ -193,11 +193,11 @@ extension Schema {
 extension Operation {
     /// Needs no token, so a supervisor can restart a node that does not answer.
     static let healthLive = Operation(
-        id: "health-live", method: .get, path: "/health/live", tag: healthTag, summary: "Whether the process answers",
+        id: "health-live", method: .get, path: "/health/live", tag: healthTag, summary: "Whether the process works",
         note:
-            "Answers from the start of the process to its end, also while the node is not ready: a restart would not help then.",
-        answer: Answer(status: .ok, note: "The process answers.", schema: .live), isAlwaysServed: true,
-        reportsHealth: true, isOpen: true)
+            "Fails only if a part of the node stands still for good. A node that is slow or not ready is live: a restart would not help.",
+        answer: Answer(status: .ok, note: "The process works.", schema: .live),
+        errors: Standstill.allCases.map(Problem.standstill), isAlwaysServed: true, reportsHealth: true, isOpen: true)
 
     /// Needs no token, so a load balancer can ask whether the node is there.
     package static let healthReady = Operation(
@@ -208,7 +208,8 @@ extension Operation {
                 "writes", in: .query, .boolean,
                 "With true, a node whose disk is full or fails is not ready either. For balancers.")
         ], answer: Answer(status: .ok, note: "The node is ready.", schema: .ready),
-        errors: NodeReadiness.allCases.filter { $0 != .ready }.map { .notReady($0) } + [.cannotStore(.full)],
+        errors: NodeReadiness.allCases.filter { $0 != .ready }.map { .notReady($0) } + [.cannotStore(.full)]
+            + Standstill.allCases.map(Problem.standstill),
         isAlwaysServed: true, reportsHealth: true, isOpen: true)
 
     /// - Parameter transport: the kind of this node's transport; `nil` for a node that stands alone.
@@ -226,6 +227,7 @@ extension Operation {
 /// Reports the health of the node, from the first moment.
 package struct HealthEndpoints: Sendable {
     let readiness: @Sendable () -> NodeReadiness
+    var standstill: @Sendable () -> Standstill? = { nil }
     var diskFault: @Sendable () -> DiskFault? = { nil }
     var isCutOff: @Sendable () -> Bool = { false }
     var lacksMajority: @Sendable () -> Bool = { false }
@@ -241,8 +243,12 @@ package struct HealthEndpoints: Sendable {
 
     var all: [Endpoint] {
         [
-            Endpoint(.healthLive) { _ in .json(.ok, ByteBuffer(string: #"{"live":true}"#)) },
+            Endpoint(.healthLive) { _ in
+                if let part = standstill() { throw Problem.standstill(part) }
+                return .json(.ok, ByteBuffer(string: #"{"live":true}"#))
+            },
             Endpoint(.healthReady) { arguments in
+                if let part = standstill() { throw Problem.standstill(part) }
                 let readiness = readiness()
                 guard readiness == .ready else { throw Problem.notReady(readiness) }
                 let fault: DiskFault? = diskFault()

@@ -8,8 +8,14 @@ package struct StallWatch: Sendable {
     /// walk with this node, and before this node takes its peers for silent.
     package static let looksThatCount = 4
 
+    /// So many times as long counts as for good: a minute, and a further second for each megabyte of an oversized log.
+    private static let lastingFactor: Int = 15
+    /// One step of SQLite may sort or drop a whole table. A thread that computes for ten minutes without a step is in a loop.
+    private static let maxComputingLooks: Int = 600
+
     private var lastProgress: Int?
     private var stillLooks = 0
+    private var computingLooks: Int = 0
 
     /// A watch that has seen nothing.
     package init() {}
@@ -17,11 +23,19 @@ package struct StallWatch: Sendable {
     /// Whether the thread has stood still for `looksThatCount` looks.
     package private(set) var isStalled: Bool = false
 
+    /// Whether it has stood still for so long that no slow disk explains it.
+    package private(set) var isStuck: Bool = false
+
     /// Call this once in each `interval`. `progress`: a count that changes with each step of the thread; `nil`: the
-    /// thread has no work. `extraLooks`: how much longer than usual a call to the disk may take now.
-    package mutating func look(progress: Int?, extraLooks: Int = 0) {
-        stillLooks = progress != nil && progress == lastProgress ? stillLooks + 1 : 0
-        isStalled = stillLooks >= Self.looksThatCount + extraLooks
+    /// thread has no work. `isComputing`: it has used the processor since the last look. `extraLooks`: how much longer than
+    /// usual a call to the disk may take now.
+    package mutating func look(progress: Int?, isComputing: Bool = false, extraLooks: Int = 0) {
+        let isInSameStep: Bool = progress != nil && progress == lastProgress
+        stillLooks = isInSameStep && !isComputing ? stillLooks + 1 : 0
+        computingLooks = isInSameStep ? computingLooks + (isComputing ? 1 : 0) : 0
+        let patience: Int = Self.looksThatCount + extraLooks
+        isStalled = stillLooks >= patience
+        isStuck = stillLooks >= patience * Self.lastingFactor || computingLooks >= Self.maxComputingLooks
         lastProgress = progress
     }
 }

@@ -138,14 +138,18 @@ final class WriteQueue: @unchecked Sendable {
     /// See `Store.diskFault`.
     var diskFault: DiskFault? { condition.withLock { stall.isStalled ? .hanging : vitals.fault } }
 
+    /// See `StallWatch.isStuck`.
+    var isStuck: Bool { condition.withLock { stall.isStuck } }
+
     /// Looks whether the writer stands still: see `StallWatch`. If so, all waiting requests fail, and further ones fail
     /// at once. The writes of clients and the merges that the writer has taken fail too, though they may still be
     /// committed. Its other requests go on waiting, since their callers must know what they have changed.
     func watch() {
-        vitals.noteActivity()
+        let isComputing: Bool = vitals.takeActivity()
         condition.lock()
         let wasStalled = stall.isStalled
-        stall.look(progress: taken == nil ? nil : vitals.progress.value, extraLooks: vitals.syncLooks)
+        let progress: Int? = taken == nil ? nil : vitals.progress.value
+        stall.look(progress: progress, isComputing: isComputing, extraLooks: vitals.syncLooks)
         guard stall.isStalled, !wasStalled else { return condition.unlock() }
         let (begun, waiting, waitingMerges) = (taken ?? [], locals.map(Work.local) + chores.map(Work.chore), merges)
         (locals, chores, merges, bytes) = ([], [], [], 0)

@@ -40,8 +40,8 @@ final class WriterVitals: Sendable {
     /// The further looks that one sync of an oversized log, or of its checkpoint, may take. A sync shows no progress.
     var syncLooks: Int { Int(max(0, logBytes.value - WriterConnection.maxUsualLogBytes) / Self.bytesPerLook) }
 
-    /// Counts the processor time of the writer's thread as progress. Call this before each look.
-    func noteActivity() { if thread.update({ $0?.look() == true }) { progress.add() } }
+    /// Whether the writer's thread has computed since the last call.
+    func takeActivity() -> Bool { thread.update { $0?.look() == true } }
 
     /// Counts the work and the waits of this connection as progress. The caller keeps `self` alive until `letGo`.
     func watch(_ connection: borrowing Connection) {
