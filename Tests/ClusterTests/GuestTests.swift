@@ -181,7 +181,7 @@ struct GuestTests {
         var roster = Roster()
         for node in [donor, guest] { roster.admit(Roster.Replica(nodeID: node.nodeID, name: "\(node.nodeID)")) }
         _ = guest.collect(.amend(roster), at: now)
-        _ = guest.collect(.notePeer, at: now)
+        _ = guest.collect(.confirmWatermark, at: now)
         var image = guest
         _ = guest.create("forgotten", text: "x", at: reading(900_000))
         _ = guest.delete("forgotten", at: reading(900_000))

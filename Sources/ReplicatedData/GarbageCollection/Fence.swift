@@ -76,11 +76,7 @@ package struct Fence: Sendable {
     /// The last wall time at which this process knew no other replica, as after `restore`.
     private var aloneUntilMilliseconds: Int64 = .min
     private var removableCount: Int = .max
-    /// The `OfflineStarts` of this process. Mostly there is one at most.
-    private var ownStarts: [HybridTime] = []
-    /// The offline writes that peers may have taken by now. Each round waits for this node, so it gets their deletes.
-    /// That holds neither for a later process, whose file may have gone back, nor after an eviction.
-    private var sharedWrites = OfflineWrites()
+    private var ownWrites = OwnWrites()
     /// The offline creates whose other lives have all come from replicas with the awaited watermark.
     private var vouched: Set<RowKey> = []
 
@@ -88,7 +84,7 @@ package struct Fence: Sendable {
     package init(_ state: GCState = GCState()) {
         self.state = state
         (awaited, collected) = (state.watermark, CollectedKeys(under: state.watermark))
-        self.state.hasHadPeer = false
+        self.state.knowsWatermark = false
         endOutdatedRound()
     }
 
@@ -102,35 +98,32 @@ package struct Fence: Sendable {
         return isWrong(state.proposed) ? time : max(time, state.proposed)
     }
 
-    /// The tag for the stamp of a client's write; `nil` beside peers. `writer`: see `WriteTerms`.
-    package func tag(of writer: UInt64, on node: NodeID) -> StartTag? {
-        isOffline(node) ? StartTag(writer: writer) : nil
+    /// The tag for the stamp of a client's write; `nil`: it needs none. `writer`: see `WriteTerms`.
+    package func tag(of writer: UInt64, on node: NodeID, at wall: WallReading) -> StartTag? {
+        OwnWrites.areTagged(on: node, state, at: wall) ? StartTag(writer: writer) : nil
     }
 
-    /// Notes that this node has written a row. Only a create, an increment or an element can be taken for a collected one.
+    /// Notes that this node has written a row while it had this tag. Only a create, an increment or an element can be taken
+    /// for a collected one.
     package mutating func noteWrite(
-        of row: EncodedRow, over old: EncodedRow?, by node: NodeID, clock: HybridTime, writer: UInt64
+        of row: EncodedRow, over old: EncodedRow?, by node: NodeID, clock: HybridTime, tag: StartTag
     ) {
-        guard isOffline(node), case let header = row.header, !header.isDeleted else { return }
-        if old?.header.presenceStamp != header.presenceStamp {
-            noteWrite(header.presenceStamp, clock: clock, writer: writer)
+        guard case let header = row.header, !header.isDeleted else { return }
+        if old?.header.presenceStamp != header.presenceStamp, header.presenceStamp.origin == node {
+            noteWrite(header.presenceStamp, clock: clock, tag: tag)
         }
         let hasNewEntry: Bool = row.record?.entries.contains { $0.stamp == header.latestStamp } == true
         // An entry beyond the clock follows a stored one, and no forgotten one.
         if hasNewEntry, header.latestStamp.origin == node, header.latestStamp.time <= clock {
-            noteWrite(header.latestStamp, clock: clock, writer: writer)
+            noteWrite(header.latestStamp, clock: clock, tag: tag)
         }
     }
 
     /// The same for the stamp of such a write. A write by SQL has no tag. Beyond the `clock`, its time may be that of any row.
-    package mutating func noteWrite(_ stamp: Stamp, clock: HybridTime, writer: UInt64) {
-        guard let tag = tag(of: writer, on: stamp.origin), stamp.time <= clock || tag.marks(stamp.time) else { return }
-        let start: HybridTime = state.offlineWrites.note(stamp, ownStarts: ownStarts, isAhead: stamp.time > clock)
-        if !ownStarts.contains(start) { ownStarts = ownStarts.suffix(OfflineStarts.maxCount - 1) + [start] }
+    package mutating func noteWrite(_ stamp: Stamp, clock: HybridTime, tag: StartTag) {
+        guard tag.marks(stamp.time) || stamp.time <= clock && !state.knowsWatermark else { return }
+        ownWrites.note(stamp, isAhead: stamp.time > clock, &state)
     }
-
-    /// Whether this node has other replicas, and its process has met none.
-    package func isOffline(_ node: NodeID) -> Bool { !state.hasHadPeer && state.roster.hasReplica(besides: node) }
 
     /// Notes that the store has written a tombstone, with its number of arrival.
     package mutating func noteTombstone(of kind: RowKey.Kind, arrival: Int64) {
@@ -180,15 +173,13 @@ package struct Fence: Sendable {
     }
 
     /// Whether a merge has to ask for `endangeredEntries`.
-    package var hasOfflineWrites: Bool { !state.offlineWrites.isEmpty || !sharedWrites.isEmpty }
+    package var hasOfflineWrites: Bool { !ownWrites.isEmpty(state) }
 
     /// See `UserRecord.endangeredEntries`.
     package func endangeredEntries(of stored: EncodedRow?, in merged: EncodedRow, on node: NodeID) -> [UserRecord.Field]
     {
         guard let stored = stored?.record, let merged = merged.record else { return [] }
-        return stored.endangeredEntries(in: merged, on: node) {
-            state.offlineWrites.contains($0) || sharedWrites.contains($0)
-        }
+        return stored.endangeredEntries(in: merged, on: node) { ownWrites.contains($0, state) }
     }
 
     /// Whether a row of a reconciliation, which `judge` admits, has a life that may be deleted. Only `stored` ends that
@@ -315,7 +306,7 @@ package struct Fence: Sendable {
             meet(peer)
             guard state.prepared == peer.watermark, !listed.isEmpty else { break }
             return .done(removed: try collect(Proposal(watermark: peer.watermark, tombstones: listed), &rows))
-        case .notePeer: state.hasHadPeer = true
+        case .confirmWatermark: state.knowsWatermark = true
         case .keep(let time): state.time = time
         case .bury(let buried): state.buried.join(buried)
         case .open(let plan): return try open(plan, &rows, at: wall)
@@ -339,22 +330,15 @@ package struct Fence: Sendable {
         // The retention of a replica that this node has never met counts from the peer's time.
         state.absences.join(peer.absences.filter { !state.roster.knows($0.origin) })
         join(peer.roster)
-        if !peer.roster.has(sharedWrites.node), !awaited.includes(peer.watermark) { sharedWrites = OfflineWrites() }
+        ownWrites.meet(peer, hasNewRounds: !awaited.includes(peer.watermark), &state)
         expect(peer.watermark)
-        state.hasHadPeer = true
-        var starts: OfflineStarts = state.offlineStarts ?? OfflineStarts()
-        starts.join(peer.offlineStarts ?? OfflineStarts())
-        let isTrusted: Bool = state.watermark.includes(peer.watermark) || state.prepared == peer.watermark
-        state.offlineWrites.meet(
-            peer, ownStarts: ownStarts, isTrusted: isTrusted, listingIn: &starts, shared: &sharedWrites)
-        if !starts.isEmpty { state.offlineStarts = starts }
+        state.knowsWatermark = true
     }
 
     private mutating func join(_ roster: Roster) {
-        let node: NodeID = sharedWrites.node
-        let wasIn: Bool = state.roster.has(node)
+        let old: Roster = state.roster
         state.roster.join(roster)
-        if wasIn, !state.roster.has(node) { sharedWrites = OfflineWrites() }
+        ownWrites.noteRoster(state.roster, after: old)
     }
 
     /// A replica that is back gets this node's deletes only now.
@@ -453,10 +437,9 @@ package struct Fence: Sendable {
 
     /// Whether the row has the life of an offline create, and no other one that may be deleted.
     private func isOfflineCreate(_ row: EncodedRow) -> Bool {
-        guard state.offlineWrites.contains(row) || sharedWrites.contains(row) else { return false }
+        guard ownWrites.contains(row, state) else { return false }
         let lives: Set<Stamp> = (row.record?.earlierLives ?? []).union([row.header.presenceStamp])
-        return vouched.contains(row.key)
-            || lives.allSatisfy { !awaited.covers($0) || state.offlineWrites.contains($0) || sharedWrites.contains($0) }
+        return vouched.contains(row.key) || lives.allSatisfy { !awaited.covers($0) || ownWrites.contains($0, state) }
     }
 
     /// Refused tombstones go with the watermark, unless they are more than two pages. The others go at once.

@@ -11,8 +11,8 @@ package enum GCRequest: Hashable, Sendable {
     case meet(GCState)
     /// A whole reconciliation has brought all rows of a peer. Join its buried creates with the stored ones.
     case bury(VersionVector)
-    /// The node has got its first peer.
-    case notePeer
+    /// A heartbeat has shown that a peer has this replica's watermark.
+    case confirmWatermark
     /// Begin a round if a tombstone is due, or go on with the stored one.
     case open(Round.Plan)
     /// Save that these replicas have had their visit.

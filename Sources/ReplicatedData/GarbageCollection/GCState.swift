@@ -35,8 +35,8 @@ package struct GCState: Hashable, Sendable {
     /// `nil` in a message that has no such list, and in a file that has never had a start to list.
     package var offlineStarts: OfflineStarts? { didSet { if offlineStarts != oldValue { rehash() } } }
     var offlineWrites = OfflineWrites()
-    /// Whether this process has had a peer. It is neither stored nor sent.
-    package internal(set) var hasHadPeer: Bool = false
+    /// Whether this process has learnt the watermark of a peer. It is neither stored nor sent.
+    package internal(set) var knowsWatermark: Bool = false
     /// Whether the last look has found a tombstone beyond its retention. It is neither stored nor sent.
     package internal(set) var hasOverdueTombstones: Bool = false
     /// Whether the disk was nearly full at the last request. It is neither stored nor sent.

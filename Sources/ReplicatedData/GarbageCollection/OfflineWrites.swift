@@ -1,6 +1,6 @@
 internal import Transport
 
-/// This node's creates, increments and elements from before a process's first peer. See DESIGN.md, "Offline writes".
+/// The stamps of some creates, increments and elements of this node. `OwnWrites` tells which.
 ///
 /// Only a stamp with the `StartTag` of a start counts as its own.
 ///

@@ -30,8 +30,11 @@ extension ReplicationEngine {
         return ledger.members.departed(from: old.roster, in: new.roster).map { .emit(.leftRoster($0)) }
     }
 
-    /// Tells the store of the first peer: see `OfflineWrites`.
-    func notePeer() -> [Effect] { store.gc.hasHadPeer || table.isEmpty ? [] : [.collect(.notePeer)] }
+    /// Tells the store that a peer has its watermark, since no reconciliation has to exchange equal ones. See `OwnWrites`.
+    func noteWatermark(in heartbeat: ReplicationMessage.Heartbeat) -> [Effect] {
+        let isEqual: Bool = !heartbeat.isBlank && heartbeat.mark == store.gc.mark
+        return isEqual && !store.gc.knowsWatermark ? [.collect(.confirmWatermark)] : []
+    }
 
     /// Reconciles if a heartbeat shows another watermark or roster, or if this node has to get back into the roster. So it
     /// does if no peer knows its last offline start.
@@ -68,7 +71,7 @@ extension ReplicationEngine {
     /// The store has carried out the request of `.collect`; `nil`: it has failed.
     package mutating func collected(_ request: GCRequest, _ answer: GCAnswer?, at now: EngineInstant) -> [Effect] {
         switch request {
-        case .amend, .notePeer, .survey, .keep: []
+        case .amend, .confirmWatermark, .survey, .keep: []
         default: gc.answered(answer, store, ledger, at: now).map { [.collect($0)] } ?? advanceRound(at: now)
         }
     }
@@ -80,7 +83,7 @@ extension ReplicationEngine {
         var effects: [Effect] = gc.amendment(store, lifecycle, ledger, table, at: now).map { [.collect($0)] } ?? []
         effects += gc.reportHoldups(store, ledger, table, isOpen: lifecycle.isOpen, at: now).map(Effect.emit)
         if let survey = gc.survey(store, lifecycle, ledger, table, at: now) { effects.append(.collect(survey)) }
-        return effects + notePeer() + advanceRound(at: now)
+        return effects + advanceRound(at: now)
     }
 
     mutating func advanceRound(at now: EngineInstant) -> [Effect] {

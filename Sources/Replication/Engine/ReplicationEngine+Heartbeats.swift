@@ -122,7 +122,7 @@ extension ReplicationEngine {
         if needsCoverage || table.hasDifferedForLong(peer, at: now) { enqueue(.comparison, with: node, at: now) }
         lifecycle.noteHeartbeat(of: node, ledger, table)
 
-        effects += lookAgain(at: node, at: now)
+        effects += noteWatermark(in: heartbeat) + lookAgain(at: node, at: now)
         let coversSyncedPeer: Bool = covers && heartbeat.isSynced
         if coversSyncedPeer, lifecycle.isOpen { effects += proveBySyncedPeer(since: arrivedAt) }
         effects += judgeProof()

@@ -165,7 +165,6 @@ package struct ReplicationEngine: Sendable {
         -> [Effect]
     {
         let wasAttached: Bool = table.star.isAttached
-        let hadPeers: Bool = !table.isEmpty
         let change: PeerTable.Change = table.replace(with: newPeers, isInRush: isInRush, at: now)
         if !table.star.hasSpokes { forwarding.outbox = HubOutbox() }
         ledger.relist(under: store.gc.roster, table, at: now)
@@ -176,7 +175,6 @@ package struct ReplicationEngine: Sendable {
         var effects: [Effect] = change.copies.map { .emit(.sameNode($0)) }
         effects += change.leftOut.map { .emit(.versionLeftOut($0)) }
         effects += noteAttachment(after: wasAttached, at: now)
-        if !hadPeers { effects += notePeer() }
         if !change.gone.isEmpty { effects += lookForObstacles(at: now) }
         for node in change.newcomers { reviewGap(of: node, at: now) }
         // A new peer learns this node's head and root at once, not with the next regular heartbeat.

@@ -242,10 +242,7 @@ struct Lifecycle: Sendable {
         -> FirstSync.Step
     {
         guard !isStopping, var sync = firstSync else { return .wait }
-        if let latest = start.latestOpening, now >= latest {
-            start.noteTimeout()
-            return .open
-        }
+        if let latest = start.latestOpening, now >= latest { return .open }
         let earliest: EngineInstant = start.earliestOpening(sync, store, ledger, table, at: now)
         defer { firstSync = sync }
         return sync.advance(table, configuration, own: store.summary, waitsUntil: earliest, at: now)
@@ -280,7 +277,6 @@ struct Lifecycle: Sendable {
             firstSync?.reconciliationFailed(with: end.peer, isStoreFault: isStoreFault)
             return Progress()
         }
-        if outcome.isComplete { start.noteCompleteData() }
         let isDonorSynced: Bool = outcome.isPeerSynced && ledger.trustsSyncedPeer(store)
         let hasSyncedDonor: Bool = isDonorSynced && outcome.isComplete
         guard var sync = firstSync else { return Progress(hasSyncedDonor: hasSyncedDonor, next: .judgeProof) }
@@ -317,9 +313,9 @@ struct Lifecycle: Sendable {
     /// Whether this node keeps the rows that `donor` calls deleted. `hasForked`: see `ActiveReconciliation`.
     ///
     /// A node that is restored from a machine's snapshot has forgotten some of its own creates. Its next collected delete
-    /// can raise its watermark over them, so that they look deleted. Giving rows up cannot be taken back. So this node
-    /// does it only if it can explain why it lacks the donor's watermark. Otherwise it serves on, and both sides report
-    /// the obstacle `disputed_floor` until the operator decides.
+    /// can raise its watermark over them, so that they look deleted. Only an operator brings rescued rows back. So this node
+    /// gives rows up only if it can explain why it lacks the donor's watermark. Otherwise it serves on, and both sides
+    /// report the obstacle `disputed_floor` until the operator decides.
     func keepsRowsRefused(
         by donor: NodeID, hasForked: Bool, _ ledger: Ledger, _ table: PeerTable, at now: EngineInstant
     ) -> Bool {
@@ -331,12 +327,8 @@ struct Lifecycle: Sendable {
         case .newcomer: return isUpToDate
         case .member:
             if isUpToDate || ledger.misses(.expectedPeer) { return true }
-            // Either this node's file is old, or the donor's was. The other peers tell which. A node that serves clients
-            // does not give way to a single one, unless only a slow link has made it open before this reconciliation.
-            let votes: PeerTable.Votes = table.votes(onMarkOf: donor, at: now)
-            let leastVotes: Int = isOpen && !start.isCutShort ? 2 : 1
-            let givesWay: Bool = votes.isMajority && votes.agreeing >= leastVotes
-            return !givesWay
+            // Either this node's file is old, or the donor's was. The peers tell which, even if the donor is the only one.
+            return !table.votes(onMarkOf: donor, at: now).isMajority
         }
     }
 

@@ -19,8 +19,6 @@ struct Start: Sendable {
     private(set) var beganEmpty: Bool = false
     /// See `ReplicationConfiguration.startLimit`; `nil`: this start has none.
     private(set) var limit: Duration?
-    /// The limit has ended the first sync, and no reconciliation has been complete since.
-    private(set) var isCutShort: Bool = false
 
     init(_ configuration: ReplicationConfiguration) { _configuration = Shared(wrappedValue: configuration) }
 
@@ -87,8 +85,4 @@ struct Start: Sendable {
     mutating func noteWholeLoad() { if isHalfLoaded { load = .whole } }
 
     mutating func endBulkLoad() { load = .none }
-
-    mutating func noteTimeout() { isCutShort = true }
-
-    mutating func noteCompleteData() { isCutShort = false }
 }

@@ -68,8 +68,10 @@ extension Transaction {
         for case let place? in changes.tree.map(\.new?.reference) where place.space.isDeleted {
             state.fence.noteTombstone(of: place.space.kind, arrival: place.id)
         }
-        for row in written.map(\.header) where !row.isDeleted && row.presenceStamp == row.latestStamp {
-            state.fence.noteWrite(row.presenceStamp, clock: context.clock.latest, writer: context.shareWriter)
+        if let tag = tag(at: wallReading) {
+            for row in written.map(\.header) where !row.isDeleted && row.presenceStamp == row.latestStamp {
+                state.fence.noteWrite(row.presenceStamp, clock: context.clock.latest, tag: tag)
+            }
         }
         try state.tree.noteLoggedWrites(spoilt: writes.spoilt, state.cluster, database.connection)
         return true

@@ -110,9 +110,11 @@ extension Transaction {
 
     func stamp(after earlier: HybridTime) throws(StoreError) -> Stamp {
         let arrived: WallReading = wallReading.forWrite(arrivedAt: arrival)
-        let tag: StartTag? = state.fence.tag(of: context.shareWriter, on: nodeID)
-        return try stamp(context.clock.next(arrived, after: earlier, tag: tag))
+        return try stamp(context.clock.next(arrived, after: earlier, tag: tag(at: arrived)))
     }
+
+    /// See `Fence.tag`.
+    func tag(at wall: WallReading) -> StartTag? { state.fence.tag(of: context.shareWriter, on: nodeID, at: wall) }
 
     /// The stamp of a write that another program has made at this time: see `EditTimes`.
     func stamp(ofEditAt milliseconds: Int64?, after earlier: HybridTime, at wall: WallReading) throws(StoreError)
@@ -145,7 +147,8 @@ extension Transaction {
     }
 
     private mutating func noteWrite(of row: EncodedRow, over old: EncodedRow?) {
-        state.fence.noteWrite(of: row, over: old, by: nodeID, clock: context.clock.latest, writer: context.shareWriter)
+        guard let tag = tag(at: wallReading) else { return }
+        state.fence.noteWrite(of: row, over: old, by: nodeID, clock: context.clock.latest, tag: tag)
     }
 
     /// Where the rows of an `insert` come from. Those of a bulk load enter no history.

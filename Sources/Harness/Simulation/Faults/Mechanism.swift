@@ -138,7 +138,7 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case turns
     /// The visits of a round survive its leader's restarts.
     case savedVisits
-    /// A rejoining node keeps the rows that it has created before it met a peer, with `StoreKind.memory`.
+    /// A rejoining node keeps the rows that it has created before it knew a watermark and the time, with `StoreKind.memory`.
     case offlineCreates
     /// The replicas list the starts with such creates, so that a node also keeps those of its earlier starts.
     case offlineStarts

@@ -109,7 +109,7 @@ package struct MemoryReplica: Replica, Sendable {
         let stamp: Stamp = nextStamp(after: earlier, at: wall)
         var row = Row.created(key: key, text: text, atMilliseconds: wall.milliseconds, stamp: stamp)
         if let old = rows[key]?.row { row = old.merged(with: row) }
-        noteWrite(of: EncodedRow(row), over: nil)
+        noteWrite(of: EncodedRow(row), over: nil, at: wall)
         return put(EncodedRow(row))
     }
 
@@ -168,7 +168,7 @@ package struct MemoryReplica: Replica, Sendable {
         compactions.note(full)
         for (old, new) in planned {
             if let old, old.header.presenceStamp != new.header.presenceStamp { fence.bury(old.header, at: wall) }
-            noteWrite(of: new, over: old)
+            noteWrite(of: new, over: old, at: wall)
             put(new)
         }
         return (planned.map { ($0.old, $0.new.withDelta(from: $0.old)) }, plan?.outcomes.replays.isEmpty == false)
@@ -263,13 +263,16 @@ package struct MemoryReplica: Replica, Sendable {
 
     mutating func endBulkLoad() { (resumeKey, isBulkLoadOver) = (nil, true) }
 
-    private mutating func noteWrite(of row: EncodedRow, over old: EncodedRow?) {
-        guard !without.contains(.offlineCreates) else { return }
-        fence.noteWrite(of: row, over: old, by: nodeID, clock: clock.latest, writer: shareWriter)
+    private mutating func noteWrite(of row: EncodedRow, over old: EncodedRow?, at wall: WallReading) {
+        guard !without.contains(.offlineCreates), let tag = fence.tag(of: shareWriter, on: nodeID, at: wall) else {
+            return
+        }
+        fence.noteWrite(of: row, over: old, by: nodeID, clock: clock.latest, tag: tag)
     }
 
     private mutating func nextStamp(after earlier: HybridTime, at wall: WallReading) -> Stamp {
-        Stamp(time: clock.next(wall, after: earlier, tag: fence.tag(of: shareWriter, on: nodeID)), origin: nodeID)
+        let tag: StartTag? = fence.tag(of: shareWriter, on: nodeID, at: wall)
+        return Stamp(time: clock.next(wall, after: earlier, tag: tag), origin: nodeID)
     }
 
     @discardableResult
@@ -329,7 +332,8 @@ private final class Planner: RecordWriter {
 
     func stamp(after earlier: HybridTime) throws(StoreError) -> Stamp {
         let least: HybridTime = max(earlier, greatest ?? .zero)
-        let time: HybridTime = clock.next(wallReading, after: least, tag: fence?.tag(of: terms.writer, on: node))
+        let tag: StartTag? = fence?.tag(of: terms.writer, on: node, at: wallReading)
+        let time: HybridTime = clock.next(wallReading, after: least, tag: tag)
         greatest = greatest.map { _ in time }
         return Stamp(time: time, origin: node)
     }

@@ -1,0 +1,66 @@
+internal import Transport
+
+/// The writes of this node that a peer's watermark or compaction may cover, although nobody has deleted them. See DESIGN.md,
+/// "Offline writes".
+///
+/// An old image of a disk goes on from the image's time, which its original has long passed. No process can rule that out
+/// before it knows a peer's watermark, and a second clock agrees with its time. Until then it tags its stamps, and notes them:
+///
+///     write before the watermark is known ──▶ withheld ──a peer would take it──▶ shared
+///     write while no clock agrees ─────────────────────────────────────────────▶ shared
+///
+/// No peer can have a withheld create, so nobody has deleted it. These are in the file, as `GCState.offlineWrites`. Peers may
+/// have a shared one. But each round waits for this node, so it gets their deletes. That holds neither for a later process,
+/// whose file may have gone back, nor after an eviction. So the shared ones are only in memory.
+struct OwnWrites: Sendable {
+    /// The `OfflineStarts` of this process. Mostly there is one at most.
+    private var starts: [HybridTime] = []
+    private var shared = OfflineWrites()
+
+    /// Whether a write of `node` gets a tag now.
+    static func areTagged(on node: NodeID, _ state: GCState, at wall: WallReading) -> Bool {
+        let isCurrent: Bool = state.knowsWatermark && wall.isAgreed
+        return !isCurrent && state.roster.hasReplica(besides: node)
+    }
+
+    func isEmpty(_ state: GCState) -> Bool { state.offlineWrites.isEmpty && shared.isEmpty }
+
+    func contains(_ stamp: Stamp, _ state: GCState) -> Bool {
+        state.offlineWrites.contains(stamp) || shared.contains(stamp)
+    }
+
+    func contains(_ entry: UserRecord.Field, _ state: GCState) -> Bool {
+        state.offlineWrites.contains(entry) || shared.contains(entry)
+    }
+
+    func contains(_ row: EncodedRow, _ state: GCState) -> Bool {
+        state.offlineWrites.contains(row) || shared.contains(row)
+    }
+
+    /// `isAhead`: see `OfflineWrites.note`.
+    mutating func note(_ write: Stamp, isAhead: Bool, _ state: inout GCState) {
+        let start: HybridTime
+        if !state.knowsWatermark {
+            start = state.offlineWrites.note(write, ownStarts: starts, isAhead: isAhead)
+        } else if state.roster.has(write.origin) {
+            start = shared.note(write, ownStarts: starts, isAhead: isAhead)
+        } else {
+            return
+        }
+        if !starts.contains(start) { starts = starts.suffix(OfflineStarts.maxCount - 1) + [start] }
+    }
+
+    /// Shares the withheld writes that this peer would take. `hasNewRounds`: its watermark is news to this replica.
+    mutating func meet(_ peer: GCState, hasNewRounds: Bool, _ state: inout GCState) {
+        if hasNewRounds, !peer.roster.has(shared.node) { shared = OfflineWrites() }
+        var listed: OfflineStarts = state.offlineStarts ?? OfflineStarts()
+        listed.join(peer.offlineStarts ?? OfflineStarts())
+        let isTrusted: Bool = state.watermark.includes(peer.watermark) || state.prepared == peer.watermark
+        state.offlineWrites.meet(peer, ownStarts: starts, isTrusted: isTrusted, listingIn: &listed, shared: &shared)
+        if !listed.isEmpty { state.offlineStarts = listed }
+    }
+
+    mutating func noteRoster(_ roster: Roster, after old: Roster) {
+        if old.has(shared.node), !roster.has(shared.node) { shared = OfflineWrites() }
+    }
+}
