@@ -73,13 +73,13 @@ private final class Site {
         let machine = machines[index]
         var peers: [ReplicationPeer] = []
         for (place, other) in machines.enumerated() where place != index && !machine.isCutOff && !other.isCutOff {
-            guard let told = other.keeper?.claims(trueTime + other.offset, at: now) else { continue }
+            guard let told = other.keeper?.claim(trueTime + other.offset, at: now).head else { continue }
             let (node, clock) = (NodeID(UInt64(place)), UInt64(clamping: trueTime + other.offset - other.delay))
-            machine.keeper?.note(clock, told, of: node, at: now)
+            machine.keeper?.note(clock, [told], of: node, at: now)
             peers.append(ReplicationPeer(nodeID: node, address: peerAddress))
         }
         let clock = trueTime + machine.offset
-        for effect in machine.keeper?.advance(clock, peers: peers, isAlone: machines.count == 1, at: now) ?? [] {
+        for effect in machine.keeper?.advance(clock, peers: peers, replicaCount: machines.count - 1, at: now) ?? [] {
             if case .save(let saved) = effect { (machine.saved, machine.saveCount) = (saved, machine.saveCount + 1) }
             guard case .shift(let shift) = effect else { continue }
             machine.shifts.append(shift)
@@ -96,6 +96,14 @@ private final class Site {
 
     /// The same for the time by which it destroys.
     func confirmedError(_ index: Int) -> Int64? { reading(index).map { $0.confirmedMilliseconds - trueTime } }
+
+    /// The same for the time from which its expiries count.
+    func expiryError(_ index: Int) -> Int64? {
+        guard case .timestamp(let end)? = reading(index).map(TimeToLive.milliseconds(0).field)?.value.content else {
+            return nil
+        }
+        return end - trueTime
+    }
 
     var areRight: Bool { machines.indices.allSatisfy { error($0) == 0 && confirmedError($0) == 0 } }
 }
@@ -259,26 +267,60 @@ struct TimekeeperTests {
     }
 
     @Test(
-        "tills that were switched off at different times take the latest, day after day, and then that of the office",
+        "tills that were switched off at different times count expiries from the latest, and then take the office's time",
         arguments: [[], [1], [2], [3], [1, 2], [1, 2, 3]] as [Set<Int>], [0, minute])
-    func latestBound(in1970: Set<Int>, late: Int64) {
+    func latestTime(in1970: Set<Int>, late: Int64) {
         let site = Site.founded(4)
-        for (nights, first) in zip(Int64(1)..., [[1, 2], [3], [1, 3], [2]]) {
+        for first in [[1, 2], [3], [1, 3], [2]] {
             site.stop(first)
             site.run(hour, step: 10_000)
-            let shiftCount = site[first[0]].shifts.count
             site.stop((1..<4).filter { !first.contains($0) })
             site[0].isCutOff = true
             site.run(14 * hour, step: hour)
             site.boot(1..<4, in1970: in1970, late: late)
             site.run()
-            let errors = (1..<4).map { site.error($0) ?? 0 }
-            #expect(Set(errors).count == 1 && (0...nights * late).contains(errors[0] + nights * 14 * hour), "\(errors)")
-            #expect(site[first[0]].shifts.count > shiftCount)
+            let errors = (1..<4).map { site.expiryError($0) ?? 0 }
+            #expect(Set(errors).count == 1 && errors[0] == (1..<4).compactMap(site.error).max(), "\(errors)")
         }
         site[0].isCutOff = false
         site.run()
-        #expect(site.areRight)
+        #expect(site.areRight && (0..<4).allSatisfy { site.expiryError($0) == 0 })
+    }
+
+    @Test("a lead moves the earlier expiries once, outlasts its peer and a restart, and counts towards a later step")
+    func lead() {
+        let site = Site.founded(2)
+        site.stop(0..<2)
+        site.run(hour, step: hour)
+        site.start([1])
+        site.stop([1])
+        site.run(13 * hour, step: hour)
+        site.boot(0..<2)
+        site.run()
+        site.stop(0..<2)
+        site.boot([0])
+        site.run()
+        #expect(site.error(0) == -14 * hour && site.expiryError(0) == -13 * hour)
+        site[0].offset = 0
+        site.run(2 * day, step: minute)
+        #expect(site.expiryError(0) == 0)
+        #expect(site[0].shifts.map { [$0.milliseconds, $0.newLead] } == [[0, hour], [14 * hour, 0]])
+    }
+
+    @Test("a lead ends when all replicas are heard, and none is ahead")
+    func endOfLead() {
+        let site = Site.founded(2)
+        site.stop(0..<2)
+        site.start([0])
+        site.start([1], offset: 2 * hour)
+        site.run()
+        #expect(site.error(0) == 0 && site.expiryError(0) == 2 * hour)
+        site.stop([1])
+        site[1].saved = site[0].saved
+        site[1].saved.lead = 0
+        site.start([1], offset: 0)
+        site.run()
+        #expect(site.areRight && site.expiryError(0) == 0)
     }
 
     @Test(
@@ -293,7 +335,9 @@ struct TimekeeperTests {
         site.boot([1, 2], in1970: isIn1970 ? [1, 2] : [])
         site.start([0])
         site.run(minute)
-        #expect(site.error(0) == 0 && site.confirmedError(0) == 0 && site[0].shifts == [])
+        #expect(site.error(0) == 0 && site.confirmedError(0) == 0)
+        #expect(site[0].shifts.allSatisfy { $0.milliseconds == 0 })
+        #expect(site.expiryError(0) == (lead < 10 * day ? lead : 0))
     }
 
     @Test(
@@ -312,7 +356,7 @@ struct TimekeeperTests {
         #expect(site.error(0) == (lead < 10 * day ? lead : 0) && site.confirmedError(0) == 0)
     }
 
-    @Test("a till in 1970 follows no clock that has leapt, and the one that has leapt learns how far the time has come")
+    @Test("a till in 1970 follows no clock that has leapt, and the one that has leapt destroys nothing by it")
     func leapAmongTills() {
         let site = Site.founded(2)
         site.stop([0])
@@ -321,7 +365,7 @@ struct TimekeeperTests {
         site.start([0], offset: 365 * day)
         site.boot([1], in1970: [1])
         site.run(minute)
-        #expect(site.error(1) == 0 && site.confirmedError(0) == 0)
+        #expect(site.error(1) == 0 && site.expiryError(1) == 0 && site.confirmedError(0) == -hour)
     }
 
     @Test("a till with a fast clock that has followed a restarted office moves nothing at its next start")
@@ -352,15 +396,6 @@ struct TimekeeperTests {
         site[0].offset = 3_000
         site.run()
         #expect(site.error(0) == 3_000)
-    }
-
-    @Test("nodes that share one time send no bound")
-    func silentBound() {
-        let site = Site.founded(2)
-        site.stop(0..<2)
-        site.start(0..<2)
-        site.run()
-        #expect(site.machines.allSatisfy { $0.keeper?.claims(site.trueTime, at: .zero).count == 1 })
     }
 
     @Test("after a crash, the stamps show how far the time had come")
@@ -469,13 +504,11 @@ struct TimekeeperTests {
     func extremes() {
         var keeper = Timekeeper(SavedTime(), stamps: HybridTime(rawValue: .max), clockMilliseconds: .min, at: .zero)
         let odd = ReplicationMessage.StreamHead(stream: StreamID(origin: NodeID(.max), start: .max), head: 0)
-        let bound = ReplicationMessage.StreamHead(
-            stream: StreamID(origin: NodeID(.max - 1 << 48), start: .max), head: 0)
         let peers = (0..<5_000).map { ReplicationPeer(nodeID: NodeID($0), address: peerAddress) }
         for (peer, clock) in zip(peers, sequence(first: UInt64.max) { $0 / 2 }) {
-            keeper.note(clock, [odd, bound], of: peer.nodeID, at: .zero)
+            keeper.note(clock, [odd], of: peer.nodeID, at: .zero)
         }
-        for clock in [Int64.max, 0, .min] { _ = keeper.advance(clock, peers: peers, isAlone: false, at: .zero) }
+        for clock in [Int64.max, 0, .min] { _ = keeper.advance(clock, peers: peers, replicaCount: 1, at: .zero) }
         #expect(keeper.occupancy == Occupancy("clocks of others", PeerClocks.limit, limit: PeerClocks.limit))
     }
 }

@@ -17,7 +17,7 @@ extension Script {
     private static func sharedCart(
         _ tills: String, in1970: Set<Int>, transport: TransportKind = .udp, profile: NetworkProfile? = nil
     ) -> Script {
-        Script(.latestBound, nodes: 3, transport: transport, "\(tills) count each item of a shared cart") { world in
+        Script(.laterTime, nodes: 3, transport: transport, "\(tills) count each item of a shared cart") { world in
             for node in world.nodes {
                 node.profile = profile
                 world.start(node.index)

@@ -10,6 +10,8 @@ package struct ClockHold: Hashable, Sendable {
     var epoch: Int64?
     /// That of the time which has certainly come; `nil`: it is the time itself.
     var confirmedEpoch: Int64?
+    /// See `WallReading.expiryLead`.
+    var lead: Int64 = 0
     /// Whether the machine's clock shows the time.
     var usesClock: Bool = true
     /// See `WallReading.isAgreed`.
@@ -27,7 +29,7 @@ package struct ClockHold: Hashable, Sendable {
         let time: Int64 = usesClock && abs(clock - held) <= WallReading.allowedSkewMilliseconds ? clock : held
         return WallReading(
             milliseconds: time, isAgreed: isAgreed, ownMilliseconds: clock,
-            confirmedMilliseconds: confirmedEpoch.map { max($0 + now.wholeMilliseconds, 0) })
+            confirmedMilliseconds: confirmedEpoch.map { max($0 + now.wholeMilliseconds, 0) }, expiryLead: lead)
     }
 
     /// Whether the two differ by more than the drift of clocks explains (100 ms).
@@ -37,6 +39,6 @@ package struct ClockHold: Hashable, Sendable {
             return abs(one - other) > 100
         }
         return (usesClock, isAgreed, isConfirmed) != (other.usesClock, other.isAgreed, other.isConfirmed)
-            || isFar(epoch, other.epoch) || isFar(confirmedEpoch, other.confirmedEpoch)
+            || isFar(epoch, other.epoch) || isFar(confirmedEpoch, other.confirmedEpoch) || isFar(lead, other.lead)
     }
 }

@@ -22,12 +22,13 @@ struct NodeClock: Sendable {
         guard isNews || moment.time >= nextJudgement else { return false }
         nextJudgement = moment.time + Self.judgementInterval
         let effects: [Timekeeper.Effect] = timekeeper.advance(
-            moment.clockMilliseconds, peers: replication.peers, isAlone: !replication.hasOtherReplicas, at: moment.time)
+            moment.clockMilliseconds, peers: replication.peers, replicaCount: replication.otherReplicaCount,
+            at: moment.time)
         out += effects.map(NodeCore.Effect.init)
         return !effects.isEmpty
     }
 
-    /// The broadcast of a heartbeat, with this node's reading and its claims about the time.
+    /// The broadcast of a heartbeat, with this node's reading and its claim about the time.
     func broadcast(_ heartbeat: ReplicationMessage.Heartbeat, version: UInt8, at moment: Moment) -> NodeCore.Effect {
         let heartbeat: ReplicationMessage.Heartbeat = timed(heartbeat, at: moment)
         let message: [UInt8] = ReplicationMessage.encode(heartbeat, version: version)
@@ -50,7 +51,7 @@ struct NodeClock: Sendable {
         var heartbeat: ReplicationMessage.Heartbeat = heartbeat
         // The reading 0 stands for none.
         heartbeat.wallMilliseconds = UInt64(max(MachineClock.clamped(moment.clockMilliseconds), 1))
-        heartbeat.others = timekeeper.claims(moment.clockMilliseconds, at: moment.time) + heartbeat.others
+        heartbeat.others = [timekeeper.claim(moment.clockMilliseconds, at: moment.time).head] + heartbeat.others
         return heartbeat
     }
 

@@ -27,20 +27,17 @@ struct NodeTime: Sendable {
     private(set) var agreed: Int64
     private(set) var probation: Int64 = 0
     private(set) var witnesses: Witnesses
-    /// The latest bound that the file and the peers know. It counts only while its timeline is that of `witnesses`.
-    private var savedBound: TimeBound?
-    /// Whether the node takes the later time of a peer that has resumed too. Only the simulator switches that off.
-    private let takesBounds: Bool
+    /// The epoch of a peer that is ahead of this node's resumed time. Either may be right.
+    private var laterEpoch: Int64?
+    /// Whether the node heeds the later time of a peer. Only the simulator switches that off.
+    private let heedsLater: Bool
     /// The latest epoch that this process has confirmed.
     private var peakEpoch: Int64?
     private var judgedAt: EngineInstant
 
     /// `stamps`: the durable bound of the node's stamps, which is saved more often than the time.
-    init(_ saved: SavedTime, stamps: HybridTime, clockMilliseconds: Int64, takesBounds: Bool, at now: EngineInstant) {
-        self.takesBounds = takesBounds
-        if saved.reached > 0 {
-            savedBound = TimeBound(timeline: saved.timeline, epoch: saved.reached - now.wholeMilliseconds)
-        }
+    init(_ saved: SavedTime, stamps: HybridTime, clockMilliseconds: Int64, heedsLater: Bool, at now: EngineInstant) {
+        self.heedsLater = heedsLater
         let stamped: Int64 = stamps.milliseconds - HybridClock.reservationMilliseconds
         let isStampConfirmed: Bool = saved.isConfirmed && stamped - saved.confirmed <= Self.resumedMilliseconds
         let last: Int64 = max(saved.confirmed, isStampConfirmed ? stamped : 0, MachineClock.earliestMilliseconds)
@@ -55,6 +52,7 @@ struct NodeTime: Sendable {
         // Stamps follow those of peers, which may be ahead by the skew.
         let isBehind: Bool = downtime < -2 * Self.skew
         line = Timeline(epoch: isBehind ? confirmedEpoch : clock.epoch, isResumed: isResumed, at: now)
+        if isResumed, saved.lead > 0 { laterEpoch = line.epoch + saved.lead }
         isConfirmed = false
         if !isBehind, isPlausible(clock.epoch, at: now) {
             confirm()
@@ -66,19 +64,18 @@ struct NodeTime: Sendable {
 
     var usesClock: Bool { line.source == nil && abs(line.epoch - clock.epoch) <= Self.skew }
 
-    /// What the node can prove of the timeline on which it was before its start.
-    var bound: TimeBound? { savedBound?.timeline == witnesses.timeline ? savedBound : nil }
+    /// How far ahead of the node's time its expiries count: see DESIGN.md, "Slow expiries".
+    var lead: Int64 { laterEpoch.map { $0 - line.epoch } ?? 0 }
 
-    /// `peers`: those that are heard now. `isAlone`: the node has no other replica.
-    mutating func advance(_ clockMilliseconds: Int64, peers: [PeerClock], isAlone: Bool, at now: EngineInstant) {
+    /// `peers`: those that are heard now. `replicaCount`: the other replicas, heard or not.
+    mutating func advance(_ clockMilliseconds: Int64, peers: [PeerClock], replicaCount: Int, at now: EngineInstant) {
+        let isAlone: Bool = replicaCount == 0
         if clock.note(clockMilliseconds, at: now) {
             // A step before the first confirmed time counts as a start, so a witness still overrules it.
             if peakEpoch != nil { witnesses = .none }
             line.source = nil
         }
-        let witness: PeerClock? = overrulingWitness(among: peers, at: now)
-        if witness == nil, takesBounds { takeBound(from: peers, at: now) }
-        if let witness {
+        if let witness = overrulingWitness(among: peers, at: now) {
             clock.noteWrong()
             follow(witness, at: now)
             witnesses = .timeline(witness.claim.timeline, agreed: line.epoch + now.wholeMilliseconds)
@@ -103,6 +100,7 @@ struct NodeTime: Sendable {
         }
         judgedAt = now
         if isConfirmed { join(peers, at: now) }
+        findLaterEpoch(among: peers, hearsAll: peers.count >= replicaCount, at: now)
     }
 
     // MARK: Evidence
@@ -168,7 +166,7 @@ struct NodeTime: Sendable {
         // A confirmed time that is not resumed needs no clock to go on. One peer that is ahead must not lead it.
         let isFirm: Bool = isConfirmed && !line.isResumed
         // A clock that somebody has set is better than any saved time.
-        let wantsSavedTime: Bool = takesBounds && !isFirm && !(clock.hasStepped && clock.isPossible(at: now))
+        let wantsSavedTime: Bool = heedsLater && !isFirm && !(clock.hasStepped && clock.isPossible(at: now))
         func isCandidate(_ peer: PeerClock) -> Bool {
             guard peer.claim.isConfirmed else {
                 // Such a peer goes on from its saved time, which had come. Any other unconfirmed time is a guess.
@@ -222,23 +220,14 @@ struct NodeTime: Sendable {
         confirmedEpoch = isConfirmed ? line.epoch : min(confirmedEpoch, line.epoch)
     }
 
-    /// Goes forward to a time that the node's own timeline has reached while the node was off, whatever its clock shows.
-    ///
-    /// A resumed clock may as well be a right one after a quick restart. So no peer's time moves it, only a `TimeBound`.
-    /// Nodes on one timeline may differ by the delay of a link, and a smaller lead proves nothing.
-    private mutating func takeBound(from peers: [PeerClock], at now: EngineInstant) {
-        let timeline: Int64 = witnesses.timeline
-        let told: [Int64] = peers.compactMap { $0.bound?.timeline == timeline ? $0.bound?.epoch : nil }
-        guard timeline > 0, let epoch = told.max() else { return }
-        // Two nodes that tell each other must not add up their rounding.
-        if bound.map({ epoch - $0.epoch > Self.skew }) ?? true {
-            savedBound = TimeBound(timeline: timeline, epoch: epoch)
-        }
-        if epoch - line.epoch > PeerClock.delayMilliseconds + witnesses.drift(of: epoch, at: now) {
-            clock.noteWrong()
-            line = Timeline(epoch: epoch, isResumed: true, at: now)
-        }
-        confirmedEpoch = max(confirmedEpoch, min(epoch, line.epoch))
+    /// A resumed clock may be slow, or a right one after a quick restart, so no peer moves it. The node only remembers the
+    /// latest time that it has heard of, since that peer may be away when a record is written, and back when it is read.
+    private mutating func findLaterEpoch(among peers: [PeerClock], hearsAll: Bool, at now: EngineInstant) {
+        guard line.isResumed, heedsLater else { return laterEpoch = nil }
+        // An unconfirmed time is a guess, unless it goes on from a saved one.
+        let told: [Int64] = peers.filter { $0.claim.isConfirmed || $0.claim.isResumed }.map(\.epoch)
+        let known: [Int64] = hearsAll ? told : told + [laterEpoch ?? line.epoch]
+        laterEpoch = known.filter { $0 - line.epoch > Self.skew && isPlausible($0, at: now) }.max()
     }
 
     /// Without other evidence the clock counts, but not behind the confirmed time.

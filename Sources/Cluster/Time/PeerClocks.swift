@@ -14,8 +14,6 @@ struct PeerClock: Sendable {
 
     let node: NodeID
     fileprivate(set) var claim: ClockClaim
-    /// That of its latest heartbeat.
-    fileprivate(set) var bound: TimeBound?
     fileprivate var fastest: (epoch: Int64, at: EngineInstant)
     /// The fastest reading since `windowStart`. It replaces `fastest` after an hour, since a clock may be slewed back.
     fileprivate var next: (epoch: Int64, at: EngineInstant)
@@ -52,9 +50,7 @@ struct PeerClocks: Sendable {
     subscript(node: NodeID) -> PeerClock? { clocks[node] }
 
     /// The machine's clock of `node` showed `milliseconds` a moment ago. Releases up to 0.6.0 make no claim.
-    mutating func note(
-        _ milliseconds: UInt64, _ told: ClockClaim?, _ bound: TimeBound?, of node: NodeID, at now: EngineInstant
-    ) {
+    mutating func note(_ milliseconds: UInt64, _ told: ClockClaim?, of node: NodeID, at now: EngineInstant) {
         guard let clock = Int64(exactly: milliseconds), clock <= HybridTime.maxMilliseconds else { return }
         if clocks[node] == nil, clocks.count >= Self.limit { clocks = clocks.filter { now - $1.heardAt < Self.memory } }
         guard clocks[node] != nil || clocks.count < Self.limit else { return }
@@ -65,11 +61,9 @@ struct PeerClocks: Sendable {
             (told != nil && known.claim.timeline == claim.timeline) || known.agrees(with: epoch)
         else {
             return clocks[node] = PeerClock(
-                node: node, claim: claim, bound: bound, fastest: (epoch, now), next: (epoch, now), windowStart: now,
-                heardAt: now)
+                node: node, claim: claim, fastest: (epoch, now), next: (epoch, now), windowStart: now, heardAt: now)
         }
         known.claim = claim
-        known.bound = bound
         known.heardAt = now
         known.readingCount += 1
         if now - known.windowStart >= Self.memory {

@@ -1,7 +1,8 @@
 internal import ACSReplicatedData
 internal import Transport
 
-/// The expiries that this node has set by a time that may be slow. They move when that time steps forward.
+/// The expiries that this node has set by a time that may be slow. They move when that time steps forward, and when
+/// their lead grows.
 struct SlowExpiries: Sendable {
     private static let retryPause: Duration = .seconds(10)
 
@@ -18,6 +19,8 @@ struct SlowExpiries: Sendable {
     private(set) var since: Int64
     /// The epoch by which they are set.
     private var epoch: Int64
+    /// How far ahead of that epoch they count.
+    private(set) var lead: Int64
     private var phase: Phase = .level(eagerMilliseconds: 0)
     /// A new cluster may be slow as a whole. So until then, its agreement verifies nothing.
     private let newUntil: EngineInstant
@@ -28,6 +31,7 @@ struct SlowExpiries: Sendable {
         let goesOn: Bool = saved.slowSince > 0 && (time.line.isResumed || saved.slowUntil > 0)
         since = goesOn ? saved.slowSince : time.line.epoch + now.wholeMilliseconds
         epoch = saved.slowUntil > 0 ? saved.slowUntil - now.wholeMilliseconds : time.line.epoch
+        lead = saved.lead
         newUntil = now + .milliseconds(time.isNewFile ? NodeTime.plausibleMilliseconds : 0)
         settingUntil = now + .milliseconds(NodeTime.settingMilliseconds)
         if time.line.epoch - epoch > WallReading.allowedSkewMilliseconds {
@@ -44,8 +48,9 @@ struct SlowExpiries: Sendable {
 
     /// Returns the shift that the store has to carry out. `isSupported`: a confirmed peer has the node's time.
     mutating func advance(_ time: NodeTime, isSupported: Bool, at now: EngineInstant) -> ExpiryShift? {
-        let step: Int64 = time.line.epoch - epoch
-        var (before, isDue): (Int64, Bool) = (epoch + now.wholeMilliseconds, time.isConfirmed)
+        let change: Int64 = time.line.epoch - epoch
+        let step: Int64 = change > WallReading.allowedSkewMilliseconds ? change : 0
+        var (before, isDue): (Int64, Bool) = (epoch + now.wholeMilliseconds, time.isConfirmed || step == 0)
         switch phase {
         case .level(let eagerMilliseconds): isDue = isDue || step <= eagerMilliseconds
         case .stepped(let time): before = time
@@ -54,15 +59,16 @@ struct SlowExpiries: Sendable {
             phase = .shifting(shift, retryAt: nil)
             return shift
         }
-        guard step > WallReading.allowedSkewMilliseconds else {
+        guard step > 0 || time.lead - lead > WallReading.allowedSkewMilliseconds else {
             epoch = time.line.epoch
+            lead = time.lead
             phase = level(time, at: now)
             let isVerified: Bool =
                 time.isConfirmed && !time.line.isResumed && now >= newUntil && (isSupported || now >= settingUntil)
             since = isVerified ? epoch + now.wholeMilliseconds : min(since, epoch + now.wholeMilliseconds)
             return nil
         }
-        let shift = ExpiryShift(since: since, before: before, milliseconds: step)
+        let shift = ExpiryShift(since: since, before: before, milliseconds: step, oldLead: lead, newLead: time.lead)
         phase = isDue ? .shifting(shift, retryAt: nil) : .stepped(before: before)
         return isDue ? shift : nil
     }
@@ -71,7 +77,9 @@ struct SlowExpiries: Sendable {
     mutating func noteShifted(isDone: Bool, at now: EngineInstant) {
         guard case .shifting(let shift, _) = phase else { return }
         phase = isDone ? .level(eagerMilliseconds: 0) : .shifting(shift, retryAt: now + Self.retryPause)
-        if isDone { epoch += shift.milliseconds }
+        guard isDone else { return }
+        epoch += shift.milliseconds
+        lead = shift.newLead
     }
 
     /// A mistaken step would keep the records for too long. So only a time that is likely to be slow follows one at once.

@@ -28,29 +28,27 @@ package struct Timekeeper: Sendable {
     private var saved: SavedTime
     /// A peer on this timeline has another time, so it is no witness for the next start.
     private var isDisputed: Bool = false
-    /// Whether heartbeats carry the node's `TimeBound`. Nodes that share one time have no use for it.
-    private var tellsBound: Bool = false
 
     /// `saved`, `stamps`: what the file has at the start; `stamps` is the durable bound of the node's stamps.
-    /// `takesBounds` is `false` only where the simulator shows what goes wrong without it.
+    /// `heedsLater` is `false` only where the simulator shows what goes wrong without it.
     package init(
-        _ saved: SavedTime, stamps: HybridTime, clockMilliseconds: Int64, takesBounds: Bool = true,
+        _ saved: SavedTime, stamps: HybridTime, clockMilliseconds: Int64, heedsLater: Bool = true,
         at now: EngineInstant
     ) {
         self.saved = saved
-        time = NodeTime(saved, stamps: stamps, clockMilliseconds: clockMilliseconds, takesBounds: takesBounds, at: now)
+        time = NodeTime(saved, stamps: stamps, clockMilliseconds: clockMilliseconds, heedsLater: heedsLater, at: now)
         expiries = SlowExpiries(saved, time, at: now)
         hold = currentHold(isAgreed: false)
     }
 
     var occupancy: Occupancy { Occupancy("clocks of others", clocks.count, limit: PeerClocks.limit) }
 
-    /// Call this about once a second, and after heartbeats. `isAlone`: the node has no other replica.
+    /// Call this about once a second, and after heartbeats. `replicaCount`: the other replicas, present or not.
     package mutating func advance(
-        _ clockMilliseconds: Int64, peers nodes: [ReplicationPeer] = [], isAlone: Bool, at now: EngineInstant
+        _ clockMilliseconds: Int64, peers nodes: [ReplicationPeer] = [], replicaCount: Int, at now: EngineInstant
     ) -> [Effect] {
         let peers: [PeerClock] = clocks.present(nodes, at: now)
-        time.advance(clockMilliseconds, peers: peers, isAlone: isAlone, at: now)
+        time.advance(clockMilliseconds, peers: peers, replicaCount: replicaCount, at: now)
         let line: Timeline = time.line
         let confirmed: [PeerClock] = peers.filter(\.claim.isConfirmed)
         let isSupported: Bool = confirmed.contains { $0.agrees(with: line.epoch) }
@@ -58,7 +56,6 @@ package struct Timekeeper: Sendable {
         if !peers.isEmpty {
             isDisputed = peers.contains { $0.claim.timeline == line.id && !$0.agrees(with: line.epoch) }
         }
-        tellsBound = peers.contains { !line.isShared || $0.isEarlier(than: line.epoch) }
 
         let shift: ExpiryShift? = expiries.advance(time, isSupported: isSupported, at: now)
         var effects: [Effect] = []
@@ -90,16 +87,15 @@ package struct Timekeeper: Sendable {
 
     // MARK: Peers
 
-    /// `heads`: those of a heartbeat, which begin with the sender's `claims`.
+    /// `heads`: those of a heartbeat, which begin with the sender's `claim`.
     mutating func note(
         _ milliseconds: UInt64, _ heads: [ReplicationMessage.StreamHead], of node: NodeID, at now: EngineInstant
     ) {
-        let bound: TimeBound? = heads.dropFirst().first.flatMap { TimeBound($0, at: now) }
-        clocks.note(milliseconds, heads.first.flatMap(ClockClaim.init), bound, of: node, at: now)
+        clocks.note(milliseconds, heads.first.flatMap(ClockClaim.init), of: node, at: now)
     }
 
-    /// What this node's heartbeats say: a `ClockClaim`, and perhaps a `TimeBound`.
-    func claims(_ clockMilliseconds: Int64, at now: EngineInstant) -> [ReplicationMessage.StreamHead] {
+    /// What this node's heartbeats say of its time.
+    func claim(_ clockMilliseconds: Int64, at now: EngineInstant) -> ClockClaim {
         var claim = ClockClaim()
         claim.offsetMilliseconds =
             hold.reading(clockMilliseconds, at: now).milliseconds - MachineClock.clamped(clockMilliseconds)
@@ -108,8 +104,7 @@ package struct Timekeeper: Sendable {
         claim.isShared = time.line.isShared
         claim.isResumed = time.line.isResumed
         claim.isTrusted = time.clock.isTrusted
-        guard tellsBound, let bound = time.bound else { return [claim.head] }
-        return [claim.head, bound.head(at: now)]
+        return claim
     }
 
     /// How far the machine's clock of a peer is ahead of this node's time; `nil`: no reading yet.
@@ -121,7 +116,7 @@ package struct Timekeeper: Sendable {
         // Nothing goes by the new time before the expiries have followed a step.
         let lagging: [Int64?] = [time.isConfirmed ? nil : time.confirmedEpoch, expiries.pendingEpoch]
         return ClockHold(
-            epoch: time.line.epoch, confirmedEpoch: lagging.compactMap { $0 }.min(),
+            epoch: time.line.epoch, confirmedEpoch: lagging.compactMap { $0 }.min(), lead: time.lead,
             usesClock: time.usesClock, isAgreed: isAgreed, isConfirmed: time.isConfirmed)
     }
 
@@ -150,7 +145,7 @@ package struct Timekeeper: Sendable {
         memory.confirmed = time.confirmedEpoch + now.wholeMilliseconds
         memory.agreed = time.agreed
         memory.timeline = !line.isShared ? time.witnesses.timeline : isDisputed ? 0 : line.id
-        memory.reached = line.isShared ? memory.confirmed : time.bound.map { $0.epoch + now.wholeMilliseconds } ?? 0
+        memory.lead = expiries.lead
         memory.probation = time.probation
         memory.slowSince = line.isResumed || pending != nil ? expiries.since : 0
         memory.slowUntil = pending ?? (isSlow ? line.epoch + now.wholeMilliseconds : 0)
@@ -166,7 +161,8 @@ package struct Timekeeper: Sendable {
         let passed: Int64 = memory.confirmed - saved.confirmed
         // After a shift, the next start must not move the expiries again.
         let shifted: Int64 = memory.slowUntil > 0 ? abs(memory.slowUntil - saved.slowUntil - passed) : 0
-        return facts(memory) != facts(saved) || shifted > WallReading.allowedSkewMilliseconds
+        return facts(memory) != facts(saved)
+            || max(shifted, abs(memory.lead - saved.lead)) > WallReading.allowedSkewMilliseconds
             || passed >= NodeTime.savingMilliseconds || passed < -WallReading.allowedSkewMilliseconds
     }
 }

@@ -23,7 +23,7 @@ actor StandaloneTime {
     func run() async {
         repeat {
             let now: EngineInstant = clock.engine.now
-            for effect in keeper.advance(clock.machineMilliseconds, isAlone: true, at: now) { await carryOut(effect) }
+            for effect in keeper.advance(clock.machineMilliseconds, replicaCount: 0, at: now) { await carryOut(effect) }
             let confirmed: Int64 = store.confirmedMilliseconds
             // The database may be that of a cluster, whose other replicas have to be asked.
             guard store.nextSweep ?? .max <= confirmed,

@@ -8,7 +8,7 @@ package enum TimeToLive: Hashable, Sendable {
     /// The field that a write at this time adds. If the time turns out to be slow, an `ExpiryShift` moves it.
     package func field(at wall: WallReading) -> (name: ArraySlice<UInt8>, value: FieldValue) {
         guard case .milliseconds(let duration) = self else { return (UserRecord.expiryName, .null) }
-        let time = min(max(wall.milliseconds, 0) + duration, Row.createdRange.upperBound)
+        let time = min(max(wall.milliseconds, 0) + wall.expiryLead + duration, Row.createdRange.upperBound)
         return (UserRecord.expiryName, FieldValue(.timestamp(milliseconds: time)))
     }
 }

@@ -2,7 +2,7 @@ internal import Transport
 
 /// What a node's file remembers of its time. All times are milliseconds since 1970, and 0 stands for none.
 ///
-///     six numbers as u64, flags u8, `reached` u64; release 0.7.0 neither writes nor reads the last
+///     six numbers as u64, flags u8, `lead` u64
 package struct SavedTime: Hashable, Sendable {
     /// The last time that had certainly come.
     package var confirmed: Int64 = 0
@@ -10,8 +10,8 @@ package struct SavedTime: Hashable, Sendable {
     package var agreed: Int64 = 0
     /// The id of the node's timeline. A peer that is still on it knows how long this node was off.
     package var timeline: Int64 = 0
-    /// The time that this timeline has certainly reached. Only running adds to it, and no clock.
-    package var reached: Int64 = 0
+    /// The `WallReading.expiryLead` of the node's expiries.
+    package var lead: Int64 = 0
     /// For how long the node has run on a time that waits for its confirmation.
     package var probation: Int64 = 0
     /// The expiries that the node has set from this time on may be too early.
@@ -32,7 +32,7 @@ package struct SavedTime: Hashable, Sendable {
             bytes.append(bigEndian: UInt64(clamping: number))
         }
         bytes.append(UInt8(bits: isConfirmed, wasClockWrong))
-        bytes.append(bigEndian: UInt64(clamping: reached))
+        bytes.append(bigEndian: UInt64(clamping: lead))
         return bytes
     }
 
@@ -44,6 +44,7 @@ package struct SavedTime: Hashable, Sendable {
         (probation, slowSince, slowUntil) = (try number(), try number(), try number())
         let flags: UInt8 = try reader.integer()
         (isConfirmed, wasClockWrong) = (flags & 1 != 0, flags & 2 != 0)
-        if !reader.isAtEnd { reached = try number() }
+        // The files of 0.7.0 end here, and those of 0.8.0 have a time since 1970.
+        if !reader.isAtEnd, case let last = try number(), last < confirmed / 2 { lead = last }
     }
 }

@@ -9,6 +9,8 @@ package struct WallReading: Hashable, Sendable {
     package let confirmedMilliseconds: Int64
     /// The clocks of several machines agree on this time. A much later stamp then comes from a wrong clock.
     package var isAgreed: Bool
+    /// A time to live counts from so many milliseconds later, since a peer has that time, and this node's may be slow.
+    let expiryLead: Int64
     /// The time that a write is stamped with: that of its arrival, if it has waited.
     package var stampMilliseconds: Int64 { min(milliseconds, arrivalMilliseconds) }
     private var arrivalMilliseconds = Int64.max
@@ -17,8 +19,10 @@ package struct WallReading: Hashable, Sendable {
 
     /// `ownMilliseconds`: the reading of the machine's clock. It and the confirmed time default to `milliseconds`.
     package init(
-        milliseconds: Int64, isAgreed: Bool = false, ownMilliseconds: Int64? = nil, confirmedMilliseconds: Int64? = nil
+        milliseconds: Int64, isAgreed: Bool = false, ownMilliseconds: Int64? = nil, confirmedMilliseconds: Int64? = nil,
+        expiryLead: Int64 = 0
     ) {
+        self.expiryLead = expiryLead
         self.milliseconds = milliseconds
         self.confirmedMilliseconds = min(confirmedMilliseconds ?? milliseconds, milliseconds)
         self.isAgreed = isAgreed

@@ -71,6 +71,8 @@ extension ReplicationEngine {
     package var knowsCluster: Bool { !ledger.misses(.unknownReplica) }
     /// Whether other nodes should get this node's writes.
     package var hasOtherReplicas: Bool { ledger.expectsOthers }
+    /// At least so many other nodes should get them.
+    package var otherReplicaCount: Int { max(ledger.replicaIDs.count, hasOtherReplicas ? 1 : 0) }
     /// The names of the other replicas, present or not.
     package var otherReplicaNames: [String] { ledger.replicas.map(\.name) }
 

@@ -21,7 +21,7 @@ extension Transaction {
             else { continue }
             try writeLocal(EncodedRow(moved), over: old)
         }
-        if found.isEmpty { try state.history.shift(by: shift, database.connection) }
+        if found.isEmpty, shift.milliseconds > 0 { try state.history.shift(by: shift, database.connection) }
         return found.last?.place
     }
 

@@ -194,8 +194,8 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case sweepProof
     /// The expiries that a node has set by a slow time move when that time steps forward.
     case expiryShift
-    /// Nodes that go on from their saved times take the latest of them.
-    case latestBound
+    /// A node that goes on from its saved time takes the later one of a peer, or counts its expiries from that.
+    case laterTime
     /// A comparison counts after its peer has gone and after a restart, and any node that has met all others sweeps.
     case comparedUntil
     /// A node that may not know all replicas confirms no majority, and evicts nobody. Its peers tell it of new ones.

@@ -143,7 +143,7 @@ extension World {
         let timekeeper = Timekeeper(
             options.without.contains(.clockHold) ? SavedTime() : node.replica.gc.state.time,
             stamps: node.replica.stampBound, clockMilliseconds: node.clock.milliseconds(at: now),
-            takesBounds: !options.without.contains(.latestBound), at: now)
+            heedsLater: !options.without.contains(.laterTime), at: now)
         let core = NodeCore(
             local, start: start,
             membership: node.profile.map { MembershipConfiguration($0) } ?? membershipConfiguration,
