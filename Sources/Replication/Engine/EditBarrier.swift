@@ -32,6 +32,11 @@ package struct EditBarrier: Hashable, Sendable {
         return takenUpTo >= instant ? 0 : UInt32(clamping: (instant - takenUpTo).wholeNanoseconds / 1_000_000 + 1)
     }
 
+    /// The lag that a donor tells. A store that fails may never take its edits over, so the peer should not wait for them.
+    func toldLagMilliseconds(at instant: EngineInstant) -> UInt32 {
+        if case .failed = request, !covers(instant) { .max } else { lagMilliseconds(at: instant) }
+    }
+
     /// An answer depends on the edits up to now.
     package mutating func want(at now: EngineInstant) { if !covers(now) { wanted = now } }
 

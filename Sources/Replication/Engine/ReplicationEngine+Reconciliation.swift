@@ -167,7 +167,7 @@ extension ReplicationEngine {
         return ReconciliationDonor(
             node: table.id, isSynced: isSynced, wallMilliseconds: UInt64(clamping: time),
             heads: storedHeads(for: initiator, at: now), rosterNamesAll: ledger.isNamedWholly(by: store.gc.roster),
-            editLagMilliseconds: heldSince.map(store.edits.lagMilliseconds) ?? 0, limit: configuration.readLimit)
+            editLagMilliseconds: heldSince.map(store.edits.toldLagMilliseconds) ?? 0, limit: configuration.readLimit)
     }
 
     /// The heads that a donor tells: its own, and those of its peers. With more than `maxHeads` peers, only a starting node

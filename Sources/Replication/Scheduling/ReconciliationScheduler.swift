@@ -11,7 +11,7 @@ struct ReconciliationScheduler: Sendable {
         var endedAt: EngineInstant
         /// For each reason the misses in a row, and the end of the last one.
         var misses: [ReconciliationReason: (count: Int, endedAt: EngineInstant)] = [:]
-        /// The last one has failed before the node accepted it.
+        /// The last one has failed before the node accepted it, or the node could not tell how complete its rows are.
         var isUnanswered: Bool = false
     }
 
@@ -174,7 +174,8 @@ struct ReconciliationScheduler: Sendable {
         guard let led = active.removeValue(forKey: node) else { return nil }
         let end = ReconciliationEnd(peer: node, began: led.began, result: result, led: led)
         var history = History(endedAt: now, misses: histories[node]?.misses ?? [:])
-        history.isUnanswered = !led.isAccepted && end.error?.isOfLoad == false
+        history.isUnanswered =
+            !led.isAccepted && end.error?.isOfLoad == false || end.outcome?.peerEditLagMilliseconds == .max
         if led.reason.isServed(by: end.outcome) {
             history.misses[led.reason] = nil
             servedAt[led.reason] = max(servedAt[led.reason] ?? .zero, led.began)

@@ -89,6 +89,7 @@ struct LatestWaits: Sendable {
     /// Whether a peer counts as absent. Membership notices a crash only after seconds, so the round judges peers itself.
     ///
     /// - A peer that lets a reconciliation fail unanswered, as after a kill or behind a firewall, is absent after 1 s.
+    ///   So is one whose store fails to take over its edits, as on a disk that hangs.
     /// - One that has accepted none and sends no heartbeats, as when it is frozen, is absent after 5 s.
     /// - One that has accepted, refuses as busy, or cannot be stored here is merely slow. The round times out.
     private static func isOutOfReach(
