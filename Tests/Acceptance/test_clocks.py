@@ -340,19 +340,38 @@ def test_tills_in_1970_that_stopped_an_hour_apart_share_a_cart(shop: Shop, trans
     assert office.has_time(tolerance=0.1)
 
 
-@pytest.mark.extended
-def test_tills_that_resume_take_the_time_of_the_one_that_stopped_last(shop: Shop, transport: str) -> None:
-    north, south = tills = shop(2, transport)
-    north.stop()
-    first = time.time()
-    # A smaller lead may be the delay of a link.
-    time.sleep(13)
+@pytest.mark.parametrize(("transport", "south_in_1970"), cases(("udp", False), ("zmq", False), ("udp", True)))
+def test_tills_that_resume_an_hour_apart_share_a_cart(shop: Shop, transport: str, south_in_1970: bool) -> None:
+    office, north, south = nodes = shop(3, transport, error=-NIGHT)
+    for node in nodes:
+        node.stop()
+    south.boot(HOUR - NIGHT)
     south.stop()
-    south.boot(0)
-    north.boot(first - time.time())
-    eventually("the tills have one time", lambda: have_one_time(north, south), pause=0.2)
-    assert fill_a_cart(tills) == [6, 6] and south.has_time(tolerance=0.1)
-    north.await_status("this machine's clock", "behind")
+    north.boot(-NIGHT)
+    north.ask("PUT", "/api/carts/alone", {})
+    south.boot(EPOCH if south_in_1970 else HOUR - NIGHT)
+    eventually("the other till shows the cart", lambda: south.life("/api/carts/alone"))
+    assert fill_a_cart([south, north]) == [6, 6] and north.has_time(-NIGHT)
+
+    office.boot(0)
+    for till in (north, south):
+        till.set_clock(0)
+    for node in nodes:
+        for path in ["/api/orders/shared", "/api/carts/alone"]:
+            eventually(f"{path} has its ttl", lambda n=node, p=path: 28 * MINUTE < n.life(p) < 31 * MINUTE)
+        assert node.ask("GET", "/api/orders/shared")["sold"] == 6
+
+
+@pytest.mark.extended
+def test_a_till_that_resumes_shares_a_cart_with_an_office_that_was_off(shop: Shop) -> None:
+    office, till = nodes = shop(2, error=-NIGHT)
+    for node in nodes:
+        node.stop()
+    office.boot(0)
+    till.boot(-NIGHT)
+    office.await_status("the clock of north", "14 hours behind")
+    assert fill_a_cart(nodes) == [6, 6] and office.has_time()
+    assert 28 * MINUTE < office.life("/api/orders/shared") < 31 * MINUTE
 
 
 @pytest.mark.parametrize(("transport", "error"), cases(("zmq", -NIGHT), ("udp", EPOCH)), ids=["zmq-night", "udp-1970"])

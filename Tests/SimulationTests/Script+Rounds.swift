@@ -39,6 +39,15 @@ extension Script {
         Script(.offlineStarts, nodes: 2, "it also keeps those of its earlier starts") { world in
             world.keepsSalesOfImage(startCount: 3)
         },
+        Script(.offlineCreates, nodes: 2, "it keeps those that it makes while its link returns") { world in
+            world.keepsSalesOfImage(startCount: 1, laterCount: 2_000)
+        },
+        Script(.offlineCreates, nodes: 2, "it delivers them beside a record that was deleted since") { world in
+            world.keepsSalesOfImage(startCount: 1, deletesTodo: true)
+        },
+        Script(.offlineCreates, nodes: 3, "it keeps those that it makes beside a new node") { world in
+            world.keepsSalesOfImage(startCount: 1, meetsNewNode: true)
+        },
         Script(.offlineEntries, nodes: 2, "its increments count after twelve starts of its original") { world in
             world.keepsIncrementsOfImage()
         },
@@ -73,7 +82,10 @@ extension World {
         return nodes.allSatisfy { $0.replica.rows["things/sale"] == nil }
     }
 
-    fileprivate func keepsSalesOfImage(startCount: Int) -> Bool {
+    /// `laterCount`: the sales from the return of the link on, one in each millisecond.
+    fileprivate func keepsSalesOfImage(
+        startCount: Int, laterCount: Int = 0, deletesTodo: Bool = false, meetsNewNode: Bool = false
+    ) -> Bool {
         found(0..<2)
         let image = copyDisk(of: nodes[1])
         run(seconds: 60)
@@ -81,7 +93,9 @@ extension World {
             write(kind, key: "things/receipt", on: 1)
             run(seconds: 1)
         }
-        require("a collected delete") { $0.nodes.allSatisfy { $0.replica.rows["things/receipt"] == nil } }
+        if deletesTodo { write(.delete, key: "todo", on: 0) }
+        run(seconds: 1)
+        require("collected deletes") { $0.nodes.allSatisfy { $0.replica.gc.tombstoneCount == 0 } }
         cut([1])
         discardDatabase(of: 1, for: image)
         for number in 1...startCount {
@@ -91,10 +105,25 @@ extension World {
             require("the sale") { $0.write(.create(text: "x"), key: "things/sale-\(number)", on: 1) }
             run(seconds: 1)
         }
+        var count = startCount
+        func sell(thenRun seconds: Double) {
+            if write(.create(text: "x"), key: "things/sale-\(count + 1)", on: 1) { count += 1 }
+            run(seconds: seconds)
+        }
+        if meetsNewNode {
+            mend([1])
+            cut([0])
+            nodes[2].clock.bootMilliseconds = 0
+            start(2)
+            run(seconds: 20)
+            sell(thenRun: 1)
+            mend([0])
+        }
         mend([1])
+        for _ in 0..<laterCount { sell(thenRun: 0.001) }
         require("equal replicas") { $0.isWhole && $0.areEqual }
-        return (1...startCount).allSatisfy { nodes[0].replica.visible(ByteString("things/sale-\($0)")) != nil }
-            && stats.rescued == 0
+        return (1...count).allSatisfy { nodes[0].replica.visible(ByteString("things/sale-\($0)")) != nil }
+            && (meetsNewNode || stats.rescued == (deletesTodo ? 1 : 0))
     }
 
     fileprivate func keepsIncrementsOfImage() -> Bool {

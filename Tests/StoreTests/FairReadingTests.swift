@@ -275,4 +275,17 @@ struct FairReadingTests {
         }
         #expect(lookCount == 1 + StallWatch.looksThatCount + 64)
     }
+
+    @Test(
+        "A thread is stuck after a minute in one call to the disk, or ten minutes of computing in one step",
+        arguments: [(false, 60), (true, 600)])
+    func stuck(isComputing: Bool, looks: Int) {
+        var watch = StallWatch()
+        for step in 0..<3 {
+            for _ in 0..<looks { watch.look(progress: step, isComputing: isComputing) }
+            #expect(!watch.isStuck)
+        }
+        watch.look(progress: 2, isComputing: isComputing)
+        #expect(watch.isStuck && watch.isStalled != isComputing)
+    }
 }

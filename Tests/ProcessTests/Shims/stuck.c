@@ -1,0 +1,12 @@
+// Holds up the driver of a process that preloads this library: no timer is set while the file STUCK_FILE exists.
+#define _GNU_SOURCE
+#include <stdlib.h>
+#include <sys/syscall.h>
+#include <sys/timerfd.h>
+#include <unistd.h>
+
+int timerfd_settime(int timer, int flags, const struct itimerspec *setting, struct itimerspec *old) {
+    const char *path = getenv("STUCK_FILE");
+    while (path && access(path, F_OK) == 0) usleep(25000);
+    return (int)syscall(SYS_timerfd_settime, timer, flags, setting, old);
+}
