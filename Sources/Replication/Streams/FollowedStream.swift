@@ -122,10 +122,12 @@ struct FollowedStream: Hashable, Sendable {
     /// A message has arrived, but the store could not merge it.
     mutating func noteLost() { window.noteLost() }
 
-    /// Every change up to `sequence` is here, even if messages were lost on the way.
+    /// Every change up to `sequence` is here, even if messages were lost on the way. Later changes may have overtaken that
+    /// news, and a loss may then be of one of them.
     mutating func noteEqual(upTo sequence: UInt64) {
+        expect(upTo: sequence)
         opened = nil
-        window.repaired(upTo: sequence, lossCount: window.lossCount)
+        window.repaired(upTo: sequence, lossCount: window.lossCount - (sequence < window.end ? 1 : 0))
     }
 
     /// A reconciliation with the origin has ended well. It repairs only the stream that was followed when it began.
