@@ -240,7 +240,7 @@ final class ReleaseTests: SingleNode {
         let script = try NodeProcess(command: command, in: directory, log: "interface.txt")
         try #require(script.waitForExit(seconds: 300)?.status == 0, "\(script.output)")
         let present = Set(Self.lines(of: script.logFile))
-        #expect(Self.versions.starts(with: ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0"]))
+        #expect(Self.versions.starts(with: ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"]))
         for version in Self.versions {
             let released = Self.lines(of: Self.releases.appending(path: "\(version)/interface.txt"))
             #expect(Set(released.map { $0.prefix { $0 != " " } }) == ["command", "flag", "metric", "route", "setting"])

@@ -1,0 +1,30 @@
+# Node 2 of a cluster of three on one machine. In three terminals:
+#
+#   auto-cluster-sync -config configs/local_1.yaml
+#   auto-cluster-sync -config configs/local_2.yaml
+#   auto-cluster-sync -config configs/local_3.yaml
+#
+# `make run` reads its own copy, run/local_2.yaml. configs/reference.yaml lists every setting with its default.
+
+log_level: info # debug, info, warn, error
+
+collections_file: collections.yaml # your own data; the file lies beside this one
+
+node:
+  name: node-2 # different on every node
+  transport:
+    kind: udp # or zmq; the same on every node
+    bind_addr: "127.0.0.1:7947" # where the other nodes reach this one
+  http:
+    host: 127.0.0.1 # this machine only; 0.0.0.0 listens on every interface
+    port: 8081 # try: curl http://localhost:8081/todos
+  database:
+    path: ./todos-node2.db # this node's own file; created when it is missing
+
+cluster:
+  # Some nodes of the cluster. One that answers is enough. A node skips its own address, so the list can be the same on
+  # every node.
+  seeds:
+    - "127.0.0.1:7946"
+    - "127.0.0.1:7947"
+    - "127.0.0.1:7948"
