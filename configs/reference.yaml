@@ -107,11 +107,12 @@ node:
       # A file with the JWT secret for HS256, of at least 32 bytes, in place of jwks_file. Line ends at its end do not
       # count.
       secret_file: null
-      # The claim iss that a JWT must have. null: any.
+      # A text, or a list of up to 100. The claim iss of a JWT must be one. null: any.
       issuer: null
       # A text, or a list of up to 100. The claim aud of a JWT must name one. null: a JWT with aud is refused.
       audience: null
-      # The claim with the roles of a JWT: a list, or names between blanks. Dots lead into objects: realm_access.roles.
+      # The claim with the roles of a JWT: a list, the keys of an object, or names between blanks. Dots lead into
+      # objects: realm_access.roles.
       roles_claim: null
     # The most that one client may take. Sizes may have a unit: 64KiB.
     limits:

@@ -17,7 +17,7 @@ from typing import Any
 
 import jwt
 import pytest
-from cryptography.hazmat.primitives.asymmetric import ec, rsa
+from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa
 from harness.clients import Client, Record, same
 from harness.nodes import PATIENCE_SECONDS, TETHERED, Node, eventually, executable, require, run
 from harness.ports import free_port
@@ -229,3 +229,43 @@ def test_a_snapshot_ends_when_access_is_narrowed(tmp_path) -> None:
         except http.client.IncompleteRead as cut:
             rest = cut.partial
         require(rest.count(b"event: created") < 159 and b"event: ready" not in rest, "the snapshot ran to its end")
+
+
+@pytest.mark.parametrize("of_key", ["Ed25519", "EdDSA", None])
+def test_both_names_of_ed25519_pass(tmp_path: pathlib.Path, of_key: str | None) -> None:
+    key = ed25519.Ed25519PrivateKey.generate()
+    node = make_node(tmp_path)
+    (tmp_path / "keys").write_text(json.dumps(public(key, "EdDSA") | ({"alg": of_key} if of_key else {})))
+    signer = jwt.PyJWS(algorithms=["EdDSA"])
+    for name in "Ed25519", "Ed448":
+        signer.register_algorithm(name, jwt.get_algorithm_by_name("EdDSA"))
+    with node.running():
+        for name, status in ("Ed25519", 200), ("EdDSA", 200), ("Ed448", 401):
+            node.token = signer.encode(b'{"sub": "ann"}', key, name)
+            assert node.request("GET", "/api/notes")[0] == status, name
+
+
+def test_roles_and_teams_may_be_keys_or_integers_and_issuers_a_list(tmp_path: pathlib.Path) -> None:
+    def read(path: str, iss: object = "login", **claims: object) -> tuple[int, Any]:
+        node.token = jwt.encode({"sub": "ann", "iss": iss, **claims}, OLD, "ES256")
+        status, content = node.request("GET", path)
+        return status, json.loads(content)
+
+    node = make_node(tmp_path, "office", roles_claim="roles")
+    node.settings["node"]["http"]["jwt"]["issuer"] = ["https://login", "login"]
+    node.settings["collections"]["cards"] = {
+        "fields": {"board": "string"},
+        "team": {"field": "board", "claim": "groups"},
+        "access": {"read": ["team"], "write": ["office"]},
+    }
+    with node.running():
+        for issuer, status in ("login", 200), ("https://login", 200), ("other", 401), ("", 401):
+            assert read("/api/notes", issuer, roles="office")[0] == status
+        for value in False, None, 0, "no", []:
+            assert read("/api/notes", roles={"office": value})[0] == 403
+        for value in True, ["north"], {"17": "shop.example"}:
+            assert read("/api/notes", roles={"office": value})[0] == 200
+        for board in "7", "8", "red":
+            node.ask("POST", "/api/cards", {"board": board})
+        for groups, boards in (7, ["7"]), ([8, "red", 7.5], ["8", "red"]), ({"red": {}, "7": False}, ["red"]):
+            assert sorted(card["board"] for card in read("/api/cards", groups=groups)[1]) == boards

@@ -15,10 +15,11 @@ struct LoginTests {
     func claims() throws {
         let text = #"{"a": {"b": {}, "b.c": {"d": ["x y", 1, "z"]}}, "a.e": "x y", "n": 1}"#
         let claims = Claims(JSONObject([("all", try JSONValue(parsing: text.utf8))]))
-        #expect(claims.texts(at: "all.a.b.c.d") == ["x y", "z"])
+        #expect(claims.texts(at: "all.a.b.c.d") == ["x y", "1", "z"])
         #expect(claims.texts(at: "all.a.e") == ["x y"])
         #expect(claims.names(at: "all.a.e") == ["x", "y"])
-        for path in ["all.n", "all.a", "all.", ".", ""] { #expect(claims.texts(at: path).isEmpty) }
+        #expect(claims.texts(at: "all.n") == ["1"] && claims.texts(at: "all.a") == ["b", "b.c"])
+        for path in ["all.a.b", "all.", ".", ""] { #expect(claims.texts(at: path).isEmpty) }
     }
 
     @Test("A stalled write of the copy holds up nobody, and only the newest keys follow it")

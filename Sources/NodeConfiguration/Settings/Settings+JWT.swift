@@ -16,8 +16,8 @@ extension Settings {
         package var keys: KeySource?
         /// A file with the only CAs that a URL of keys may have; `nil`: those of the system.
         package var caFile: String?
-        /// The only accepted `iss`; `nil`: any.
-        package var issuer: String?
+        /// `iss` must be one of these; `nil`: any.
+        package var issuers: [String]?
         /// `aud` must name one of these. Without any, a token must have no `aud`.
         package var audiences: [String]?
         /// The claim with the roles of a token; `nil`: tokens have none.
@@ -44,16 +44,17 @@ extension SettingsTable {
             "node.http.jwt.secret_file", .secretsPath, default: "null",
             "A file with the JWT secret for HS256, of at least 32 bytes, in place of jwks_file. Line ends at its end do not count."
         ) { $0.jwt.keys = .secretFile($1) },
-        Setting("node.http.jwt.issuer", .claim, default: "null", "The claim iss that a JWT must have. null: any.") {
-            $0.jwt.issuer = $1
-        },
+        Setting.list(
+            "node.http.jwt.issuer", upTo: 100, "issuers", .claim, splitsTexts: false,
+            "A text, or a list of up to 100. The claim iss of a JWT must be one. null: any.", \.jwt.issuers),
         Setting.list(
             "node.http.jwt.audience", upTo: 100, "audiences", .claim, splitsTexts: false,
             "A text, or a list of up to 100. The claim aud of a JWT must name one. null: a JWT with aud is refused.",
             \.jwt.audiences),
         Setting(
             "node.http.jwt.roles_claim", .claim, default: "null",
-            "The claim with the roles of a JWT: a list, or names between blanks. Dots lead into objects: realm_access.roles."
+            "The claim with the roles of a JWT: a list, the keys of an object, or names between blanks. Dots lead into "
+                + "objects: realm_access.roles."
         ) { $0.jwt.rolesClaim = $1 },
     ]
 }

@@ -9,12 +9,12 @@ struct Claims: Sendable {
     /// The approximate memory, without the bytes of the texts.
     var overheadBytes: Int { Self.valueCount(in: .object(object)) * MemoryLayout<JSONObject.Member>.stride }
 
-    /// One text, or the texts in an array.
+    /// One text or integer, those in an array, or the keys of an object.
     func texts(at path: String) -> [String] {
         switch Self.value(at: path, in: object) {
-        case .string(let text)?: return [text]
-        case .array(let values)?: return values.compactMap { if case .string(let text) = $0 { text } else { nil } }
-        default: return []
+        case .array(let values)?: values.compactMap(Self.text)
+        case .object(let inner)?: inner.members.filter { Self.grants($0.value) }.map(\.name)
+        case let other: other.flatMap(Self.text).map { [$0] } ?? []
         }
     }
 
@@ -22,6 +22,24 @@ struct Claims: Sendable {
     func names(at path: String) -> [String] {
         guard case .string(let text)? = Self.value(at: path, in: object) else { return texts(at: path) }
         return text.split(separator: " ").map(String.init)
+    }
+
+    private static func text(_ value: JSONValue) -> String? {
+        switch value {
+        case .string(let text): text
+        case .number(let text): Int64(jsonNumber: text).map { String($0) }
+        case .null, .boolean, .array, .object: nil
+        }
+    }
+
+    /// Whether a key with this value counts. `{"admin": false}` must not make an admin, and neither must 0 or `"no"`.
+    private static func grants(_ value: JSONValue) -> Bool {
+        switch value {
+        case .boolean(let flag): flag
+        case .object: true
+        case .array(let values): !values.isEmpty
+        case .null, .number, .string: false
+        }
     }
 
     /// A dot leads into an object, or is part of a name such as a URL. The whole name wins, and then the earliest dot.

@@ -28,7 +28,7 @@ package struct JWTIssuer: Sendable {
         let audiences: [JSONValue] = (settings.audiences ?? []).map { .string($0) }
         var claims: JSONObject = further
         claims.append("sub", .string(subject))
-        claims.append("iss", ifAny: settings.issuer)
+        claims.append("iss", ifAny: settings.issuers?.first)
         if let first = audiences.first { claims.append("aud", audiences.count == 1 ? first : .array(audiences)) }
         claims.append("iat", .integer(now))
         claims.append("exp", .integer(now + lifetime.components.seconds))

@@ -49,7 +49,9 @@ final class JWTVerifier: Sendable {
         if !keys.contains(where: isNamed) { await refresh() }
         let keys: [SigningKey] = keys
         guard !keys.isEmpty else { return .failure(.noKeys) }
-        let fitting: [SigningKey] = keys.filter { isNamed($0) && $0.algorithm == algorithm }
+        let fitting: [SigningKey] = keys.filter {
+            isNamed($0) && $0.algorithm == SigningKey.algorithm(named: algorithm)
+        }
         guard !fitting.isEmpty else { return .failure(.invalid("no key has its kid and its algorithm")) }
         for key in fitting {
             guard await key.hasSigned(token) else { continue }
@@ -74,7 +76,9 @@ final class JWTVerifier: Sendable {
 
     private func identity(in claims: JSONObject) -> Result<Identity, Identity.Fault> {
         func refused(_ reason: String) -> Result<Identity, Identity.Fault> { .failure(.invalid(reason)) }
-        if let issuer = settings.issuer, claims["iss"] != .string(issuer) { return refused("it is of another issuer") }
+        if let issuers = settings.issuers, !issuers.contains(where: { claims["iss"] == .string($0) }) {
+            return refused("it is of another issuer")
+        }
         let audiences: [JSONValue] =
             if case .array(let all)? = claims["aud"] { all } else { claims["aud"].map { [$0] } ?? [] }
         let accepted: [String] = settings.audiences ?? []

@@ -35,6 +35,9 @@ struct SigningKey: Sendable, Equatable {
     /// The secret of HS256, or the JSON of a public key.
     private let material: Data
 
+    /// RFC 9864 gives EdDSA with this curve a second name. A key and its tokens may each use either.
+    static func algorithm(named name: String) -> String { name == "Ed25519" ? "EdDSA" : name }
+
     /// The key of HS256. RFC 7518 §3.2 demands 32 bytes.
     init(secret bytes: [UInt8]) throws(Fault) {
         (id, algorithm) = (nil, "HS256")
@@ -53,7 +56,8 @@ struct SigningKey: Sendable, Equatable {
         let parts: [String] =
             ["RSA": ["n", "e"], "EC": ["crv", "x", "y"], "OKP": ["crv", "x"]][key.string("kty") ?? ""] ?? []
         guard !parts.isEmpty, parts.allSatisfy({ key.string($0) != nil }), key.string("use") ?? "sig" == "sig",
-            let known = Self.algorithms[key.string("crv") ?? "RSA"], case let algorithm = key.string("alg") ?? known[0],
+            let known = Self.algorithms[key.string("crv") ?? "RSA"],
+            case let algorithm = key.string("alg").map(Self.algorithm(named:)) ?? known[0],
             known.contains(algorithm)
         else { return nil }
         if let flaw = Self.flaw(of: key, algorithm: algorithm) {

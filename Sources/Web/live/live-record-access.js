@@ -64,7 +64,8 @@ export class RecordAccess {
             const payload = atob(this.#token.split(".")[1].replaceAll("-", "+").replaceAll("_", "/"));
             const claims = JSON.parse(new TextDecoder().decode(Uint8Array.from(payload, (one) => one.charCodeAt(0))));
             const claim = claims[team.claim] ?? team.claim.split(".").reduce((value, name) => value[name], claims);
-            return [claim].flat().filter((value) => typeof value === "string");
+            const names = claim instanceof Object && !Array.isArray(claim) ? Object.keys(claim) : [claim].flat();
+            return names.filter((value) => typeof value === "string" || Number.isSafeInteger(value)).map(String);
         } catch {
             return [];
         }
