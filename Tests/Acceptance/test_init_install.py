@@ -3,6 +3,7 @@ knock at the hub, and the commands that need a node. test_sites.py and test_dril
 """
 
 import pathlib
+import re
 
 import pytest
 from harness.nodes import executable, run
@@ -35,7 +36,15 @@ STAND_INS: dict[str, str] = {
     "wg": r"printf 'key\t192.0.2.1:51820\n'",
     "nft": "[ ! -e /run/no-filter ]",
     **dict.fromkeys(["wg-quick", "ip", "journalctl", "sleep", "sync"], "true"),
-    **dict.fromkeys(["apt-get", "dpkg-query", "ssh"], "false"),
+    # Each line of /run/locks is a lock that one call meets. The first install that meets none lacks the lists.
+    "apt-get": f"""
+        if [ -s /run/locks ]; then
+            lock=$(head -n 1 /run/locks); sed -i 1d /run/locks
+            [ "$lock" = none ] || {{ echo "E: Could not get lock $lock. It is held by process 7" >&2; exit 100; }}
+        fi
+        echo "apt-get $1" >>{CALLS}
+        if [ "$1" = update ]; then touch /run/lists; else [ -e /run/lists ]; fi""",
+    **dict.fromkeys(["dpkg-query", "ssh"], "false"),
 }
 
 
@@ -114,9 +123,26 @@ def test_a_fault_of_the_filter_shows(tmp_path: pathlib.Path) -> None:
         desk.type(f"rm -rf bad; cp -a firm bad; sed -i 's/^# Ports.*/# Ports {ports}/' bad/south/wg0.conf")
         assert "with commas" in install(desk, "bad/south", status=1) and not TUNNEL.exists()
     desk.type("sed -i 's/8080$/8080,9100 # metrics/' firm/south/wg0.conf")
-    assert "every port" not in install(desk, "firm/south")
     desk.type("touch /run/no-filter")
-    assert "every port" in install(desk, "firm/south")
+    output = install(desk, "firm/south", status=1)
+    assert "the filter does not load" in output and "start wg-quick" not in output
+    # A boot does not get past the filter either.
+    drop_in = desk.type("cat /etc/systemd/system/wg-quick@wg0.service.d/*.conf")
+    [check] = re.findall("^ExecStartPre=(.*)", drop_in, re.MULTILINE)
+    desk.type(check, status=1)
+    desk.type(f"rm /run/no-filter; {check}")
+    assert "start wg-quick" in install(desk, "firm/south")
+
+
+def test_install_waits_for_each_lock_of_apt_and_dpkg(tmp_path: pathlib.Path) -> None:
+    desk = make_host(tmp_path, "--hosts a,b")
+    locks = "/var/lib/dpkg/lock-frontend none /var/lib/apt/lists/lock none /var/cache/apt/archives/lock"
+    desk.type(f"touch new.deb; printf '%s\\n' {locks} >/run/locks")
+    output = install(desk, "firm/a", "new.deb")
+    assert re.findall(r"^apt-get (\w+)", output, re.MULTILINE) == ["install", "update", "install"]
+    desk.type("yes /var/lib/dpkg/lock-frontend | head -n 121 >/run/locks")
+    output = install(desk, "firm/a", "new.deb", status=1)
+    assert "held by process 7" in output and "for 10 minutes" in output
 
 
 def test_a_restore_founds_a_cluster_only_on_request_or_as_its_very_first_install(tmp_path: pathlib.Path) -> None:

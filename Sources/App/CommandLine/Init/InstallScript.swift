@@ -26,12 +26,13 @@ struct InstallScript {
         # Repeat it after a change of these files. It replaces only those that it has installed itself.
         set -eu
         host='\#(host)'
-        hub='\#(hub.map { $0.contains(":") ? "[\($0)]" : $0 } ?? "")'
+        hub='\#(hub ?? "")'
         name=auto-cluster-sync
         etc=/etc/$name
         data=/var/lib/$name
         tunnel=/etc/wireguard/wg0.conf
         unit=\#(TunnelScript.unitName)
+        drop_in=/etc/systemd/system/\#(TunnelScript.dropInFolder)/$name.conf
         # The checksum and the version of the last package, which any user may read.
         receipt=/var/cache/$name.package
         # The checksums of what this folder has installed.
@@ -44,11 +45,23 @@ struct InstallScript {
         is_shipped() {
             dpkg-query --show --showformat='${Conffiles}' $name 2>/dev/null | grep -qF "$1 $(md5sum <"$1" | cut -c -32)"
         }
-        try_install() {
-            DEBIAN_FRONTEND=noninteractive apt-get install -qqy -o Dpkg::Options::=--force-confold \
-                -o APT::Sandbox::User=root "$@" </dev/null
+        # A host may be updating itself. apt has an option to wait for the lock of dpkg, but none for its own two.
+        run_apt() {
+            for try in $(seq 120); do
+                status=0
+                LC_ALL=C DEBIAN_FRONTEND=noninteractive apt-get "$@" </dev/null 2>"$stage/.apt" || status=$?
+                if [ $status = 0 ] || ! grep -q 'Could not get lock' "$stage/.apt"; then
+                    cat "$stage/.apt" >&2
+                    return $status
+                fi
+                [ "$try" != 1 ] || echo "$host: waiting for another program that uses apt or dpkg."
+                sleep 5
+            done
+            cat "$stage/.apt" >&2
+            fail "another program has used apt or dpkg for 10 minutes"
         }
-        install_packages() { try_install "$@" || { apt-get update -qq && try_install "$@"; }; }
+        try_install() { run_apt install -qqy -o Dpkg::Options::=--force-confold -o APT::Sandbox::User=root "$@"; }
+        install_packages() { try_install "$@" || { run_apt update -qq && try_install "$@"; }; }
         # The package starts a standalone node.
         is_unused() {
             [ ! -e "$record" ] && (cd / && $name status --json 2>/dev/null) |
@@ -61,10 +74,12 @@ struct InstallScript {
         }
         run_unit() { systemctl "$1" "$2" || { journalctl --unit "$2" --lines 10 --no-pager >&2; false; }; }
         remote() {
-            set -- "$host" "$1"
-            [ -z "$address" ] || set -- -o "ProxyJump=$hub" -o "HostName=$address" -o "HostKeyAlias=$host" "$@"
+            set -- -o ConnectTimeout=15 "$host" "$1"
+            # With ProxyJump, ssh would spend all its time on a dead first address of the hub. An option's first value counts.
+            [ -z "$address" ] || set -- -o "ProxyCommand=ssh -o ConnectTimeout=10 -W %h:%p $hub" -o ConnectTimeout=30 \
+                -o "HostName=$address" -o "HostKeyAlias=$host" "$@"
             # The connection outlasts a restart of the tunnel.
-            ssh -o ConnectTimeout=15 -o ServerAliveInterval=15 -o ServerAliveCountMax=12 "$@"
+            ssh -o ServerAliveInterval=15 -o ServerAliveCountMax=12 "$@"
         }
         version="dpkg-query --show --showformat='\${Status} \${Version}' $name"
         reach() { found=$(remote "cat $receipt 2>/dev/null; $version 2>/dev/null; true" </dev/null 2>>"$stage/.errors"); }
@@ -74,8 +89,8 @@ struct InstallScript {
         hooks() { grep -s '^Address\|^DNS\|^PreUp\|^PostUp' "$1" | grep -v '%i/forwarding$\|wg show %i &&' || true; }
         start_tunnel() {
             install -d -m 700 ${tunnel%/*} && install -m 600 "$1" $tunnel.new &&
-                sync $tunnel.new $etc/tunnel /etc/systemd/system/$unit && mv $tunnel.new $tunnel &&
-                run_unit "$2" wg-quick@wg0 && run_unit restart $unit
+                sync $tunnel.new $etc/tunnel /etc/systemd/system/$unit $drop_in && mv $tunnel.new $tunnel &&
+                sh $etc/tunnel filter && run_unit "$2" wg-quick@wg0 && run_unit restart $unit
         }
         # A refusal is an answer too.
         reaches_hub() {
@@ -219,6 +234,7 @@ struct InstallScript {
             install_packages --no-install-recommends wireguard-tools iproute2
         fi
 
+        # Without nft the tunnel fails below, and stays down at each boot.
         if grep -qs '^# Ports = ' wg0.conf && ! command -v nft >/dev/null; then
             install_packages --no-install-recommends nftables || true
         fi
@@ -276,7 +292,11 @@ struct InstallScript {
             cat >/etc/systemd/system/$unit <<'END'
         \#(TunnelScript.unit)
         END
-            chmod 644 /etc/systemd/system/$unit
+            install -d -m 755 ${drop_in%/*}
+            cat >$drop_in <<'END'
+        \#(TunnelScript.dropIn)
+        END
+            chmod 644 /etc/systemd/system/$unit $drop_in
             systemctl --quiet enable wg-quick@wg0 $unit
             if ! { start_tunnel "$stage/wg0.conf" $action && await_hub $tries; }; then
                 fault="the tunnel did not start"
@@ -284,9 +304,9 @@ struct InstallScript {
                 if [ -e "$stage/former.conf" ] && start_tunnel "$stage/former.conf" restart; then
                     fault="the tunnel does not work with the new wg0.conf, so it has the former again"
                 fi
+            elif ! sh $etc/tunnel admit; then
+                fault="the tunnel runs, but the firewall does not take its rules"
             fi
-            ! grep -qs '^# Ports = ' $tunnel || nft list table ip \#(TunnelScript.table) >/dev/null 2>&1 ||
-                echo "$host: nftables has no filter for the tunnel, so the sites reach every port of this host" >&2
         fi
         action=start
         if $must_restart; then action=restart; fi

@@ -5,13 +5,22 @@
 enum TunnelScript {
     static let fileName: String = "tunnel"
     static let unitName: String = "auto-cluster-sync-tunnel.service"
-    /// That of nftables.
-    static let table: String = "auto_cluster_sync"
+    /// Where `dropIn` belongs, below the folder of systemd's units.
+    static let dropInFolder: String = "wg-quick@wg0.service.d"
+
+    /// The tunnel does not come up without its filter, at a boot or by hand.
+    static let dropIn: String = """
+        [Service]
+        ExecStartPre=/bin/sh \(PackagedService.folder)/\(fileName) filter
+        ExecStopPost=-/bin/sh \(PackagedService.folder)/\(fileName) withdraw
+        """
 
     static let unit: String = """
         [Unit]
         Description=Keeps the WireGuard tunnel of auto-cluster-sync working
         Documentation=file:/usr/share/doc/auto-cluster-sync/docs/transports.md
+        # Each restart also tries again to start a tunnel that has failed.
+        Wants=wg-quick@wg0.service
         After=wg-quick@wg0.service
         PartOf=wg-quick@wg0.service
         StartLimitIntervalSec=0
@@ -29,56 +38,121 @@ enum TunnelScript {
     static let text: String = #"""
         #!/bin/sh
         # Starts this folder's tunnel without systemd, and keeps it working until "wg-quick down wg0". Run it as root after
-        # each boot, and after a change of wg0.conf. The unit of "install" runs its steps "apply" and "keep" instead.
+        # each boot, and after a change of wg0.conf. The units of "install" run its single steps instead.
         set -eu
         PATH=$PATH:/usr/sbin:/sbin
         conf=/etc/wireguard/wg0.conf
-        table=\#(table)
+        # Each name in nftables has a "_". A plain word may become a keyword, as "tunnel" has in nftables 1.1.6.
+        table=auto_cluster_sync
+        # Of the packets that the cluster needs. Kubernetes and Tailscale use higher bits.
+        mark=0xac
 
         fail() { echo "tunnel: $1" >&2; exit 1; }
         setting() { sed -n "s/^$1 = \([^#]*[^# ]\).*/\1/p" "${2-$conf}"; }
         # Prints a column of "wg show" for one peer.
         peer() { wg show wg0 "$1" | awk -v key="$2" '$1 == key { print $2 }'; }
 
-        forward() { [ "$(setting '# Role')" != hub ] || echo 1 >/proc/sys/net/ipv4/conf/wg0/forwarding; }
+        network() { setting Address | cut -d . -f 1-3; }
+        is_hub() { [ "$(setting '# Role')" = hub ]; }
+        has_ports() { grep -qi '^# *Ports *=' $conf; }
+        # A site that is alone only dials out.
+        takes_calls() { is_hub || [ "$(grep -c '^AllowedIPs' $conf)" -gt 1 ]; }
+        ssh_ports() {
+            cat /etc/ssh/sshd_config /etc/ssh/sshd_config.d/*.conf 2>/dev/null |
+                awk 'tolower($1) == "port" && !seen[$2 + 0]++ { print $2 + 0; found = 1 } END { if (!found) print 22 }'
+        }
+
+        forward() { ! is_hub || echo 1 >/proc/sys/net/ipv4/conf/wg0/forwarding; }
 
         # The hub reaches all of a site. A site reaches only the listed ports, and no network behind a host.
-        filter() {
-            ports=$(setting '# Ports')
-            address=$(setting Address)
-            {
-                echo "table ip $table; delete table ip $table"
-                [ -z "$ports" ] || echo "table ip $table {
-                    chain tunnel {
-                        ct state established,related accept
-                        ip saddr ${address%.*}.1 accept
-                        ip daddr != ${address%.*}.0/24 drop
-                        meta l4proto icmp accept
-                        meta l4proto { 6, 17 } th dport { $ports } accept
-                        drop
-                    }
-                    chain input { type filter hook input priority filter; iifname wg0 jump tunnel; }
-                    chain forward { type filter hook forward priority filter; iifname wg0 jump tunnel; }
-                }"
-            } | nft -f -
+        rules() {
+            for family in ip ip6; do echo "table $family $table; delete table $family $table"; done
+            has_ports || return 0
+            network=$(network)
+            listed="meta l4proto { 6, 17 } th dport { $(setting '# Ports') }"
+            needed="meta mark set $mark accept"
+            outer="udp dport $(setting ListenPort | grep . || echo 0) $needed"
+            takes_calls || outer="ct state established $outer"
+            # The marks come before the chains of any firewall.
+            echo "table ip $table {
+                chain from_wg0 {
+                    ct state established,related accept
+                    ip saddr $network.1 accept
+                    ip daddr != $network.0/24 drop
+                    meta l4proto icmp accept
+                    $listed accept
+                    drop
+                }
+                chain mark_needed {
+                    ip daddr != $network.0/24 return
+                    ct state established,related $needed
+                    $listed $needed
+                    ip saddr $network.1 tcp dport { $(ssh_ports | paste -sd ,) } $needed
+                }
+                chain on_input {
+                    type filter hook input priority -500
+                    iifname \"wg0\" jump mark_needed
+                    iifname \"wg0\" jump from_wg0
+                    $outer
+                }
+                chain on_forward {
+                    type filter hook forward priority -500
+                    iifname \"wg0\" oifname \"wg0\" jump mark_needed
+                    iifname \"wg0\" jump from_wg0
+                }
+            }
+            table ip6 $table { chain on_input { type filter hook input priority -500; $outer; }; }"
         }
+
+        # nft changes all or nothing, so a former filter outlasts a failure. Without any, no packet may pass.
+        filter() {
+            if ! has_ports; then
+                rules | nft -f - 2>/dev/null || true
+            elif ! rules | nft -f -; then
+                cause="nft refuses it"
+                command -v nft >/dev/null || cause="nft is missing: install nftables"
+                echo "tunnel: the filter does not load, since $cause" >&2
+                nft list table ip $table >/dev/null 2>&1 || ip link set wg0 down 2>/dev/null || true
+                return 1
+            fi
+            ip link set wg0 up 2>/dev/null || true
+        }
+
+        \#(FirewallFunctions.text)
 
         # Follows wg0.conf, and keeps the connections of the peers that stay.
         apply() {
+            filter || return
             wanted=$(wg-quick strip wg0) || return
             printf '%s\n' "$wanted" | wg syncconf wg0 /dev/stdin || return
             [ -z "$(setting MTU)" ] || ip link set wg0 mtu "$(setting MTU)"
-            filter || echo "tunnel: nft has failed, so the sites reach every port of this host" >&2
             forward
         }
 
-        # WireGuard resolves a name only once. This asks again for each peer that has not answered: dial [all]
+        # Prints the address of a name that follows the present one, or else its first: next_endpoint NAME:PORT PRESENT
+        next_endpoint() {
+            found=$(timeout 15 getent ahosts "$(echo "${1%:*}" | tr -d '[]')" |
+                awk -v port="${1##*:}" '$2 == "STREAM" { print ($1 ~ /:/ ? "[" $1 "]" : $1) ":" port }')
+            # Name servers shuffle their answers, and wg spells the zone of an IPv6 address in another way.
+            echo "$found" | sort -u | awk -v present="$2" -v chosen="$(echo "$found" | head -n 1)" '
+                function bare(address) { sub(/%.*]/, "]", address); return address }
+                { all[NR] = $0 }
+                END { for (n = 1; n <= NR; n++) if (bare(all[n]) == bare(present)) chosen = all[n % NR + 1]; print chosen }'
+        }
+
+        # WireGuard resolves a name only once, and takes only its first address. This tries the next address of each peer
+        # that has none yet, or with "all" of each that has not answered.
         dial() {
             awk '$1 == "PublicKey" { key = $3 } /^# Endpoint = / { print key, $4 }' $conf | {
                 while read -r key name; do
                     [ "$(peer transfer "$key")" = 0 ] || continue
-                    [ "${1-}" = all ] || [ "$(peer endpoints "$key")" = "(none)" ] || continue
-                    WG_ENDPOINT_RESOLUTION_RETRIES=0 timeout 15 wg set wg0 peer "$key" endpoint "$name" 2>/dev/null &
+                    present=$(peer endpoints "$key")
+                    [ "${1-}" = all ] || [ "$present" = "(none)" ] || continue
+                    {
+                        next=$(next_endpoint "$name" "$present")
+                        # The peer may have answered meanwhile.
+                        [ -z "$next" ] || [ "$(peer transfer "$key")" != 0 ] || wg set wg0 peer "$key" endpoint "$next"
+                    } 2>/dev/null &
                 done
                 wait
             }
@@ -111,26 +185,30 @@ enum TunnelScript {
         # It counts rounds and bytes, since the clock may jump. A connected peer sends something at least every 35 s.
         keep() {
             set +e
-            dial all
+            dial
             # One loop is enough. That of a former tunnel ends within a round.
             exec 9<${conf%/*}
             flock -w 30 9 || exit 0
             round=0
             before=
+            seen=
             while received=$(wg show wg0 transfer); do
                 if [ $((round % 8)) = 0 ]; then
                     received=$(echo "$received" | awk '$2 > 0 { print $1, $2 }')
                     for key in $(echo "$received" | grep -xF -e "$before" | cut -d ' ' -f 1); do forget "$key"; done
                     before=$received
-                    # Other programs may have reset these.
-                    forward
-                    nft list table ip $table >/dev/null 2>&1 || filter 2>/dev/null
                 fi
+                # A firewall that starts or reloads may remove our rules, and other programs may reset the forwarding.
+                firewall=$({ ruleset; for tool in $(legacy_tools); do $tool -w -S; done; } | cksum)
+                if [ "$firewall" != "$seen" ] && filter && admit; then seen=$firewall; fi
+                forward
                 follow_keys
-                if [ $((round % 4)) = 0 ]; then dial all; else dial; fi
+                # WireGuard repeats a handshake every 5 s, so each address gets two at least.
+                if [ $((round % 3)) = 2 ]; then dial all; else dial; fi
                 round=$((round + 1))
                 sleep 5
             done
+            withdraw
         }
 
         start() {
@@ -146,15 +224,20 @@ enum TunnelScript {
             install -d -m 700 ${conf%/*}
             install -m 600 "$own" $conf.new
             mv $conf.new $conf
-            [ -n "$running" ] || wg-quick up wg0
+            if [ -z "$running" ]; then
+                filter
+                wg-quick up wg0
+            fi
             apply
+            status=0
+            admit || status=1
             setsid sh -- "$0" keep </dev/null >/dev/null 2>&1 &
+            exit $status
         }
 
         case ${1-} in
         '') start ;;
-        apply) apply ;;
-        keep) keep ;;
+        filter | apply | admit | keep | withdraw) "$1" ;;
         *) fail "expected no argument" ;;
         esac
 
