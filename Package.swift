@@ -201,8 +201,8 @@ let package = Package(
             "ACSREST", in: "REST",
             [
                 "ACSAPIValues", "ACSCluster", "ACSMembership", "ACSNodeConfiguration", "ACSOperations",
-                "ACSReplicatedData", "ACSReplication", "ACSRuntime", "ACSStore", "AutoClusterSyncNode", "Keys",
-                "Transport", "TransportKit",
+                "ACSReplicatedData", "ACSReplication", "ACSRuntime", "ACSStore", "AutoClusterSyncNode", "CACSZlib",
+                "Keys", "Transport", "TransportKit",
                 deques, httpTypes, hummingbirdCore, jwtKit, lifecycle, logging, nioCore,
             ]),
         module(

@@ -271,6 +271,21 @@ tests:
           - { labels: '{instance="batch"}', value: 1 }
           - { labels: '{instance="import"}', value: 1 }
 
+  # The first request of an operation is refused, and so its series begins at 1. A node that was out of reach has old counts.
+  - name: WritesRefused
+    interval: 1m
+    input_series:
+      - { series: 'http_requests_total{instance="first", operation="create-todo", status="503"}', values: _ _ 1 1 2 3 4 5 }
+      - { series: 'http_requests_total{instance="once", operation="create-todo", status="503"}', values: _ _ 1x5 }
+      - { series: 'http_requests_total{instance="back", operation="create-todo", status="503"}', values: _ _ 1 1 2 3 4 5 }
+      - { series: 'acs_build_info{instance="first"}', values: 1x7 }
+      - { series: 'acs_build_info{instance="once"}', values: 1x7 }
+      - { series: 'acs_build_info{instance="back"}', values: _ _ 1x5 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="WritesRefused", alertstate="firing"})
+        eval_time: 7m
+        exp_samples: [{ labels: '{instance="first"}', value: 1 }]
+
   - name: DatabaseDamaged
     interval: 1m
     input_series:

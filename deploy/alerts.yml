@@ -155,12 +155,17 @@ groups:
           summary: "{{ $labels.instance }} cannot store the changes of other nodes."
           description: The disk is full, read-only or damaged. The log of the node names the cause.
 
+      # increase() misses the count with which a series appears. The second part has that.
       - alert: WritesRefused
         expr: |
           sum by (job, instance) (increase(http_requests_total{
             status="503",operation=~"(create|update|put|patch|delete)-.*|write-batch|admin-import.*"
           }[2m])) > 0
           and on (job, instance) acs_build_info
+          or sum by (job, instance) (http_requests_total{
+            status="503",operation=~"(create|update|put|patch|delete)-.*|write-batch|admin-import.*"
+          } unless http_requests_total offset 2m) > 0
+          and on (job, instance) acs_build_info offset 2m
         for: 5m
         labels: { severity: warning }
         annotations:

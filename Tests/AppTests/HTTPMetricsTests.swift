@@ -26,7 +26,7 @@ struct HTTPMetricsTests {
     func byOperation() async throws {
         let fixture = RESTFixture()
         let metrics = fixture.metrics
-        #expect(requests(metrics, "create-todo", "201") == 0 && requests(metrics, "get-todo", "404") == 0)
+        #expect(requests(metrics, "create-todo", "201") == nil && duration(metrics, "get-todo") == nil)
         try await fixture.create("a")
         try await fixture.create("a")
         for path in ["/todos/1", "/todos/99", "/todos/nine", "/nowhere"] { _ = try await fixture.get(path) }
@@ -38,6 +38,7 @@ struct HTTPMetricsTests {
         #expect(requests(metrics, "get-todo", "200") == 2 && requests(metrics, "get-todo", "404") == 1)
         #expect(requests(metrics, "get-todo", "422") == 1 && requests(metrics, "list-todos", "503") == 1)
         #expect(requests(metrics, "none", "404") == 1 && requests(metrics, "none", "405") == 1)
+        #expect(requests(metrics, "create-todo", "503") == 0 && requests(metrics, "create-todo", "422") == nil)
         #expect(duration(metrics, "get-todo") == 4 && metrics.inFlight.value == 0)
     }
 
@@ -47,17 +48,16 @@ struct HTTPMetricsTests {
         let fixture = RESTFixture(tokens: tokens, further: [MetricsCollector { .empty }.endpoint])
         let metrics = fixture.metrics
         let right = "Bearer a-token-of-a-client"
-        #expect(requests(metrics, "list-todos", "401") == 0 && requests(metrics, "list-todos", "400") == 0)
         for fields in [[], ["Bearer wrong"], ["Basic x"], [right, right], [right]] {
             _ = try await fixture.send(.get, "/todos", bytes: nil, authorization: fields)
         }
         for path in ["/metrics", "/nowhere", "/health/ready"] { _ = try await fixture.get(path) }
         _ = try await fixture.send(.patch, "/todos")
         #expect(requests(metrics, "list-todos", "401") == 3 && requests(metrics, "list-todos", "400") == 1)
-        #expect(requests(metrics, "list-todos", "200") == 1 && requests(metrics, "list-todos", "other") == 0)
+        #expect(requests(metrics, "list-todos", "200") == 1 && requests(metrics, "list-todos", "other") == nil)
         #expect(duration(metrics, "list-todos") == 5)
         #expect(requests(metrics, "metrics", "401") == 1 && requests(metrics, "health-ready", "401") == nil)
-        #expect(requests(metrics, "none", "401") == 2 && requests(metrics, "none", "other") == 0)
+        #expect(requests(metrics, "none", "401") == 2 && requests(metrics, "none", "other") == nil)
     }
 
     @Test("An objection of the connection is answered before anything else, and counts")
@@ -76,7 +76,6 @@ struct HTTPMetricsTests {
     func bounded() async throws {
         let fixture = RESTFixture()
         let metrics = fixture.metrics
-        let before = metrics.requests.count
         for (operation, status) in [("get-todo", 418), ("unknown", 299)] { metrics.end(operation, status) }
         for number in 0..<50 {
             let method = try #require(HTTPRequest.Method("M\(number)"))
@@ -85,14 +84,15 @@ struct HTTPMetricsTests {
         }
         #expect(requests(metrics, "get-todo", "other") == 1 && requests(metrics, "none", "other") == 1)
         #expect(requests(metrics, "none", "404") == 50 && requests(metrics, "none", "405") == 50)
-        #expect(metrics.requests.count == before)
+        #expect(Set(metrics.requests.map { $0.labels[0] }) == ["get-todo", "none"])
+        #expect(Set(metrics.requests.map { $0.labels[1] }).isSubset(of: ["404", "405", "500", "503", "other"]))
     }
 
     @Test("A request whose connection breaks before its answer is not counted, and not in flight")
     func broken() {
         let metrics = RESTFixture().metrics
         metrics.end("get-todo", nil)
-        #expect(metrics.inFlight.value == 0 && duration(metrics, "get-todo") == 0)
+        #expect(metrics.inFlight.value == 0 && duration(metrics, "get-todo") == nil)
     }
 
     @Test("The endpoint answers in the text format, also before the node is ready")

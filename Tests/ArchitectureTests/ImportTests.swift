@@ -32,7 +32,7 @@ struct ImportTests {
         ],
         // The API of a node, without a server.
         "REST": [
-            "APIValues", "AutoClusterSyncNode", "Cluster", "DequeModule", "Foundation", "Glibc", "HTTPTypes",
+            "APIValues", "AutoClusterSyncNode", "CZlib", "Cluster", "DequeModule", "Foundation", "Glibc", "HTTPTypes",
             "HummingbirdCore", "JWTKit", "Keys", "Logging", "Membership", "NIOCore", "NodeConfiguration", "Operations",
             "ReplicatedData", "Replication", "Runtime", "ServiceLifecycle", "Store", "Synchronization", "Transport",
             "TransportKit",

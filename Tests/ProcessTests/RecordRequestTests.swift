@@ -73,7 +73,7 @@ final class RecordRequestTests: SingleNode {
             #expect(text.contains(#"http_requests_total{operation="put-notes-record",\#(series)"#))
         }
         #expect(text.contains(#"http_request_duration_seconds_count{operation="put-notes-record"} 1"#))
-        #expect(!text.contains("get-notes-record") && text.contains("get-todo"))
+        #expect(!text.contains("get-notes-record") && !text.contains("get-todo"))
         node.stop()
     }
 }

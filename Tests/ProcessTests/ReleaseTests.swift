@@ -244,7 +244,10 @@ final class ReleaseTests: SingleNode {
         for version in Self.versions {
             let released = Self.lines(of: Self.releases.appending(path: "\(version)/interface.txt"))
             #expect(Set(released.map { $0.prefix { $0 != " " } }) == ["command", "flag", "metric", "route", "setting"])
-            let gone = released.filter { !present.contains($0) }
+            // A status has a series only after an answer with it.
+            let gone = released.filter {
+                !present.contains($0) && !$0.hasPrefix("metric http_requests_total by status ")
+            }
             #expect(gone == [], "of \(version)")
         }
     }

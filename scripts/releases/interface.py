@@ -31,18 +31,17 @@ def interface(executable: str) -> list[str]:
             lines.update(routes(document))
             if "route GET /health/info answers 200 links" in lines:
                 eventually("the link has its series", lambda: 'state="direct"' in one.metrics())
-            call_collections(one, document)
+            call_operations(one, document)
             lines.update(f"route GET {path}" for path in PAGES if one.request("GET", path)[0] == 200)
             lines.update(metrics(one.metrics()))
     return sorted(lines)
 
 
-def call_collections(node: Node, document: dict[str, Any]) -> None:
-    """An operation of a collection may have no series before its first request. The query keeps a stream from starting."""
-    for path, item in document["paths"].items():
-        if path.startswith("/api") or "/things" in path:
-            for method in filter(item.__contains__, METHODS):
-                node.request(method.upper(), path.replace("{id}", "a") + "?unknown=1")
+def call_operations(node: Node, document: dict[str, Any]) -> None:
+    """An operation has no series before its first request. The query makes each one fail before it acts."""
+    for path, item in [*document["paths"].items(), ("/nowhere", {"get": {}})]:
+        for method in filter(item.__contains__, METHODS):
+            node.request(method.upper(), re.sub(r"{\w+}", "a", path) + "?unknown=1")
 
 
 def flags(command: dict[str, Any], path: list[str]) -> Iterator[str]:

@@ -7,15 +7,14 @@ final class HTTPMetrics: Sendable {
     private final class OfOperation: Sendable {
         let id: String
         let byStatus: [(status: Int, count: AtomicCount)]
-        /// The series of a collection's operation appear at its first use: 200 collections would have 45,000.
+        /// The series of an operation appear at its first use: 200 collections would have 45,000.
         let isShown: AtomicFlag = AtomicFlag()
         let other = AtomicCount()
         let duration = Histogram(bounds: HTTPMetrics.bounds)
 
-        init(_ id: String, _ statuses: Set<Int>, isShown: Bool = true) {
+        init(_ id: String, _ statuses: Set<Int>) {
             self.id = id
             byStatus = statuses.sorted().map { ($0, AtomicCount()) }
-            self.isShown.set(isShown)
         }
     }
 
@@ -60,7 +59,7 @@ final class HTTPMetrics: Sendable {
         for (index, operation) in (described + further).enumerated() where operations[operation.id] == nil {
             // Any operation over HTTP/2 can answer 431.
             let statuses = api.statuses(of: operation, wantsToken: wantsToken).union([431])
-            let series = OfOperation(operation.id, statuses, isShown: operation.tag?.hasPrefix("/api/") != true)
+            let series = OfOperation(operation.id, statuses)
             operations[operation.id] = series
             if index < described.count, !operation.reportsHealth { counts += series.byStatus.map(\.count) }
         }
@@ -81,16 +80,20 @@ final class HTTPMetrics: Sendable {
         if !operation.isShown.isSet { operation.isShown.set(true) }
     }
 
-    /// Samples of requests by operation and status.
+    /// Samples of requests by operation and status. A status appears with its first count, which `increase()` misses. So the
+    /// faults of the server, for which people have alerts, begin at 0.
     var requests: [Sample] {
-        inOrder.flatMap { operation in
-            let counts = operation.byStatus.map { (String($0.status), $0.count) } + [("other", operation.other)]
-            return counts.map { Sample([operation.id, $0], Double($1.value)) }
+        inOrder.flatMap { (operation: OfOperation) -> [Sample] in
+            var counts: [(String, Int)] = operation.byStatus.filter { $0.status >= 500 || $0.count.value > 0 }.map {
+                (String($0.status), $0.count.value)
+            }
+            if operation.other.value > 0 { counts.append(("other", operation.other.value)) }
+            return counts.map { Sample([operation.id, $0], Double($1)) }
         }
     }
 
     /// Samples of the time that requests took, by operation.
     var durations: [Sample] { inOrder.map { Sample([$0.id], $0.duration) } }
 
-    private var inOrder: [OfOperation] { operations.values.filter(\.isShown.isSet).sorted { $0.id < $1.id } + [none] }
+    private var inOrder: [OfOperation] { (operations.values + [none]).filter(\.isShown.isSet).sorted { $0.id < $1.id } }
 }

@@ -10,12 +10,16 @@ extension Operation {
 }
 
 extension MetricsCollector {
-    /// `GET /metrics`.
+    /// `GET /metrics`. A client that asks for compression gets no help texts, which would double the size.
     nonisolated var endpoint: Endpoint {
-        Endpoint(.metrics) { _ in
-            let text = ByteBuffer(bytes: await self.scrape())
-            return Response(
-                status: .ok, headers: [.contentType: TextFormat.contentType], body: ResponseBody(byteBuffer: text))
+        Endpoint(.metrics) { arguments in
+            var body: [UInt8] = await self.scrape()
+            var headers: HTTPFields = [.contentType: TextFormat.contentType, .vary: "Accept-Encoding"]
+            if Gzip.isAccepted(by: arguments.headers), let compressed = Gzip.compressed(TextFormat.withoutHelp(body)) {
+                body = compressed
+                headers[.contentEncoding] = "gzip"
+            }
+            return Response(status: .ok, headers: headers, body: ResponseBody(byteBuffer: ByteBuffer(bytes: body)))
         }
     }
 }

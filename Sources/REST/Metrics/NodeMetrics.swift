@@ -38,7 +38,7 @@ enum NodeMetrics {
     private static let http: [Metric<NodeFigures>] = [
         .metric(
             "http_requests_total", .counter, by: ["operation", "status"],
-            "Answered HTTP requests, refused ones included. operation is the id of the operation; none where no operation has the path and the method. status is other for a status that the operation does not document. The series of an operation on a collection appear at its first request. Not counted: requests that the parser of HTTP/1 refuses, breaches of HTTP/2, and requests whose connection broke before the answer."
+            "Answered HTTP requests, refused ones included. operation is the id of the operation; none where no operation has the path and the method. status is other for a status that the operation does not document. An operation appears at its first request, and a status below 500 at its first answer. Not counted: requests that the parser of HTTP/1 refuses, breaches of HTTP/2, and requests whose connection broke before the answer."
         ) { $0.http.requests },
         .metric(
             "http_request_duration_seconds", .histogram, by: ["operation"],

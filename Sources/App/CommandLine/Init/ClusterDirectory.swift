@@ -41,7 +41,7 @@ struct ClusterDirectory {
         self.hosts = hosts
     }
 
-    /// Brings the scripts and tunnels up to this release, and prepares new keys. Returns whether a file has changed.
+    /// Brings the scripts, the tunnels and the scrape file up to date, and prepares new keys. Returns whether the hosts need files.
     func update(renewing renewed: [String]) throws -> Bool {
         var tunnels: Tunnels? = try readTunnels()
         guard tunnels != nil || renewed.isEmpty else {
@@ -51,6 +51,7 @@ struct ClusterDirectory {
         for host in renewed { try tunnels?.renewKey(of: host) }
         return try FileChanges.make { changes in
             let hasNewScripts: Bool = try renewScripts(hub: tunnels?.hub.host, &changes)
+            try ScrapeFile(directory: path, hosts: hosts, tunnels: tunnels).write(&changes)
             return try !replace(tunnels, &changes).isEmpty || hasNewScripts
         }
     }
@@ -84,6 +85,7 @@ struct ClusterDirectory {
             }
             let wasOutdated: Bool = try renewScripts(hub: old?.hub.host, &changes)
             let changed: [String] = try replace(tunnels, &changes)
+            try ScrapeFile(directory: path, hosts: hosts + newHosts, tunnels: tunnels).write(&changes)
             // An old host that loses its disk has to wait for the new ones too.
             for host in hosts where folder(host).has(HostFolder.firstDatabase) {
                 if let first { try changes.replace(folder(host).path + HostFolder.firstDatabase, first) }

@@ -66,6 +66,7 @@ struct ClusterFiles {
                 let script: String = HostFolder(of: nil, in: directory).path + InstallScript.fileName
                 try changes.create(script, RolloutScript.text.utf8, mode: 0o700)
             }
+            try ScrapeFile(directory: directory, hosts: nodes, tunnels: tunnels).write(&changes)
             return settings[0]
         }
     }

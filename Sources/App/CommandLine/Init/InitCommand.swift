@@ -16,7 +16,8 @@ struct InitCommand: ParsableCommand {
         """
         Each host gets a folder with its configuration, the cluster key, API tokens, the declaration, and two scripts: \
         'install' runs the node with the Debian package, and 'start' without it. Only you can read them. Nothing is \
-        started or copied to a host. The directory's own 'install' runs that of each host.
+        started or copied to a host. The directory's own 'install' runs that of each host, and its \
+        prometheus.yml scrapes them all.
 
         With --hub, the hosts connect through WireGuard, so only the hub needs a public address. Each host then has \
         tokens of its own, and exchanges changes only with the hub and its own site.

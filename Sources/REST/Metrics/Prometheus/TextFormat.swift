@@ -18,6 +18,13 @@ package enum TextFormat {
         return text
     }
 
+    /// The same text without its lines `# HELP`, which the format does not require.
+    static func withoutHelp(_ text: [UInt8]) -> [UInt8] {
+        let end: UInt8 = UInt8(ascii: "\n")
+        let lines: [ArraySlice<UInt8>] = text.split(separator: end).filter { !$0.starts(with: "# HELP ".utf8) }
+        return Array(lines.joined(separator: [end])) + [end]
+    }
+
     /// `a="b",c="d"`; empty without labels.
     private static func labels(_ labels: some Sequence<(String, String)>) -> [UInt8] {
         var text: [UInt8] = []
