@@ -18,6 +18,9 @@ package struct FieldTime: Sendable, Equatable {
         case unknownForm
     }
 
+    /// The longest text. Go's default, with its monotonic clock, has about 60 bytes.
+    package static let maximumBytes: Int = 100
+
     /// The time in the form of RFC 3339. The caller checks that the day and the hour exist.
     package let standard: String
     /// `false`: the text has no offset from UTC, and `standard` has `Z`.
@@ -25,6 +28,7 @@ package struct FieldTime: Sendable, Equatable {
 
     /// Reads all of `text`.
     package init(_ text: String, order: DateOrder?) throws(Fault) {
+        guard text.utf8.count <= Self.maximumBytes else { throw .unknownForm }
         var rest = Array(text.uppercased().utf8)[...]
         let date = try Self.date(&rest, order: order)
         let clock = rest.isEmpty ? "00:00:00" : try Self.clock(&rest)

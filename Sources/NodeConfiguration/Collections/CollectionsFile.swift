@@ -19,19 +19,33 @@ package struct CollectionsFile: Sendable, Equatable {
 
     /// Reads `text`. Does not check roles and references.
     package init(text: String) throws(ConfigurationError) {
-        let (file, fault): (CollectionsFile, ConfigurationError?) = Self.readablePart(of: text)
+        try self.init(document: try Self.document(text))
+    }
+
+    /// The same for the result of `document(_:)`.
+    init(document: YAMLNode?) throws(ConfigurationError) {
+        let (file, fault): (CollectionsFile, ConfigurationError?) = Self.readablePart(document: document)
         if let fault { throw fault }
         self = file
     }
 
     /// The collections and views of `text` that have no fault, and the faults of the others.
     package static func readablePart(of text: String) -> (file: CollectionsFile, fault: ConfigurationError?) {
-        var reader = DeclarationReader()
-        var (collections, views): ([CollectionDeclaration], [CollectionDeclaration]) = ([], [])
-        var faults: [ConfigurationFault] = []
-        do { collections = try YAMLDocument.compose(text).map { reader.read(file: $0) } ?? [] } catch {
-            faults = [error]
+        do { return readablePart(document: try document(text)) } catch {
+            return (CollectionsFile(collections: [], views: []), error)
         }
+    }
+
+    /// The YAML of `text`; `nil`: it is empty.
+    static func document(_ text: String) throws(ConfigurationError) -> YAMLNode? {
+        do { return try YAMLDocument.compose(text) } catch { throw ConfigurationError(faults: [error]) }
+    }
+
+    private static func readablePart(document: YAMLNode?) -> (file: CollectionsFile, fault: ConfigurationError?) {
+        var reader = DeclarationReader()
+        let collections: [CollectionDeclaration] = document.map { reader.read(file: $0) } ?? []
+        var views: [CollectionDeclaration] = []
+        var faults: [ConfigurationFault] = []
         for source in reader.views {
             do { views.append(try source.compiled(over: collections)) } catch { faults.append(error) }
         }

@@ -72,7 +72,7 @@ extension DeclarationReader {
 
     private mutating func key(_ all: Entry, among fields: [FieldDeclaration]) -> [CollectionLayout.Column] {
         let items: [Entry] = oneOrMany(all)
-        let columns: [CollectionLayout.Column] = items.compactMap { item in
+        let columns: [CollectionLayout.Column] = items.prefix(Self.maximumKeyFieldCount).compactMap { item in
             parsed(item, "a declared field that is not json, a counter, a set or automatic") { name in
                 fields.first { $0.name == name && $0.type != .json && $0.column.kind == .plain && !$0.isAutomatic }?
                     .column
@@ -95,7 +95,7 @@ extension DeclarationReader {
                     Int($0).flatMap { (1...UserLimits.maximumRecordCount).contains($0) ? $0 : nil }
                 }
             case "record_size":
-                limits.recordBytes = parsed(entry, "a size such as 16KiB, up to 16MiB") {
+                limits.recordBytes = quantity(entry, "a size such as 16KiB, up to 16MiB") {
                     Quantity.bytes($0).flatMap { (1...16 << 20).contains($0) ? $0 : nil }
                 }
             default: limits.writes = parsed(entry, UserLimits.Rate.expectation, UserLimits.Rate.init)

@@ -12,7 +12,9 @@ extension DeclarationReader {
         }
         let faultCount: Int = faults.count
         let searchable: [CollectionLayout.Column] = layout.fields.filter(\.isSearchable)
-        let columns: [CollectionLayout.Column] = elements(entry).compactMap { item in
+        // One more than all fields is a fault already.
+        let items: ArraySlice<Entry> = elements(entry).prefix(CollectionLayout.maxFieldCount + 1)
+        let columns: [CollectionLayout.Column] = items.compactMap { item in
             parsed(item, "a declared field of the type string or set") { name in searchable.first { $0.name == name } }
         }
         if faults.count == faultCount, columns.isEmpty || Set(columns).count < columns.count {

@@ -22,7 +22,7 @@ struct DeclarationReader {
         return entries.prefix(CollectionDeclaration.maximumCount).compactMap { collection($0) }
     }
 
-    /// Reads a file that has no other keys than `collections` and `views`.
+    /// Reads a file that has no other keys than `collections`, `views` and those of templates.
     mutating func read(file root: YAMLNode) -> [CollectionDeclaration] {
         let parts: [Entry] = entries(of: root, at: "", keys: ["collections", "views"])
         if let views = parts.first(where: { $0.name == "views" }) { read(views: views.node) }
@@ -75,7 +75,7 @@ struct DeclarationReader {
         }
         let names = ["id", "created_at"] + columns.map(\.name)
         let indexes = parts.first { $0.name == "indexes" }.map { self.indexes($0, names) } ?? []
-        let timeToLive = ttl.flatMap { parsed($0, TimeToLive.expectation, TimeToLive.init) }
+        let timeToLive = ttl.flatMap { quantity($0, TimeToLive.expectation, TimeToLive.init) }
         let concern = parts.first { $0.name == "write_concern" && !$0.node.isAbsent }.flatMap {
             parsed($0, WriteConcern.expectation, WriteConcern.init)
         }
@@ -100,11 +100,11 @@ struct DeclarationReader {
             if let size { fault(size, "needs history, such as `history: 7d`") }
             return nil
         }
-        let milliseconds: Int64? = parsed(age, "a duration such as 12h or 7d, from 1s to 36500d") {
+        let milliseconds: Int64? = quantity(age, "a duration such as 12h or 7d, from 1s to 36500d") {
             if case .milliseconds(let count)? = TimeToLive($0), count >= 1_000 { count } else { nil }
         }
         let bytes: Int? = size.flatMap { entry in
-            parsed(entry, "a size such as 64MiB or 2GiB, from 1MiB to 1024GiB") {
+            quantity(entry, "a size such as 64MiB or 2GiB, from 1MiB to 1024GiB") {
                 Quantity.bytes($0).flatMap { (1 << 20...1 << 40).contains($0) ? $0 : nil }
             }
         }
@@ -118,6 +118,11 @@ struct DeclarationReader {
         if let value = parse(text) { return value }
         fault(entry, "expected \(expectation), found \(ConfigurationFault.quoted(text))")
         return nil
+    }
+
+    /// The same for a value that `Quantity` reads.
+    mutating func quantity<Value>(_ entry: Entry, _ expectation: String, _ parse: (String) -> Value?) -> Value? {
+        parsed(entry, Quantity.expectation(expectation, for: entry.node.text ?? ""), parse)
     }
 
     private mutating func fields(_ all: Entry) -> [FieldDeclaration] {
@@ -206,12 +211,12 @@ struct DeclarationReader {
     private mutating func indexes(_ all: Entry, _ names: [String]) -> [[String]] {
         let indexes = elements(all)
         if indexes.count > Self.indexLimits.count { fault(all, "expected at most \(Self.indexLimits.count) indexes") }
-        return indexes.map { index in
+        return indexes.prefix(Self.indexLimits.count).map { index in
             let columns = index.node.text == nil ? elements(index) : [index]
             if !(1...Self.indexLimits.columnCount).contains(columns.count) {
                 fault(index, "expected 1 to \(Self.indexLimits.columnCount) fields")
             }
-            return columns.compactMap { column in
+            return columns.prefix(Self.indexLimits.columnCount).compactMap { column in
                 guard let name = text(column) else { return nil }
                 if !names.contains(name) {
                     fault(column, "expected a declared field, found \(ConfigurationFault.quoted(name))")
@@ -242,7 +247,9 @@ struct DeclarationReader {
         var found = RequestFaults()
         schema.check(value, at: "", &found)
         guard let message = found.list.first?.message else { return value }
-        fault(entry, message + (entry.node.text.map { ", found \(ConfigurationFault.quoted($0))" } ?? ""))
+        // The message may list all values of an enum.
+        let shown: String = message.count > 300 ? message.prefix(300) + "…" : message
+        fault(entry, shown + (entry.node.text.map { ", found \(ConfigurationFault.quoted($0))" } ?? ""))
         return nil
     }
 
@@ -273,6 +280,7 @@ struct DeclarationReader {
             if !seen.insert(name).inserted {
                 fault(key, place, "expected once, found again")
             } else if let keys, !keys.contains(name) {
+                if path.isEmpty, value.isTemplate(named: name) { continue }
                 fault(key, place, Self.refusal(name) ?? "unknown key; expected one of \(keys.joined(separator: ", "))")
             } else {
                 entries.append((name, value, place))

@@ -94,5 +94,8 @@ extension Schema {
     /// A time in a request.
     package static let timestamp = string(format: "date-time").example("2026-01-02T03:04:05.678Z")
         .noted("RFC 3339. A date alone, or a time without a zone, is UTC.")
-        .checked { FieldType.timestamp.content(of: $0) == nil ? "expected a time such as 2026-01-02T03:04:05Z" : nil }
+        .checked { value in
+            guard case .string(let text) = value, FieldType.timestamp.content(of: value) == nil else { return nil }
+            return "expected \(Quantity.expectation("a time such as 2026-01-02T03:04:05Z", for: text))"
+        }
 }

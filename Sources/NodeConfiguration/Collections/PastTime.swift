@@ -7,10 +7,12 @@ package enum PastTime: Sendable {
     case at(milliseconds: Int64)
     case ago(milliseconds: Int64)
 
-    /// The end of the message "expected …".
-    package static let expectation: String = "a time such as 2026-01-02T03:04:05Z, or a duration such as 10m"
+    /// The end of the message "expected …" for a refused `text`.
+    package static func expectation(for text: String) -> String {
+        Quantity.expectation("a time such as 2026-01-02T03:04:05Z, or a duration such as 10m", for: text)
+    }
 
-    /// `nil`: the text is not of the form of `expectation`. A duration needs its unit, since `2026` may mean a year.
+    /// `nil`: the text is not of a form that `expectation(for:)` names. A duration needs its unit, since `2026` may mean a year.
     package init?(_ text: String) {
         if case .timestamp(let time)? = FieldType.timestamp.content(of: .string(text)) {
             self = .at(milliseconds: time)

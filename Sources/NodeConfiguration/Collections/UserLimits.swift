@@ -16,7 +16,7 @@ package struct UserLimits: Sendable, Equatable {
 
         /// `nil` for a text that is not as `expectation` says.
         package init?(_ text: String) {
-            let parts: [Substring] = text.split(separator: "/", omittingEmptySubsequences: false)
+            let parts: [Substring] = text.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
             guard parts.count == 2, let count = Int(parts[0]), (1...1_000_000).contains(count),
                 let seconds = Self.seconds[parts[1]]
             else { return nil }

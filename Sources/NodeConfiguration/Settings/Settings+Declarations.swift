@@ -99,11 +99,15 @@ extension Settings {
         let tooLarge: ConfigurationError = failure(
             "expected at most \(CollectionsFile.maximumBytes) bytes, also without aliases")
         guard text.utf8.count <= CollectionsFile.maximumBytes else { throw tooLarge }
-        let file = try CollectionsFile(text: text)
+        let document: YAMLNode? = try CollectionsFile.document(text)
+        let expandedBytes: Int = ["collections", "views"].reduce(0) { $0 + (document?[$1]?.extent.bytes ?? 0) }
+        guard expandedBytes <= CollectionsFile.maximumBytes else { throw tooLarge }
+        let file = try CollectionsFile(document: document)
         // A failed command leaves an empty file, and a cut-off one may end after its first key.
-        if file.collections.isEmpty, (try? YAMLDocument.compose(text))?["collections"]?.isAbsent != false {
+        if file.collections.isEmpty, document?["collections"]?.isAbsent != false {
             throw failure("expected collections, found none; to remove all, write collections: {}")
         }
+        // The nodes store this text, which has quotes and indentation besides the values.
         guard file.text.utf8.count <= CollectionsFile.maximumBytes else { throw tooLarge }
         let new: [CollectionDeclaration] = file.collections.filter { each in !former.contains { $0.name == each.name } }
         let faults: [ConfigurationFault] = Self.nameFaults(of: new) + with(file).referenceFaults

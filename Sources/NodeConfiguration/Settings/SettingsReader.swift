@@ -129,15 +129,10 @@ struct SettingsReader {
                 fault(key, location, "expected once, found again below")
             } else if let known = names.first(where: { $0.isSame(as: name) }) {
                 read(value, at: prefix + known, into: &draft)
-            } else if !path.isEmpty || !Self.isTemplate(name, value) {
+            } else if !path.isEmpty || !value.isTemplate(named: name) {
                 fault(key, location, "unknown key; expected one of \(expectation)\(hint(forUnknown: name, value))")
             }
         }
-    }
-
-    /// Whether an unknown key at the top only holds values for aliases. Compose has the same rule for `x-`.
-    private static func isTemplate(_ name: String, _ value: YAMLNode) -> Bool {
-        name.hasPrefix("x-") || value.isAliased && value.text == nil
     }
 
     private static let colonHint = "; a space must follow the colon of a key"
@@ -162,6 +157,10 @@ struct SettingsReader {
             return true
         }
         var count = elements.count
+        guard count > list.maximum || node.extent.bytes <= Interpolation.maximumBytes else {
+            fault(node, path, Interpolation.tooLong.message)
+            return true
+        }
         var values: [(value: Interpolation, items: [String], node: YAMLNode, path: String)] = []
         for (element, path) in elements where count <= list.maximum {
             if isGiven, element.isAbsent {
@@ -224,7 +223,8 @@ struct SettingsReader {
             if !setting.accept(item, &draft) {
                 let refusal =
                     value.names.isEmpty
-                    ? rule.refusal(of: item) : "expected \(rule.expectation), found \(origin), which is not shown"
+                    ? rule.refusal(of: item)
+                    : "expected \(rule.expectation(for: item)), found \(origin), which is not shown"
                 fault(node, path, value.hasOtherSyntax ? "\(refusal); \(hint)" : refusal)
             } else if rule.isSecretsPath, !value.names.isEmpty,
                 SmallFile.isMissing(draft.settings.locator.locate(item.trimmed(of: \.isLineEnd)).path)

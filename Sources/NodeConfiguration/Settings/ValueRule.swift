@@ -22,6 +22,8 @@ package struct ValueRule<Value: Sendable>: Sendable {
     var isGuard = false
     /// Whether the value names a file with credentials.
     var isSecretsPath = false
+    /// Whether `Quantity` reads the value, whose limit a refusal then names.
+    var isQuantity: Bool = false
     let parse: @Sendable (String) -> Value?
 
     /// The value of a text. Line ends around it never count, since blocks and variables bring them along. Blanks around
@@ -32,7 +34,7 @@ package struct ValueRule<Value: Sendable>: Sendable {
     func map<Other>(_ transform: @escaping @Sendable (Value) -> Other) -> ValueRule<Other> {
         ValueRule<Other>(
             expectation: expectation, noun: noun, isSecret: isSecret, isEmptyAbsent: isEmptyAbsent, isGuard: isGuard,
-            isSecretsPath: isSecretsPath
+            isSecretsPath: isSecretsPath, isQuantity: isQuantity
         ) { parse($0).map(transform) }
     }
 
@@ -41,7 +43,12 @@ package struct ValueRule<Value: Sendable>: Sendable {
         guard !isSecret else {
             return "expected \(expectation), found \(text.utf8.count) characters, which are not shown"
         }
-        return "expected \(expectation), found \(ConfigurationFault.quoted(text))"
+        return "expected \(expectation(for: text)), found \(ConfigurationFault.quoted(text))"
+    }
+
+    /// The end of the message "expected …" for a `text` that `parse` refused.
+    func expectation(for text: String) -> String {
+        isQuantity ? Quantity.expectation(expectation, for: text) : expectation
     }
 }
 
@@ -182,7 +189,7 @@ extension ValueRule<NetworkProfile> {
 
 extension ValueRule<UInt16> {
     static var port: Self {
-        Self(expectation: "a port from 0 to 65535 (0: any free one)", noun: "port") { text in
+        Self(expectation: "a port from 0 to 65535 (0: any free one)", noun: "port", isQuantity: true) { text in
             Quantity.integer(text).flatMap { UInt16(exactly: $0) }
         }
     }
@@ -199,8 +206,10 @@ extension ValueRule<Duration> {
     static var longSeconds: Self { duration("above 0 and up to 365d", upTo: 365 * 86_400) }
 
     private static func duration(_ range: String, upTo limit: Double, allowsZero: Bool = false) -> Self {
-        Self(expectation: "a duration \(range), in seconds or with a unit (ms, s, m, h, d, w)", noun: "duration") {
-            text in
+        Self(
+            expectation: "a duration \(range), in seconds or with a unit (ms, s, m, h, d, w)", noun: "duration",
+            isQuantity: true
+        ) { text in
             guard let seconds = Quantity.seconds(text), seconds <= limit else { return nil }
             guard seconds > 0 else { return allowsZero ? Duration.zero : nil }
             // No timer waits for less than a millisecond, and an accepted value must stay above zero.
@@ -256,13 +265,15 @@ extension ValueRule<AccessToken> {
 
 extension ValueRule<Int> {
     static func count(_ range: ClosedRange<Int>) -> Self {
-        Self(expectation: "a whole number from \(range.lowerBound) to \(range.upperBound)") { text in
+        Self(expectation: "a whole number from \(range.lowerBound) to \(range.upperBound)", isQuantity: true) { text in
             Quantity.integer(text).flatMap { range.contains($0) ? $0 : nil }
         }
     }
 
     static func bytes(_ range: ClosedRange<Int>) -> Self {
-        Self(expectation: "a size from \(range.lowerBound) to \(range.upperBound) bytes, such as 64KiB") { text in
+        Self(
+            expectation: "a size from \(range.lowerBound) to \(range.upperBound) bytes, such as 64KiB", isQuantity: true
+        ) { text in
             Quantity.bytes(text).flatMap { range.contains($0) ? $0 : nil }
         }
     }

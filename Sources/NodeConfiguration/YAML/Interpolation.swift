@@ -15,6 +15,7 @@ struct Interpolation {
 
     /// The longest list, 256 seeds of 300 bytes, fits.
     static let maximumBytes = 128 << 10
+    static let tooLong = Fault(message: "expected a value of at most \(maximumBytes) bytes, found more")
     /// Levels of defaults within defaults.
     static let maximumDepth = 8
 
@@ -56,9 +57,7 @@ struct Interpolation {
                 }
                 if isUsed { bytes.append(byte) }
             }
-            guard bytes.count <= Self.maximumBytes else {
-                throw Fault(message: "expected a value of at most \(Self.maximumBytes) bytes, found more")
-            }
+            guard bytes.count <= Self.maximumBytes else { throw Self.tooLong }
         }
         if depth > 0 { throw Self.malformed }
     }

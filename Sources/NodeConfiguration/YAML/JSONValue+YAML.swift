@@ -29,7 +29,9 @@ extension String {
         let isName: Bool =
             utf8.first?.isDigit == false && utf8.allSatisfy { $0.isLetterOrDigit || $0 == UInt8(ascii: "_") }
         guard !isName || Self.yamlWords.contains(lowercased()) else { return self }
-        return "\"" + unicodeScalars.map(Self.escapedForYAML).joined() + "\""
+        var quoted: String = "\""
+        for scalar in unicodeScalars { quoted += Self.escapedForYAML(scalar) }
+        return quoted + "\""
     }
 
     private static func escapedForYAML(_ scalar: Unicode.Scalar) -> String {

@@ -2,8 +2,17 @@ internal import ACSAPIValues
 
 /// Reads numbers, durations and sizes as people write them.
 package enum Quantity {
+    /// The longest text. It is that of a time, since an undo takes either.
+    static let maximumBytes: Int = FieldTime.maximumBytes
+
+    /// The end of the message "expected …" for a refused `text`: `usual`, and the limit if the text is too long.
+    package static func expectation(_ usual: String, for text: String) -> String {
+        text.utf8.count > maximumBytes ? "at most \(maximumBytes) characters for \(usual)" : usual
+    }
+
     /// A whole number: `4096`, `4_096`, `+80`, `1e3`, `80.0`, `0x10` or `0o17`. `010` is ten, as in YAML 1.2.
     static func integer(_ text: String) -> Int? {
+        guard text.utf8.count <= maximumBytes else { return nil }
         // In much of Europe 10.000 is ten thousand.
         if text.utf8.dropLast(3).last == UInt8(ascii: "."), text.utf8.suffix(3).allSatisfy(\.isDigit) { return nil }
         return number(text).flatMap { Int(exactly: $0) }
@@ -11,6 +20,7 @@ package enum Quantity {
 
     /// A number of seconds, or numbers with units from large to small: `500ms`, `1m30s`, `2 hours`, `PT30S`.
     package static func seconds(_ text: String) -> Double? {
+        guard text.utf8.count <= maximumBytes else { return nil }
         if let seconds = number(text) { return seconds }
         let isISO = text.lowercased().hasPrefix("pt")
         guard let terms = terms(isISO ? text.dropFirst(2) : text[...]) else { return nil }
@@ -31,6 +41,7 @@ package enum Quantity {
     /// A number of bytes, or a number with a unit. As for GNU's tools, `KB` is 1000, while `K` and `KiB` are 1024. A
     /// part of a byte is dropped.
     static func bytes(_ text: String) -> Int? {
+        guard text.utf8.count <= maximumBytes else { return nil }
         if let count = integer(text) { return count }
         guard let terms = terms(text[...]), terms.count == 1 else { return nil }
         let (number, unit) = (terms[0].number, terms[0].unit.lowercased())

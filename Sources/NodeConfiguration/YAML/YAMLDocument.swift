@@ -7,7 +7,9 @@ internal import CYaml
 struct YAMLDocument {
     /// The most values that all aliases of a file may stand for. A complete configuration has under 1,000.
     static let maximumAliasedCount = 100_000
-    /// The deepest setting is at level 5.
+    /// The most bytes of those values. Declarations that fill a file several times over still fit.
+    static let maximumAliasedBytes: Int = 8 << 20
+    /// The deepest setting is at level 5. The levels that an alias stands for count too.
     static let maximumDepth = 64
     private static let standardTags = "tag:yaml.org,2002:"
 
@@ -24,6 +26,9 @@ struct YAMLDocument {
     private let parser: UnsafeMutablePointer<yaml_parser_t>
     private var anchors: [String: YAMLNode] = [:]
     private var aliasedCount = 0
+    private var aliasedBytes: Int = 0
+    /// The keys that merges have copied. Merges within each other copy a key once for each level, without any alias.
+    private var mergedCount: Int = 0
 
     /// The only document that is not empty; `nil` for a text without one.
     static func compose(_ text: String) throws(ConfigurationFault) -> YAMLNode? {
@@ -60,10 +65,11 @@ struct YAMLDocument {
     }
 
     private mutating func node(from event: Event, depth: Int) throws(ConfigurationFault) -> YAMLNode {
-        guard depth <= Self.maximumDepth else {
+        let aliased: YAMLNode? = event.type == YAML_ALIAS_EVENT ? try alias(event) : nil
+        guard depth + (aliased?.extent.depth ?? 0) <= Self.maximumDepth else {
             throw fault(event.line, "expected at most \(Self.maximumDepth) levels of nesting, found more")
         }
-        if event.type == YAML_ALIAS_EVENT { return try alias(event) }
+        if let aliased { return aliased }
         let content: YAMLNode.Content
         var flaw: String?
         if event.type == YAML_SCALAR_EVENT {
@@ -92,16 +98,20 @@ struct YAMLDocument {
             throw fault(event.line, "expected an anchor (&name) above this alias (*name), found none")
         }
         node.isAliased = true
-        aliasedCount += node.size
+        aliasedCount += node.extent.count
+        aliasedBytes += node.extent.bytes
         guard aliasedCount <= Self.maximumAliasedCount else {
             throw fault(event.line, "expected aliases for at most \(Self.maximumAliasedCount) values, found more")
+        }
+        guard aliasedBytes <= Self.maximumAliasedBytes else {
+            throw fault(event.line, "expected aliases for at most \(Self.maximumAliasedBytes) bytes, found more")
         }
         return node
     }
 
     /// Pairs keys and values, and resolves `<<` (yaml.org/type/merge): the mapping's own keys win, then the earlier of
     /// the merged mappings.
-    private func entries(_ children: [YAMLNode]) throws(ConfigurationFault) -> [YAMLNode.Entry] {
+    private mutating func entries(_ children: [YAMLNode]) throws(ConfigurationFault) -> [YAMLNode.Entry] {
         var entries: [YAMLNode.Entry] = []
         var merged: [YAMLNode]?
         for index in stride(from: 1, to: children.count, by: 2) {
@@ -119,6 +129,10 @@ struct YAMLDocument {
             if let flaw = node.flaw { throw fault(node.line, flaw) }
             guard case .mapping(let more) = node.content else {
                 throw fault(node.line, "expected a mapping to merge with <<, found \(node.kind)")
+            }
+            mergedCount += more.count
+            guard mergedCount <= Self.maximumAliasedCount else {
+                throw fault(node.line, "expected merges (<<) of at most \(Self.maximumAliasedCount) keys, found more")
             }
             entries += more.filter { !names.contains($0.key.text) }
             names.formUnion(more.map(\.key.text))

@@ -12,23 +12,43 @@ final class YAMLNode {
         case mapping([Entry])
     }
 
+    /// How large a node is, with its aliases expanded.
+    struct Extent {
+        /// Of the nodes from here down.
+        var count: Int = 1
+        /// Of all their scalars.
+        var bytes: Int = 0
+        /// The levels below this node.
+        var depth: Int = 0
+
+        fileprivate mutating func add(_ child: YAMLNode) {
+            count += child.extent.count
+            bytes += child.extent.bytes
+            depth = max(depth, child.extent.depth + 1)
+        }
+    }
+
     let content: Content
     /// From 1.
     let line: Int
     /// The reason why the value is surely not what its author meant.
     let flaw: String?
-    /// The number of nodes from here down, with aliases expanded.
-    let size: Int
+    let extent: Extent
     var isAliased = false
 
     init(_ content: Content, line: Int, flaw: String?) {
         (self.content, self.line, self.flaw) = (content, line, flaw)
-        size =
-            switch content {
-            case .scalar: 1
-            case .list(let elements): elements.reduce(1) { $0 + $1.size }
-            case .mapping(let entries): entries.reduce(1) { $0 + $1.key.size + $1.value.size }
+        var extent = Extent()
+        switch content {
+        case .scalar(let text, _): extent.bytes = text.utf8.count
+        case .list(let elements): for element in elements { extent.add(element) }
+        case .mapping(let entries):
+            for (key, value) in entries {
+                extent.add(key)
+                extent.add(value)
             }
+        }
+        self.extent = extent
     }
 
     static let nullSpellings = ["~", "null", "Null", "NULL"]
@@ -50,6 +70,9 @@ final class YAMLNode {
         case .list: "a list"
         }
     }
+
+    /// Whether this value of an unknown key at the top is only there for aliases. Compose has the same rule for `x-`.
+    func isTemplate(named name: String) -> Bool { name.hasPrefix("x-") || isAliased && text == nil }
 
     subscript(name: String) -> YAMLNode? {
         guard case .mapping(let entries) = content else { return nil }

@@ -11,7 +11,7 @@ extension Schema {
         .noted("A time in RFC 3339, or a duration such as `10m` for ten minutes ago.")
         .checked {
             guard case .string(let text) = $0, PastTime(text) == nil else { return nil }
-            return "expected \(PastTime.expectation)"
+            return "expected \(PastTime.expectation(for: text))"
         }
 
     fileprivate static let undoFields: Schema = array(of: .string())

@@ -39,7 +39,7 @@ struct UndoCommand: AsyncParsableCommand {
     @OptionGroup var result: ResultOptions
 
     func validate() throws {
-        guard PastTime(time) != nil else { throw ValidationError("--to: expected \(PastTime.expectation)") }
+        guard PastTime(time) != nil else { throw ValidationError("--to: expected \(PastTime.expectation(for: time))") }
     }
 
     func run() async throws {
