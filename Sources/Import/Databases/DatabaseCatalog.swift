@@ -4,6 +4,8 @@ internal import ACSStore
 struct DatabaseCatalog {
     struct Entry {
         let name: String
+        /// Its `CREATE TABLE`.
+        let definition: String
         let collection: String
         /// Whether the name is like those of a virtual table's data. Release 0.4.0 proposed no collection for it.
         let looksLikeShadow: Bool
@@ -29,17 +31,18 @@ struct DatabaseCatalog {
             shadows.formUnion(suffixes.map { prefix + $0 })
             alike.formUnion(ShadowTables.allSuffixes.map { prefix + $0 })
         }
-        let objects: [(kind: String, name: String)] = all.map { row in
+        let objects: [(kind: String, name: String, definition: String)] = all.map { row in
             let isShadow: Bool = row[0].text == "table" && shadows.contains(row[1].text)
-            return (kind: isShadow ? "shadow table" : row[0].text, name: row[1].text)
+            return (kind: isShadow ? "shadow table" : row[0].text, name: row[1].text, definition: row[2].text)
         }
         var taken: DistinctNames = DistinctNames()
         tables = objects.filter { $0.kind == "table" }.map { table in
             Entry(
-                name: table.name, collection: taken.claim(Self.collection(for: table.name)),
+                name: table.name, definition: table.definition,
+                collection: taken.claim(Self.collection(for: table.name)),
                 looksLikeShadow: alike.contains(table.name))
         }
-        others = objects.filter { $0.kind != "table" }
+        others = objects.filter { $0.kind != "table" }.map { ($0.kind, $0.name) }
     }
 
     /// Sentences on all that becomes no collection.
@@ -70,7 +73,7 @@ struct DatabaseCatalog {
                 "the database has no table for \(RecordFault.quote(collection)), only for "
                     + RecordFault.quoteEach(tables.map(\.collection)))
         }
-        return Entry(name: found.name, collection: collection, looksLikeShadow: false)
+        return Entry(name: found.name, definition: found.definition, collection: collection, looksLikeShadow: false)
     }
 
     private static func collection(for table: String) -> String {

@@ -46,7 +46,7 @@ final class DatabaseRows {
 
     /// `nil` at the end.
     func next() throws -> Record? {
-        guard let values = try rows.next() else { return nil }
+        guard let values = try rows.next(maxTextBytes: FieldValue.maxBytes) else { return nil }
         count += 1
         var record: Record = Record(fields: [], line: count, isRow: true)
         for (index, value) in values.enumerated() {

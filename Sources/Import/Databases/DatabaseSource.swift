@@ -29,7 +29,7 @@ package struct DatabaseSource {
         let hasSeveral: Bool = entries.count > 1
         sources = try entries.map { (entry: DatabaseCatalog.Entry) throws -> RecordSource in
             var table: DatabaseTable
-            do { table = try DatabaseTable(entry.name, in: database, reading: reading) } catch {
+            do { table = try DatabaseTable(entry, in: database, reading: reading) } catch {
                 throw RecordFault("Table \(RecordFault.quote(entry.name)): \(error)")
             }
             table.isOptional = hasSeveral && (entry.looksLikeShadow || table.isTooWide)

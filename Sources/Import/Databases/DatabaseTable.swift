@@ -35,13 +35,13 @@ package struct DatabaseTable {
     private let database: ForeignDatabase
 
     /// The ids come from the primary key, unless `reading` says otherwise.
-    init(_ name: String, in database: ForeignDatabase, reading: FileReading) throws {
+    init(_ entry: DatabaseCatalog.Entry, in database: ForeignDatabase, reading: FileReading) throws {
+        let name: String = entry.name
         (self.name, self.database) = (name, database)
         foreignColumns = try database.all(#"SELECT DISTINCT "from" FROM temp.pragma_foreign_key_list(?)"#, name).map {
             $0[0].text
         }
-        let definition: String = "SELECT sql FROM sqlite_schema WHERE type = 'table' AND name = ?"
-        let words: [String] = SQLWords.all(in: try database.all(definition, name)[0][0].text)
+        let words: [String] = SQLWords.all(in: entry.definition)
         // Django declares JSON as a text with this check.
         let checkedJSON: [String] = zip(words, words.dropFirst(2)).filter { $0.0 == "json_valid" }.map {
             SQLWords.unquoted($0.1)

@@ -18,6 +18,8 @@ struct JSONOutline {
     }
 
     private static let maxDepth: Int = 4
+    /// The look-ahead gives up on a value with more levels. Records have far fewer, but an ignored member need not.
+    private static let maxSkippedDepth: Int = 10_000
     /// Beyond these, only lists and the member with the collection's name are kept.
     private static let keptCount: Int = 32
     private static let maxKeptCount: Int = 256
@@ -153,11 +155,15 @@ struct JSONOutline {
         return true
     }
 
-    /// Reads to the end of a value, of which `open` brackets are read already.
+    /// Reads to the end of a value, of which `open` brackets are read already. An array or an object may have any length,
+    /// but no single value in it.
     private static func skip(_ input: TextInput, open: Int) throws -> Bool {
         enum State { case plain, string, escape, comment }
         var (depth, state): (Int, State) = (open, .plain)
-        while case let window = try input.window(), !window.isEmpty {
+        // The offset at which the last inner value has ended, and whether a number or a word has begun since.
+        var (lastEnd, isInValue): (Int, Bool) = (input.offset, false)
+        while depth <= maxSkippedDepth, case let window = try input.window(), !window.isEmpty {
+            let base: Int = input.offset - window.startIndex
             for index in window.indices {
                 var end: Int?
                 switch (state, window[index]) {
@@ -171,13 +177,17 @@ struct JSONOutline {
                 case (.plain, UInt8(ascii: "}")), (.plain, UInt8(ascii: "]")):
                     (end, depth) = (depth == 0 ? index : index + 1, max(0, depth - 1))
                 case (.plain, UInt8(ascii: ",")): end = index
+                case (.plain, UInt8(ascii: "0")...UInt8(ascii: "z")): isInValue = true
                 default: break
                 }
-                guard let end, depth == 0 else { continue }
+                guard let end else { continue }
+                if isInValue || end > index { (lastEnd, isInValue) = (base + end, false) }
+                guard depth == 0 else { continue }
                 input.advance(to: end)
                 return true
             }
             input.advance(to: window.endIndex)
+            try input.checkSkipped(since: lastEnd, "a JSON value, with the space around it,")
         }
         return false
     }

@@ -41,20 +41,17 @@ struct JSONReader {
 
     mutating func next() throws -> Record? {
         while true {
-            let window = try input.window()
-            guard let first = window.first else {
+            guard let first = try input.skipJSONFiller() else {
                 if let unwrapping { notes = [Self.oneRecordNote(advising: unwrapping)] }
                 guard !closers.isEmpty else { return nil }
                 throw RecordFault(
                     line: input.line, "the file is cut off: the array that begins in line \(arrayLine) has no end")
             }
-            if let end = Self.endOfFiller(window) {
-                input.advance(to: end)
-            } else if first == closers.last {
+            if first == closers.last {
                 closers.removeLast()
-                input.advance(to: window.startIndex + 1)
+                try input.skip(to: input.offset + 1)
                 if let end = wrapper.take()?.end { try input.skip(to: end) }
-            } else if closers.isEmpty, let (end, brackets) = opening(window) {
+            } else if closers.isEmpty, let (end, brackets) = opening(try input.window()) {
                 (closers, arrayLine) = (Array(brackets.utf8), input.line)
                 input.advance(to: end)
             } else if closers.isEmpty, expectsWrapper, first == UInt8(ascii: "{") {
@@ -63,16 +60,21 @@ struct JSONReader {
                 return try keyedRecord()
             } else if closers.last == UInt8(ascii: "}") {
                 throw RecordFault(
-                    line: input.line, "expected '}' after the array, found \(RecordFault.quote(lineOf: window))")
+                    line: input.line, "expected '}' after the array, found \(try nextText)")
             } else if first == UInt8(ascii: "{") {
                 return try record()
             } else {
                 let command: String = JQCommand.makingObjects(of: wrapper?.path ?? [])
                 let advice: String = names.isOfCollection && !closers.isEmpty ? ". Make objects with \(command)" : ""
                 throw RecordFault(
-                    line: input.line, "expected a JSON object, found \(RecordFault.quote(lineOf: window))\(advice)")
+                    line: input.line, "expected a JSON object, found \(try nextText)\(advice)")
             }
         }
+    }
+
+    /// For a message. A window that is kept while the input reads on would keep a copy of its text.
+    private var nextText: String {
+        get throws { RecordFault.quote(lineOf: try input.window()) }
     }
 
     /// The JSON string with which `text` begins, and the index behind it.
@@ -157,12 +159,9 @@ struct JSONReader {
     }
 
     private mutating func record() throws -> Record {
-        var window: ArraySlice<UInt8> = try input.window()
-        var end: Int? = Self.endOfObject(window)
-        while end == nil, input.widen() {
-            window = try input.window()
-            end = Self.endOfObject(window)
-        }
+        var end: Int? = Self.endOfObject(try input.window())
+        while end == nil, input.widen() { end = Self.endOfObject(try input.window()) }
+        let window: ArraySlice<UInt8> = try input.window()
         let line: Int = input.line
         let text = window[..<(end ?? window.endIndex)]
         let value: JSONValue
@@ -232,7 +231,7 @@ struct JSONReader {
         return nil
     }
 
-    fileprivate static func skipFiller(_ text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+    private static func skipFiller(_ text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
         var rest = text
         while let end = endOfFiller(rest) { rest = rest[end...] }
         return rest
@@ -240,7 +239,7 @@ struct JSONReader {
 
     /// The end of the first thing in `text`, if it may stand between objects: white space, a comma, a byte order mark,
     /// the separator of RFC 7464, a comment up to the line end, or a code fence.
-    private static func endOfFiller(_ text: ArraySlice<UInt8>) -> Int? {
+    fileprivate static func endOfFiller(_ text: ArraySlice<UInt8>) -> Int? {
         guard let first = text.first else { return nil }
         if first.isBlank || first.isLineBreak || first == UInt8(ascii: ",") || first == 0x1e {
             return text.startIndex + 1
@@ -256,10 +255,14 @@ struct JSONReader {
 extension TextInput {
     /// Moves past what may stand between JSON values, and returns the next byte; `nil` at the end.
     func skipJSONFiller() throws -> UInt8? {
+        let start: Int = offset
         while case let window = try window(), !window.isEmpty {
-            let rest: ArraySlice<UInt8> = JSONReader.skipFiller(window)
+            var rest: ArraySlice<UInt8> = window
+            // A comment must begin early in the window, or that would cut it.
+            while window.count - rest.count < 4_096, let end = JSONReader.endOfFiller(rest) { rest = rest[end...] }
             guard rest.startIndex > window.startIndex else { return rest.first }
             advance(to: rest.startIndex)
+            try checkSkipped(since: start, "the space between two JSON values")
         }
         return nil
     }

@@ -44,6 +44,10 @@ struct TableReader {
         }
     }
 
+    /// The most cells in a row: those of a header of 1 MiB whose headings have three letters.
+    private static let maxCellCount: Int = 1 << 18
+    /// The most lines in succession without a record. A spreadsheet may save all of its 1,048,576 rows, also empty ones.
+    private static let maxGapLineCount: Int = 2_000_000
     /// The words with which a spreadsheet's row of sums begins.
     private static let totals: Set<String> = ["total", "totals", "grand total", "sum", "summe", "gesamt", "totaal"]
 
@@ -86,6 +90,7 @@ struct TableReader {
             return
         }
         input.advance(to: header.start)
+        guard header.unnamedColumnCount ?? header.row.cells.count <= Self.maxCellCount else { throw tooManyCells }
         if let count = header.unnamedColumnCount {
             columns = (1...count).map { "column \($0)" }
             return
@@ -114,7 +119,11 @@ struct TableReader {
     }
 
     mutating func next() throws -> Record? {
+        let start: Int = input.line
         while let (row, line, size) = try nextRow() {
+            guard line - start <= Self.maxGapLineCount else {
+                throw RecordFault(line: start, "more than \(Self.maxGapLineCount) lines follow without a record")
+            }
             let cells = row.filled
             guard !cells.isEmpty, !isDecoration(cells) else { continue }
             if names.isOfCollection, row.cells.count < columns.count, row.quoted.first != 0, cells[0].hasPrefix("# ") {
@@ -162,10 +171,10 @@ struct TableReader {
             }
             if input.line > line + (row.hasLineEnd ? 1 : 0) { note(.multiline, line) }
             (lastRow, hasRecords) = (hasRecords ? (cells, line) : nil, true)
-            let fields = zip(columns, row.cells.indices).map {
-                Record.Field(name: $0, value: value(at: $1, in: row, line: line))
-            }
-            return Record(fields: fields, line: line, size: size, textColumns: origin == .export ? row.quoted : [])
+            var fields = zip(columns, row.cells).map { Record.Field(name: $0, value: value(of: $1, line: line)) }
+            let textColumns: [Int] = origin == .export ? row.quoted : []
+            for index in textColumns where index < fields.count && row.cells[index].isEmpty { fields[index].value = "" }
+            return Record(fields: fields, line: line, size: size, textColumns: textColumns)
         }
         return nil
     }
@@ -178,9 +187,8 @@ struct TableReader {
 
     private mutating func note(_ kind: Oddity, _ line: Int) { oddRows[kind] = oddRows[kind] ?? line }
 
-    private mutating func value(at index: Int, in row: TableRow, line: Int) -> JSONValue {
-        let cell: String = row.cells[index]
-        guard !cell.isEmpty else { return origin == .export && row.quoted.contains(index) ? "" : .null }
+    private mutating func value(of cell: String, line: Int) -> JSONValue {
+        guard !cell.isEmpty else { return .null }
         guard origin != .unknown else { return .string(cell) }
         let (text, hasLostInner): (String, Bool) = dialect.unguarded(cell)
         if hasLostInner { note(.apostrophe, line) }
@@ -189,6 +197,10 @@ struct TableReader {
 
     /// The end of a message about a quote. Todos lack the option.
     private var quoteAdvice: String { names.isOfCollection ? ". \(Dialect.quoteAdvice)" : "" }
+
+    private var tooManyCells: RecordFault {
+        RecordFault(line: input.line, "the row has more than \(Self.maxCellCount) fields")
+    }
 
     /// Whether a row has the present headings, or all required names in any spelling.
     private func isHeader(_ cells: ArraySlice<String>) -> Bool {
@@ -227,18 +239,32 @@ struct TableReader {
     }
 
     private func nextRow() throws -> (TableRow, line: Int, size: Int)? {
-        let window = try input.window()
-        guard !window.isEmpty else { return nil }
-        let (line, limit) = (input.line, input.sizeText)
+        while try !input.window().isEmpty {
+            let (line, start): (Int, Int) = (input.line, input.offset)
+            guard let row = try rowInWindow() else { continue }
+            try input.checkEncoding(upTo: row.end)
+            input.advance(to: row.end)
+            return (row, line, input.offset - start)
+        }
+        return nil
+    }
+
+    /// `nil`: the row needs a larger window, and the next one is larger.
+    private func rowInWindow() throws -> TableRow? {
+        let window: ArraySlice<UInt8> = try input.window()
         let row: TableRow
-        do { row = try TableRow(window, separator: separator, hasQuotes: dialect.hasQuotes) } catch {
+        do {
+            row = try TableRow(
+                window, separator: separator, hasQuotes: dialect.hasQuotes, maxCellCount: Self.maxCellCount)
+        } catch {
             switch error {
+            case .tooManyCells: throw tooManyCells
             case .unclosedQuote(let index):
-                if input.widen() { return try nextRow() }
+                if input.widen() { return nil }
                 throw RecordFault(
                     line: input.line(at: index),
                     "a quote opens a field and is not closed "
-                        + (input.hasMore ? "within \(limit)" : "before the end of the file") + quoteAdvice)
+                        + (input.hasMore ? "within \(input.sizeText)" : "before the end of the file") + quoteAdvice)
             case .textAfterQuote(let index):
                 throw RecordFault(
                     line: input.line(at: index),
@@ -247,11 +273,9 @@ struct TableReader {
             }
         }
         guard row.hasLineEnd || !input.hasMore else {
-            if input.widen() { return try nextRow() }
-            throw RecordFault(line: line, "the row is longer than \(limit)")
+            if input.widen() { return nil }
+            throw RecordFault(line: input.line, "the row is longer than \(input.sizeText)")
         }
-        try input.checkEncoding(upTo: row.end)
-        input.advance(to: row.end)
-        return (row, line, row.end - window.startIndex)
+        return row
     }
 }

@@ -8,6 +8,8 @@ final class TextInput {
     typealias Source = () throws -> [UInt8]?
 
     private static let firstSize: Int = 1 << 20
+    /// The most that is read beyond the window.
+    private static let maxReserveSize: Int = 8 << 20
 
     /// The line in which the window begins, from 1. LF, CRLF and CR each end a line.
     private(set) var line = 1
@@ -57,10 +59,11 @@ final class TextInput {
     /// The unread text, up to `size`. Its indices hold until the next call.
     func window() throws -> ArraySlice<UInt8> {
         if source != nil, !hasMore {
-            // Filling twice the size moves each byte at most once.
+            // With the reserve, each byte is moved once, or up to four times in the largest window.
+            let goal: Int = size + min(size, Self.maxReserveSize)
             text.removeFirst(position)
             (droppedCount, position) = (droppedCount + position, 0)
-            while let source, text.count < 2 * size {
+            while let source, text.count < goal {
                 if let piece = try source() { raw += piece } else { self.source = nil }
                 encoding.transcode(&raw, into: &text, isLast: self.source == nil)
             }
@@ -93,9 +96,19 @@ final class TextInput {
 
     /// The same for the start of a line.
     func skip(toLine end: Int) throws {
+        var start: Int = offset
         while line < end, case let window = try window(), !window.isEmpty {
-            advance(to: window.firstIndex(where: \.isLineBreak).map { $0 + 1 } ?? window.endIndex)
+            let lineEnd: Int? = window.firstIndex(where: \.isLineBreak)
+            advance(to: lineEnd.map { $0 + 1 } ?? window.endIndex)
+            if lineEnd == nil { try checkSkipped(since: start, "the line") } else { start = offset }
         }
+    }
+
+    /// Throws if one thing that a reader skips, from the offset `start` on, has become longer than any record may be.
+    /// Nothing else ends an endless one, and a pipe may be copied to the disk meanwhile.
+    func checkSkipped(since start: Int, _ subject: String) throws(RecordFault) {
+        guard offset - start > RecordSource.maxRecordBytes else { return }
+        throw RecordFault(line: line, "\(subject) is longer than \(RecordSource.maxRecordBytes >> 20) MiB")
     }
 
     /// Moves the start of the window to `index`.

@@ -166,7 +166,7 @@ package struct CollectionFile {
     }
 
     private mutating func cells(of record: Record) throws -> (id: Record.Field?, fields: [SavedTable.Cell]) {
-        let lacking = reader.columns.dropFirst(record.fields.count).map { Record.Field(name: $0, value: .null) }
+        let lacking: [Record.Field] = targets.lacking(after: record.fields.count, in: reader.columns)
         let columns: [Record.Field] = exported.renaming(
             (record.fields + lacking).filter { !ColumnNames.isOfExport($0.name) }, of: record)
         var (id, fields): (Record.Field?, [SavedTable.Cell]) = (nil, [])

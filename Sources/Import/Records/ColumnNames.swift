@@ -99,11 +99,16 @@ package struct ColumnNames {
         return letters
     }()
 
+    /// A name comes from so many characters of its heading. The name of a JSON member can have millions.
+    private static let maxReadCount: Int = 4_096
+
     /// A valid name stays as it is. `Unit price (€)` becomes `Unit_price`, `2024` becomes `f_2024`, and `Größe` becomes
     /// `Grosse`. Any other letter outside of ASCII becomes its number.
     package static func field(for column: String) -> String {
         if RowKey.isFieldName(column.utf8) { return column }
-        let words = column.unicodeScalars.split { !$0.properties.isAlphabetic && $0.properties.numericType == nil }
+        let words = column.unicodeScalars.prefix(maxReadCount).split {
+            !$0.properties.isAlphabetic && $0.properties.numericType == nil
+        }
         let name = words.map {
             $0.map { $0.isASCII ? String($0) : latin[$0] ?? "u" + String($0.value, radix: 16) }.joined()
         }

@@ -1,3 +1,4 @@
+internal import ACSAPIValues
 internal import ACSReplicatedData
 internal import ACSStore
 
@@ -24,6 +25,8 @@ struct ColumnTargets {
     private var targets: [String: Target] = [:]
     /// For each field, its column.
     private var headings: [String: String] = [:]
+    /// The last header of a table, and the places of its columns that may go into a record.
+    private var used: (header: [String], places: [Int]) = ([], [])
 
     init(_ layout: CollectionLayout, reading: FileReading) {
         let stored: [String] = layout.fields.map { String(decoding: $0.storedName, as: UTF8.self) }
@@ -42,6 +45,22 @@ struct ColumnTargets {
 
     /// Whether a record has had a column for this field.
     func hasColumn(for field: String) -> Bool { headings[field] != nil }
+
+    /// Nulls for the columns that a row with `count` cells lacks. The first row gets all, since their names depend on each
+    /// other. Later rows do not get the ignored ones, or each would cost as much as a very wide header.
+    mutating func lacking(after count: Int, in header: [String]) -> [Record.Field] {
+        guard count < header.count else { return [] }
+        guard !targets.isEmpty else { return header[count...].map { Record.Field(name: $0, value: .null) } }
+        if header != used.header {
+            used.places = header.indices.filter { place in
+                let target: Target? = targets[header[place]]
+                return target?.isID == true || target?.field != nil || isWanted(header[place])
+            }
+        }
+        // Arrays that share their storage are equal at once.
+        used.header = header
+        return used.places.filter { $0 >= count }.map { Record.Field(name: header[$0], value: .null) }
+    }
 
     /// One for each column.
     mutating func targets(of columns: [Record.Field], in record: Record) throws(RecordFault) -> [Target] {

@@ -59,6 +59,8 @@ struct FieldConversion {
         switch (type, column.value) {
         case (.string, .number(let text)): return .string(text)
         case (_, .null): return .null
+        case (_, .string(let text)) where text.utf8.count > FieldValue.maxBytes && type != .string && type != .json:
+            throw fault("at most \(FieldValue.maxBytes) bytes")
         case (.boolean, _):
             guard let truth = FieldBoolean.read(column.value) else { throw fault("true or false, 1 or 0, yes or no") }
             return .boolean(truth)
@@ -109,7 +111,9 @@ struct FieldConversion {
         if Timestamp.parse(text).map(Timestamp.format) == text { return text }
         let time: FieldTime
         do { time = try FieldTime(text, order: dateOrder) } catch {
-            guard error == .ambiguous else { throw RecordFault(record, column, expected: forms) }
+            guard error == .ambiguous else {
+                throw RecordFault(record, column, expected: Quantity.expectation(forms, for: text))
+            }
             throw RecordFault(
                 record, field: column.name,
                 "\(RecordFault.quote(text)) has its year last, so the file's order of day and month is needed. "

@@ -100,12 +100,14 @@ struct TodoFile {
     /// Refuses a field that seems to stand for a missing one. A second import could not add its values, since it skips
     /// the todos that exist.
     private mutating func noteUnknownFields(_ record: Record) throws(RecordFault) {
+        var missing: [String]?
         for field in record.fields where !Self.names.known.contains(field.name) {
             guard field.value != .null, !Self.unused.contains(field.name), !ignored.contains(field.name) else {
                 continue
             }
             let key = FieldNames.key(field.name)
-            for name in Self.names.known where !record.fields.contains(where: { $0.name == name }) {
+            missing = missing ?? Self.names.known.filter { name in !record.fields.contains { $0.name == name } }
+            for name in missing ?? [] {
                 guard Self.synonyms[name, default: []].contains(key) || Self.isTypo(key, of: FieldNames.key(name))
                 else { continue }
                 throw RecordFault(

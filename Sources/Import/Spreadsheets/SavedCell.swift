@@ -26,6 +26,8 @@ enum SavedCell {
         dateOrder: FieldTime.DateOrder? = nil
     ) {
         switch stored {
+        // No stored value becomes so long, even with the apostrophes of an export.
+        case _ where cell.utf8.count > 2 * FieldValue.maxBytes: self = .other
         case .null: self = cell.isEmpty ? .same : .other
         case .boolean(let truth): self = type == .json && cell.lowercased() == "\(truth)" ? .same : .other
         case .number(let number): self = Self.compare(decimalMark?.plain(cell) ?? cell, number: number)

@@ -11,6 +11,7 @@ package final class ForeignDatabase {
         case text(String)
         /// A text that is not UTF-8.
         case otherText([UInt8])
+        /// A blob, or a text beyond the limit of `Rows.next`.
         case blob
 
         /// A text, or else an empty one.
@@ -30,8 +31,8 @@ package final class ForeignDatabase {
             self.database = database
         }
 
-        /// `nil` at the end; do not read on after that.
-        package func next() throws(StoreError) -> [Value]? {
+        /// `nil` at the end; do not read on after that. A text above `maxTextBytes` is not copied.
+        package func next(maxTextBytes: Int = .max) throws(StoreError) -> [Value]? {
             guard try statement.step() else { return nil }
             var values: [Value] = []
             for column in 0..<statement.columnCount {
@@ -41,7 +42,8 @@ package final class ForeignDatabase {
                 case .real: values.append(.real(sqlite3_value_double(statement.value(column))))
                 case .text:
                     let text: Value = statement.withBytes(column) { bytes in
-                        String(validating: bytes, as: UTF8.self).map(Value.text) ?? Value.otherText(Array(bytes))
+                        guard bytes.count <= maxTextBytes else { return .blob }
+                        return String(validating: bytes, as: UTF8.self).map(Value.text) ?? Value.otherText(Array(bytes))
                     }
                     values.append(text)
                 case .other: values.append(.blob)
