@@ -1,7 +1,10 @@
 """A till boots an old image of its disk, sells without a link, and goes on selling while it meets the office."""
 
+# ruff: noqa: F811
+
 import concurrent.futures
 import itertools
+import pathlib
 import threading
 import time
 
@@ -72,6 +75,21 @@ def test_the_sales_while_the_link_returns_reach_the_office(shop: Shop, transport
     await_sales(office, next(numbers), others=1)
     settle(nodes)
     assert till.info()["collection"]["rescued"] == 0
+
+
+@pytest.mark.extended
+def test_the_sales_beside_a_new_till_reach_the_office(shop: Shop, library: pathlib.Path) -> None:
+    office, till = nodes = shop(2)
+    boot_image(nodes, "later", in_1970=True)
+    with Machine(till.log.parent, "new", "udp", library) as new:
+        new.settings["cluster"]["seeds"] = [till.address]
+        new.boot(EPOCH)
+        for number in range(10):
+            sell(till, f"sale-{number}")
+        await_sales(new, 10, others=1)
+        office.start_ready()
+        await_sales(office, 10, others=1)
+        assert till.info()["collection"]["rescued"] == 0
 
 
 @pytest.mark.extended

@@ -47,6 +47,17 @@ struct StreamWindowTests {
         #expect(!window.hasGap)
     }
 
+    @Test("an equal root repairs no loss of a change that has overtaken its heartbeat")
+    func overtakenHeartbeat() {
+        var stream = FollowedStream(start: 1, window: StreamWindow(head: 6))
+        _ = stream.insert(7)
+        stream.noteLost()
+        stream.noteEqual(upTo: 6)
+        #expect(stream.window.isDamaged)
+        stream.noteEqual(upTo: 7)
+        #expect(!stream.hasGap)
+    }
+
     @Test("numbers at the ends of the range work")
     func extremes() {
         var window = StreamWindow(head: .max - 1)
