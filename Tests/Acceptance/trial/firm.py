@@ -22,9 +22,11 @@ SHOPS = {"north": ["north-1", "north-2"], "south": ["south"], "west": ["west"]}
 TILLS = [till for tills in SHOPS.values() for till in tills]
 HOSTS = [HUB, *TILLS]
 DISK_MEGABYTES = 256
-# What a sync takes on each host's disk. The seed deals them out.
-SYNC_MILLISECONDS = [5, 10, 20, 30, 30]
-# The rates of the shops' lines during the import. On other days all have the first.
+# What a sync takes. A till of each shop has the slowest disk, so that packets come during its merges on each line.
+SYNC_MILLISECONDS = [5, 10, 20]
+SLOWEST_SYNC_MILLISECONDS = 30
+# The rate of each shop's line, and the three rates during the import.
+USUAL_KILOBITS = 1_000
 LINE_KILOBITS = [1_000, 512, 128]
 # Cashiers sell without a pause for so long before a kill, so that it meets sales under way.
 RUSH_SECONDS = 0.03
@@ -47,7 +49,8 @@ class Firm:
         self.chance = chance
         self.notes = Notes()
         self.skipped_seconds = 0
-        disks = dict(zip(HOSTS, chance.sample(SYNC_MILLISECONDS, len(HOSTS)), strict=True))
+        disks = {host: chance.choice(SYNC_MILLISECONDS) for host in HOSTS}
+        disks |= {chance.choice(tills): SLOWEST_SYNC_MILLISECONDS for tills in SHOPS.values()}
         print("Milliseconds of a sync:", disks)
         self.machines = {host: Machine(host, self.internet.names(host), disks[host]) for host in HOSTS}
         # A machine runs while it has no reason to be off.
@@ -78,7 +81,7 @@ class Firm:
         await_settled(machines)
         self.halt(HOSTS, signal.SIGTERM)
 
-    def set_line(self, shop: str, kilobits: int = LINE_KILOBITS[0]) -> None:
+    def set_line(self, shop: str, kilobits: int = USUAL_KILOBITS) -> None:
         self.internet.throttle(shop, f"{kilobits}kbit")
 
     def require_answers(self) -> None:
