@@ -14,9 +14,9 @@ from .jobs import Job, Kind
 CORES: list[int] = sorted(os.sched_getaffinity(0))
 # Most suites wait for timers of the protocol, so several share a core.
 SUITES_PER_CORE: int = 4
-# A job that takes longer hangs.
+# A job that takes longer hangs. The trial is a measurement, and waits for a narrow line on each transport.
 LIMIT_SECONDS: dict[Kind, int] = {
-    Kind.SUITE: 1200, Kind.MEASUREMENT: 1200, Kind.BACKGROUND: 3600, Kind.PREPARATION: 3600,
+    Kind.SUITE: 1200, Kind.MEASUREMENT: 5400, Kind.BACKGROUND: 3600, Kind.PREPARATION: 3600,
 }
 
 

@@ -13,9 +13,9 @@ from .machine import WORK, Machine
 from .office import READING_FIELDS
 
 FILE = WORK / "readings.csv"
-# The readings may take so many times as long as their file would take on the narrowest line. It tells a node that never
-# gets them from a slow one, and is no promise of speed.
-SLOWDOWN = 6
+# The readings may take so many times as long as their file would take on the narrowest line. That is about twice what
+# they need: the limit finds a host that never gets them, and is no promise of speed.
+SLOWDOWN = 10
 
 
 def generate(count: int, chance: random.Random) -> dict[str, Record]:
