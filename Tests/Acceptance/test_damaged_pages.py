@@ -354,8 +354,9 @@ def test_a_collected_delete_loses_against_a_life_that_only_a_peer_has(tmp_path):
         till.stop()
         office.ask("PUT", f"/api/sales/{SALES[0]}", {"count": 1})
         before, file = content(office), till.database.rename(tmp_path / "damaged.db")
-        destroy(file, [1] + pages(file, "acs_tombstones", "path = '/'"))
-        assert "20 deletes" in run(executable(), "restore", file, till.database, statuses=(0, 3))
+        trees = ["acs_tombstones", "sqlite_autoindex_acs_tombstones_1"]
+        destroy(file, [1] + [pages(file, tree, "path = '/'")[0] for tree in trees])
+        assert "20 deletes" in run(executable(), "restore", file, till.database, statuses=(3,))
         till.start_ready()
         await_settled(nodes)
         assert content(office) == content(till) == before

@@ -110,6 +110,7 @@ package struct DamagedDatabase {
         _ salvage: inout Salvage
     ) throws(StoreError) -> Bool {
         let batch = Batch(of: space, into: store)
+        let lackedEdits: Bool = salvage.lacksEdits
         // A scan passes over rows without an error if a page has a wrong number of cells. It may also meet deleted ones.
         let verdict: Connection.TableVerdict = source.verdict(on: space.tables)
         var isWhole: Bool = verdict == .sound ? try Self.read(space, of: source, &salvage, batch.add) : false
@@ -130,6 +131,8 @@ package struct DamagedDatabase {
             try found.used.scan(space, take)
             let hasSoundTrees: Bool = verdict != .miscounted && found.hasSoundTrees(space)
             isWhole = !hasStrayRow && (keys?.areAllFound ?? hasSoundTrees)
+            // A todo whose stamps the scan has missed looks like one that another program has inserted.
+            if keys?.areAllFound == true { salvage.lacksEdits = lackedEdits }
             if keys == nil, !isScanned { salvage.lacksRows = true }
             if !isWhole { try found.scanDoubtfulDeletes(space, batch.add) }
         }
