@@ -16,6 +16,7 @@ struct Study: Sendable, CustomStringConvertible {
     var lastSeed: UInt64 = 1
     var store: StoreKind = .memory
     var hasSmallPages = false
+    var delay: ClosedRange<Duration>?
     let measure: @Sendable (World) -> Double
 
     var description: String { "\(mechanism): \(cost)" }
@@ -24,6 +25,7 @@ struct Study: Sendable, CustomStringConvertible {
         var options = WorldOptions()
         (options.nodeCount, options.transport, options.setUpCost) = (nodes, transport, setUpCost)
         (options.store, options.faults.smallPages) = (store, hasSmallPages ? 1 : 0)
+        options.faults.delay = delay ?? options.faults.delay
         options.without = isOff ? [mechanism] : []
         return (1...lastSeed).map { measure(World(options, seed: $0)) }.reduce(0, +)
     }
@@ -58,6 +60,19 @@ struct Study: Sendable, CustomStringConvertible {
             world.restart(3, speaking: 4...4)
             world.run(seconds: 30)
             return Double(world.stats.failedReconciliations)
+        },
+        Study(
+            mechanism: .storeBackoff, cost: "rows that a distant node with a full disk is sent in a minute", nodes: 2,
+            delay: .milliseconds(60) ... .milliseconds(70)
+        ) { world in
+            world.found(0..<2)
+            world.nodes[1].fillDisk(true)
+            for number in 0..<200 { world.write(.create(text: "x"), key: "key-\(number)", on: 0) }
+            for _ in 0..<60 {
+                world.wait(for: .latest, on: 0) { _, _ in }
+                world.run(seconds: 1)
+            }
+            return Double(world.nodes[0].process?.core.replication.stats.reconciledRowsSent ?? 0)
         },
         Study(mechanism: .emptyStart, cost: "round trips of a first sync under writes", nodes: 3) { world in
             world.removedSeeds = [2]

@@ -108,7 +108,7 @@ package struct ReplicationConfiguration: Hashable, Sendable {
         case turns, savedVisits, offlineStarts
         case deltas, recentRoots, startLimit, quietReceivers, wholeBatches, copyHold
         case floorDoubt, witnesses, copyWatch, toldHeads, firstPeer, emptyStart, bulkLoad, resume, loneLoad
-        case backfill
+        case backfill, storeBackoff
         case tokenWait, tokenWalks, catchUp, confirmations, sweep, sweepProof, clockHold, comparedUntil
         case knownCluster, wholeLoad, earlierStarts, commonVersion, fragments, confirmingWalks, relayedConfirmations
         case hubForwarding, hubDoubts, hubFallback, hubBypass, batchCommits, repeatedHeads, overdueBatches

@@ -167,7 +167,8 @@ extension ReplicationEngine {
         return ReconciliationDonor(
             node: table.id, isSynced: isSynced, wallMilliseconds: UInt64(clamping: time),
             heads: storedHeads(for: initiator, at: now), rosterNamesAll: ledger.isNamedWholly(by: store.gc.roster),
-            editLagMilliseconds: heldSince.map(store.edits.toldLagMilliseconds) ?? 0, limit: configuration.readLimit)
+            editLagMilliseconds: heldSince.map(store.edits.toldLagMilliseconds) ?? 0,
+            takesRows: reconciliations.storeBackoff.takeTurn(at: now), limit: configuration.readLimit)
     }
 
     /// The heads that a donor tells: its own, and those of its peers. With more than `maxHeads` peers, only a starting node
@@ -224,6 +225,7 @@ extension ReplicationEngine {
         ledger.handle(end, store, at: now)
         if !isDueToBackfill(end) { table.handle(end, at: now) }
         gc.handle(end, at: now)
+        reconciliations.storeBackoff.handle(end, at: now)
     }
 
     private mutating func goOn(_ progress: Lifecycle.Progress, since began: EngineInstant, at now: EngineInstant)

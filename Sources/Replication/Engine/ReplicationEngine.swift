@@ -100,6 +100,7 @@ package struct ReplicationEngine: Sendable {
 
     /// Call this first before each input. `nextExpiry`: the earliest expiry of a record, in milliseconds since 1970.
     package mutating func noteRows(_ summary: TreeSummary, nextExpiry: Int64?) {
+        if summary != store.summary { reconciliations.storeBackoff.noteStored() }
         store.summary = summary
         store.nextExpiry = nextExpiry
         table.noteOwnRoot(summary)

@@ -39,7 +39,8 @@ struct ObstacleWatch: Hashable, Sendable {
         case .success(let outcome) where outcome.isComplete: noteCovered()
         case .success(let outcome) where outcome.isWhole:
             if outcome.keptCount + outcome.refusedCount > 0 { noteFailure(.disputedWatermark, at: now) }
-        case .success(let outcome): noteFailure(outcome.failedMergeCount > 0 ? .store : .passedOver, at: now)
+        case .success(let outcome):
+            noteFailure(outcome.failedMergeCount > 0 || outcome.hasDeclined ? .store : .passedOver, at: now)
         }
     }
 

@@ -34,6 +34,7 @@ package struct ReconciliationDonor: Reconciliation {
     private let wallMilliseconds: UInt64
     private let heads: [ReplicationMessage.StreamHead]
     private let editLagMilliseconds: UInt32
+    private let takesRows: Bool
     private let limit: ReadLimit
     private var state = State.waiting
     /// The greatest key hash that digests have covered so far.
@@ -50,10 +51,12 @@ package struct ReconciliationDonor: Reconciliation {
     private var outcome = ReconciliationOutcome()
 
     /// `isSynced`: whether this node is synced, by which a joiner judges the answer. `wallMilliseconds`: the reading of
-    /// this node's wall clock. `heads`: how far streams have come, counting only changes in the store.
+    /// this node's wall clock. `heads`: how far streams have come, counting only changes in the store. `takesRows`: see
+    /// `StoreBackoff`.
     package init(
         node: NodeID, isSynced: Bool, wallMilliseconds: UInt64 = 0, heads: [ReplicationMessage.StreamHead] = [],
-        rosterNamesAll: Bool = false, editLagMilliseconds: UInt32 = 0, limit: ReadLimit = ReadLimit()
+        rosterNamesAll: Bool = false, editLagMilliseconds: UInt32 = 0, takesRows: Bool = true,
+        limit: ReadLimit = ReadLimit()
     ) {
         self.node = node
         self.heads = heads
@@ -61,6 +64,7 @@ package struct ReconciliationDonor: Reconciliation {
         self.editLagMilliseconds = editLagMilliseconds
         self.isSynced = isSynced
         self.wallMilliseconds = wallMilliseconds
+        self.takesRows = takesRows
         self.limit = limit
         gathered = SortBuffer(pageBytes: limit.pageBytes, maxMemoryBytes: limit.sortedBytes / 4)
     }
@@ -247,7 +251,8 @@ package struct ReconciliationDonor: Reconciliation {
         defer { wanted = [] }
         state = .serving
         // A full disk cannot take the remaining rows either. They would come in vain, now and with the next reconciliation.
-        let wants = outcome.failedMergeCount < Self.failuresThatCount ? wanted : []
+        let wants = takesRows && outcome.failedMergeCount < Self.failuresThatCount ? wanted : []
+        if wants.count < wanted.count { outcome.hasDeclined = true }
         return ReconciliationTurn(
             sending: messages + gc.takeRefusals() + [ReconciliationMessage.wants(wants).encoded()], then: .receive)
     }

@@ -44,6 +44,8 @@ package struct ReconciliationOutcome: Hashable, Sendable {
     package var passedOverCount = 0
     /// Merges that the store of this side could not carry out.
     package var failedMergeCount = 0
+    /// This side has not asked for rows that it lacks, since its store fails.
+    var hasDeclined: Bool = false
     /// This side has left a row of its own out: see `RowBatch.hasSkipped`.
     package var hasSkipped: Bool = false
     /// The other side has done so.
@@ -54,8 +56,8 @@ package struct ReconciliationOutcome: Hashable, Sendable {
     /// The result before anything was exchanged.
     package init() {}
 
-    /// Whether all rows that came are stored here.
-    package var isWhole: Bool { passedOverCount == 0 && failedMergeCount == 0 }
+    /// Whether all rows that were offered are stored here.
+    package var isWhole: Bool { passedOverCount == 0 && failedMergeCount == 0 && !hasDeclined }
 
     /// Whether all living rows and all deletes of the other side are here.
     var isComplete: Bool { isWhole && !isBehind && refusedCount == 0 && !hasPeerSkipped }

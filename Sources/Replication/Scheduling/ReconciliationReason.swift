@@ -34,6 +34,9 @@ enum ReconciliationReason: Hashable, Sendable, CaseIterable {
     /// Whether a peer that still fetches its data is left alone. See `PeerTable.isLoading`.
     var sparesLoadingPeers: Bool { [.comparison, .batch, .round, .sweep, .visit, .confirmation].contains(self) }
 
+    /// Whether it only fetches what this node may lack, and no request waits for it.
+    var isRepair: Bool { [.gap, .comparison, .witness, .toldHead, .batch].contains(self) }
+
     /// Whether a reconciliation has done its job, or is a miss. `outcome` is `nil` after a failure.
     func isServed(by outcome: ReconciliationOutcome?) -> Bool {
         guard let outcome else { return false }

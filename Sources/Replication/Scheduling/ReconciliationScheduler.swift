@@ -17,6 +17,7 @@ struct ReconciliationScheduler: Sendable {
 
     /// The fetch in key order of a node that is far behind.
     var backfill: Backfill
+    var storeBackoff: StoreBackoff
     /// When a request that had to wait may be granted.
     private(set) var wakeTime: EngineInstant?
     /// Oldest first. A request goes when a reconciliation with its peer begins, for whatever reason.
@@ -32,7 +33,10 @@ struct ReconciliationScheduler: Sendable {
     /// For each reason the latest beginning of a reconciliation that did its job.
     private var servedAt: [ReconciliationReason: EngineInstant] = [:]
 
-    init(_ configuration: ReplicationConfiguration) { backfill = Backfill(configuration) }
+    init(_ configuration: ReplicationConfiguration) {
+        backfill = Backfill(configuration)
+        storeBackoff = StoreBackoff(configuration)
+    }
 
     // MARK: Queries
 
@@ -128,6 +132,7 @@ struct ReconciliationScheduler: Sendable {
                 continue
             }
             active[node] = ActiveReconciliation(request: request, began: now, baseline: baseline)
+            if request.reason.isRepair { _ = storeBackoff.takeTurn(at: now) }
             staggeredAt[request.reason] = now
             queue.removeAll { $0.names(node) }
             begun.append(peer)
@@ -137,7 +142,7 @@ struct ReconciliationScheduler: Sendable {
 
     private func earliestBegin(of request: ReconciliationRequest, with node: NodeID) -> EngineInstant {
         let rule: ReconciliationRule = request.rule
-        var earliest: EngineInstant = request.notBefore
+        var earliest: EngineInstant = max(request.notBefore, request.reason.isRepair ? storeBackoff.end : .zero)
         if let began = servedAt[request.reason] { earliest = max(earliest, began + rule.interval) }
         guard let history = histories[node] else { return earliest }
         if let (count, endedAt) = history.misses[request.reason] {

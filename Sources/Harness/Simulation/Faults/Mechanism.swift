@@ -80,6 +80,8 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case loneLoad
     /// A node that returns far behind fetches the rows of one peer in key order, before it compares.
     case backfill
+    /// A node whose store fails fetches no rows for a while.
+    case storeBackoff
     /// A walk gathers the rows that it gets, and merges them in the order of their keys.
     case sortedMerges
     /// A walk brings the shared declarations before any other row, with `StoreKind.memory`.
