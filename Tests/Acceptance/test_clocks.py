@@ -305,7 +305,8 @@ def test_tills_that_resume_in_the_morning_harm_no_cart(shop: Shop, transport: st
     for node in nodes:
         for path in [f"/api/carts/{each.name}" for each in nodes]:
             eventually(f"{path} has its ttl", lambda n=node, p=path: 28 * MINUTE < n.life(p) < 31 * MINUTE)
-        assert node.has_time() and not node.life("/api/carts/evening")
+        node.await_time()
+        assert not node.life("/api/carts/evening")
 
 
 def fill_a_cart(tills: list[Machine]) -> list[int]:

@@ -86,6 +86,7 @@ extension World {
     fileprivate func keepsSalesOfImage(
         startCount: Int, laterCount: Int = 0, deletesTodo: Bool = false, meetsNewNode: Bool = false
     ) -> Bool {
+        removedSeeds = [2]
         found(0..<2)
         let image = copyDisk(of: nodes[1])
         run(seconds: 60)
