@@ -16,6 +16,7 @@ def test_a_till_builds_its_indexes_when_no_donor_is_left(tmp_path: pathlib.Path)
     with Node(tmp_path, "office") as office, Node(tmp_path, "till") as till:
         for node in [office, till]:
             node.settings["collections"] = COLLECTIONS
+            node.settings["cluster"]["profile"] = "wan"
         start_cluster([office, till], executable())
         sell(till, "mate", 10)
         indexes = sorted(query(till.database, INDEXES))
