@@ -55,7 +55,7 @@ struct ManualRepairTests {
         try Data([UInt8](Data(contentsOf: file)).replacing(Array("flipped".utf8), with: Array("flopped".utf8)))
             .write(to: file)
         try page.run("mkdir")
-        try page.run("restore")
+        try page.run("restore", status: 3)
         try cluster.start(0)
         try page.run("probe")
         page.finish()
