@@ -34,6 +34,13 @@ collections:
     fields: {price: integer}
     access: {read: [buyer, manager], write: [buyer, manager]}
 """
+FIREWALL: str = """
+flush ruleset
+table inet filter {
+    chain input { type filter hook input priority 0; policy drop; iif lo accept; ct state established accept; }
+    chain forward { type filter hook forward priority 0; policy drop; }
+}
+"""
 SSH_CONFIGURATION: str = f"""
 IdentityFile {WORK}/key
 UserKnownHostsFile {WORK}/known_hosts
@@ -90,7 +97,7 @@ class SiteMachine(Machine):
 
 
 class Firm:
-    def __init__(self, released: str) -> None:
+    def __init__(self, released: str, layout: dict[str, list[str]] = SHOPS) -> None:
         make_network()
         with (WORK / "hosts").open("a") as names:
             names.write(f"{HUB_ADDRESS} {HUB}\n")
@@ -98,7 +105,7 @@ class Firm:
         run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", WORK / "key")
         (WORK / "ssh_config").write_text(SSH_CONFIGURATION)
         (WORK / "bin/ssh").write_text(f'#!/bin/sh\nexec /usr/bin/ssh -F {WORK}/ssh_config "$@"\n')
-        self.internet = Internet("switch", SHOPS)
+        self.internet = Internet("switch", layout)
         libraries = set(re.findall(r"=> (\S+)/libswiftCore", run("ldd", executable(), released)))
         self.machines = {host: SiteMachine(host, self.internet, libraries) for host in self.internet.hosts}
         (WORK / "new").mkdir()
@@ -408,3 +415,40 @@ def test_the_office_runs_its_shops_without_a_visit(released: str, control_group:
             units = [f"--unit={NAME}", f"--unit={NAME}-tunnel", "--unit=wg-quick@wg0"]
             print(machine.name, run("journalctl", "--root", machine.root, *units, "--lines=20", "-ocat", check=False))
         raise
+
+
+def test_a_busy_host_with_a_firewall_boots_no_tunnel_without_its_filter(control_group: object) -> None:
+    shops.skip_without_tunnels()
+    firm = Firm(executable(), {"south": ["south"]})
+    office, south = firm.machines.values()
+    (firm.desk.folder / "collections.yaml").write_text(COLLECTIONS)
+    firm.perform(f"{NAME} init firm --hub {HUB} --hosts south --from collections.yaml")
+    for machine in office, south:
+        (machine.root / "etc/nftables.conf").write_text(FIREWALL)
+        machine.run("systemctl enable --now nftables")
+    office.run("nft add rule inet filter input iifname wan tcp dport 22 accept")
+    # This apt-get holds the lock of dpkg while its hook sleeps.
+    office.run("systemd-run apt-get -o 'APT::Install::Pre-Invoke::=touch /run/busy; sleep 20' install")
+    eventually("apt is busy", lambda: office.run("ls /run/busy"))
+    assert "waiting for another program" in firm.perform(f"firm/{HUB}/install {PACKAGE.name}")
+    south.run(f"cd /mnt/desk; firm/south/install --here {PACKAGE.name}")
+    firm.sell("south", "first")
+    firm.await_sale("first", HUB)
+
+    # ssh reaches the shop through both firewalls, although the office's first address is dead.
+    run("ip", "neighbour", "add", "192.0.2.253", "lladdr", "02:00:00:00:00:01", "dev", "switch")
+    (WORK / "hosts").write_text(f"192.0.2.253 {HUB}\n{HUB_ADDRESS} {HUB}\n")
+    assert run("getent", "ahosts", HUB).startswith("192.0.2.253")
+    firm.perform("firm/south/install")
+
+    south.run("mv /usr/sbin/nft /root; sync")
+    south.power_off()
+    south.reboot()
+    eventually("the journal has the cause", lambda: "nft is missing" in south.run("journalctl -b --unit wg-quick@wg0"))
+    assert "wg0" not in south.run("ip link")
+    firm.sell("south", "second")
+    south.run("mv /root/nft /usr/sbin; systemctl start nftables")
+    firm.await_sale("second", HUB)
+
+    assert "auto_cluster_sync" in office.run("nft list table inet filter")
+    assert "auto_cluster_sync" not in office.run("systemctl stop wg-quick@wg0; nft list table inet filter")

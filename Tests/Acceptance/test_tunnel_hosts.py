@@ -6,6 +6,7 @@ import concurrent.futures
 import contextlib
 import re
 import socket
+import subprocess
 from collections.abc import Iterator
 
 import pytest
@@ -88,6 +89,17 @@ def test_firewalls_that_drop_admit_only_the_cluster_and_only_while_the_tunnel_is
         for host in internet.hosts:
             on(host, "wg-quick down wg0")
         eventually("the firewalls are as before", lambda: all(on(each, show) == owners[each] for each in owners), 0.25)
+
+
+def test_a_firewall_that_takes_no_rule_is_named() -> None:
+    """Only the program that has made a table with the flag `owner` may change it."""
+    table = "table inet locked { flags owner; chain input { type filter hook input priority 0; policy drop; }; }"
+    with firm({"north": ["north-1"]}):
+        with subprocess.Popen(["ip", "netns", "exec", HUB, "nft", "-i"], stdin=subprocess.PIPE, text=True) as owner:
+            print(table, file=owner.stdin, flush=True)
+            eventually("the table is there", lambda: "locked" in on(HUB, "nft list tables"))
+            output = on(HUB, "./tunnel 2>&1 || echo failed")
+        assert "cannot change the chain inet locked input" in output and output.endswith("failed\n")
 
 
 def test_no_tunnel_runs_without_its_filter() -> None:
