@@ -129,8 +129,8 @@ def test_a_fault_of_the_filter_shows(tmp_path: pathlib.Path) -> None:
     # A boot does not get past the filter either.
     drop_in = desk.type("cat /etc/systemd/system/wg-quick@wg0.service.d/*.conf")
     [check] = re.findall("^ExecStartPre=(.*)", drop_in, re.MULTILINE)
-    desk.type(check, status=1)
-    desk.type(f"rm /run/no-filter; {check}")
+    desk.type(f"PATH=/usr/bin {check}", status=1)
+    desk.type(f"rm /run/no-filter; PATH=/usr/bin {check}")
     assert "start wg-quick" in install(desk, "firm/south")
 
 

@@ -38,10 +38,10 @@ def interface(executable: str) -> list[str]:
 
 
 def call_operations(node: Node, document: dict[str, Any]) -> None:
-    """An operation has no series before its first request. The query makes each one fail before it acts."""
-    for path, item in [*document["paths"].items(), ("/nowhere", {"get": {}})]:
+    """An operation has no series before its first request. The node refuses this Host before it acts."""
+    for path, item in [*document["paths"].items(), *((path, {"get": {}}) for path in ["/client.js", "/nowhere"])]:
         for method in filter(item.__contains__, METHODS):
-            node.request(method.upper(), re.sub(r"{\w+}", "a", path) + "?unknown=1")
+            node.exchange(method.upper(), re.sub(r"{\w+}", "a", path), None, {"Host": "elsewhere.example"})
 
 
 def flags(command: dict[str, Any], path: list[str]) -> Iterator[str]:
