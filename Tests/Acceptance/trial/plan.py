@@ -118,6 +118,7 @@ def bulk(firm: Firm, chance: random.Random, at: float, count: int, cuts_power: b
             yield step(at, f"power_cut {verb}: {', '.join(SHOPS[dark])}", next, cut, None)
     yield step(at, "the readings spread", readings.await_everywhere, firm)
     yield step(at, "the lines recover", next, lines, None)
+    yield step(at, "the tills return to the hub", firm.await_hub)
     yield step(at, "the last customer leaves", firm.stop_selling)
 
 
