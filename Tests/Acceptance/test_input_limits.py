@@ -90,6 +90,10 @@ def test_short_rows_do_not_pay_for_a_wide_header(node):
     has(command(node, "import", "--collection", "items", "--dry-run", text=text)[0], "20000 records")
 
 
+def test_a_record_with_very_many_members_is_refused_soon():
+    has(refusal("declare", head=json.dumps([dict.fromkeys(range(300_000), 1)])), "at most 128 fields")
+
+
 def test_a_short_row_clears_the_fields_that_it_lacks():
     with node_with(DECLARATIONS) as (node, _):
         Client(node).load("items", [{"id": name, "n": 1, "text": "old"} for name in "abc"])

@@ -177,13 +177,16 @@ struct JSONReader {
         }
         input.advance(to: text.endIndex)
         unwrapping = nil
-        if !hasRecords, !closers.isEmpty, names.isOfCollection,
-            let array = fields.first(where: { !object.objects($0.name).isEmpty })
-        {
+        if !hasRecords, !closers.isEmpty, names.isOfCollection, let array = fields.first(where: Self.hasObjects) {
             unwrapping = JQCommand.picking([array.name], from: ".[0]")
         }
         hasRecords = true
         return Record(fields: fields, line: line, size: text.count)
+    }
+
+    private static func hasObjects(_ field: Record.Field) -> Bool {
+        guard case .array(let values) = field.value else { return false }
+        return values.contains { if case .object = $0 { true } else { false } }
     }
 
     private func fault(_ error: JSONSyntaxError, in text: ArraySlice<UInt8>, isWhole: Bool) throws(RecordFault)
