@@ -22,6 +22,16 @@ struct OfflineWritesTests {
         return shared.contains(EncodedRow(.created(key: "sale", text: "x", atMilliseconds: 0, stamp: stamp)))
     }
 
+    @Test("A write that has arrived before the time stepped gets a tag")
+    func arrivalBeforeStep() {
+        var state = GCState()
+        state.roster.admit(Roster.Replica(nodeID: NodeID(2), name: "office"))
+        state.knowsWatermark = true
+        let wall = WallReading(milliseconds: 86_400_000, isAgreed: true)
+        #expect(OwnWrites.areTagged(on: node, state, at: wall.forWrite(arrivedAt: 1_000)))
+        #expect(!OwnWrites.areTagged(on: node, state, at: wall.forWrite(arrivedAt: 86_399_000)))
+    }
+
     @Test("Another start of the same image with the same tag has not delivered them")
     func sameTag() { #expect(keepsCreate(beside: time(1_200))) }
 
@@ -37,11 +47,14 @@ struct OfflineWritesTests {
         var state = GCState()
         for id in [node, NodeID(2)] { state.roster.admit(Roster.Replica(nodeID: id, name: "node-\(id.rawValue)")) }
         var fence = Fence(state)
-        let (far, tag) = (time(3_600_000, counter: 40_000), try #require(fence.tag(of: 7, on: node)))
+        let (far, tag) = (
+            time(3_600_000, counter: 40_000),
+            try #require(fence.tag(of: 7, on: node, at: WallReading(milliseconds: 1_000)))
+        )
         var clock = HybridClock(bound: isClockAhead ? far : .zero)
         let stamped = clock.next(WallReading(milliseconds: 1_000), after: isClockAhead ? .zero : far, tag: tag)
         #expect(stamped > far && tag.marks(stamped))
-        fence.noteWrite(Stamp(time: stamped, origin: node), clock: clock.latest, writer: 7)
+        fence.noteWrite(Stamp(time: stamped, origin: node), clock: clock.latest, tag: tag)
         #expect(fence.hasOfflineWrites)
     }
 

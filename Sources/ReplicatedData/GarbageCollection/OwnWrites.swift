@@ -13,14 +13,17 @@ internal import Transport
 /// have a shared one. But each round waits for this node, so it gets their deletes. That holds neither for a later process,
 /// whose file may have gone back, nor after an eviction. So the shared ones are only in memory.
 struct OwnWrites: Sendable {
+    /// No write waits so long. One with an earlier time of arrival came before a step of the time.
+    private static let maxWaitMilliseconds: Int64 = 15_000
+
     /// The `OfflineStarts` of this process. Mostly there is one at most.
     private var starts: [HybridTime] = []
     private var shared = OfflineWrites()
 
     /// Whether a write of `node` gets a tag now.
     static func areTagged(on node: NodeID, _ state: GCState, at wall: WallReading) -> Bool {
-        let isCurrent: Bool = state.knowsWatermark && wall.isAgreed
-        return !isCurrent && state.roster.hasReplica(besides: node)
+        let hasAgreedTime: Bool = wall.isAgreed && wall.stampMilliseconds >= wall.milliseconds - maxWaitMilliseconds
+        return !(state.knowsWatermark && hasAgreedTime) && state.roster.hasReplica(besides: node)
     }
 
     func isEmpty(_ state: GCState) -> Bool { state.offlineWrites.isEmpty && shared.isEmpty }

@@ -147,7 +147,7 @@ extension Transaction {
     }
 
     private mutating func noteWrite(of row: EncodedRow, over old: EncodedRow?) {
-        guard let tag = tag(at: wallReading) else { return }
+        guard let tag = tag(at: wallReading.forWrite(arrivedAt: arrival)) else { return }
         state.fence.noteWrite(of: row, over: old, by: nodeID, clock: context.clock.latest, tag: tag)
     }
 
