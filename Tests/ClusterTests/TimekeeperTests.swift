@@ -301,16 +301,21 @@ struct TimekeeperTests {
         site.boot([0])
         site.run()
         #expect(site.error(0) == -14 * hour && site.expiryError(0) == -13 * hour)
+        site.stop([0])
+        site.run(hour, step: hour)
+        site.start([0])
+        site.run()
+        #expect(site.expiryError(0) == -13 * hour)
         site[0].offset = 0
         site.run(2 * day, step: minute)
         #expect(site.expiryError(0) == 0)
         #expect(site[0].shifts.map { [$0.milliseconds, $0.newLead] } == [[0, hour], [14 * hour, 0]])
     }
 
-    @Test("a lead ends when all replicas are heard, and none is ahead")
+    @Test("a lead ends when its peer is no longer ahead, also while another replica is away")
     func endOfLead() {
-        let site = Site.founded(2)
-        site.stop(0..<2)
+        let site = Site.founded(3)
+        site.stop(0..<3)
         site.start([0])
         site.start([1], offset: 2 * hour)
         site.run()
@@ -320,7 +325,7 @@ struct TimekeeperTests {
         site[1].saved.lead = 0
         site.start([1], offset: 0)
         site.run()
-        #expect(site.areRight && site.expiryError(0) == 0)
+        #expect(site.error(0) == 0 && site.expiryError(0) == 0)
     }
 
     @Test(

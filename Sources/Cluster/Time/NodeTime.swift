@@ -27,8 +27,8 @@ struct NodeTime: Sendable {
     private(set) var agreed: Int64
     private(set) var probation: Int64 = 0
     private(set) var witnesses: Witnesses
-    /// The epoch of a peer that is ahead of this node's resumed time. Either may be right.
-    private var laterEpoch: Int64?
+    /// A peer that is ahead of this node's resumed time. Either may be right. The file does not name it.
+    private var later: (node: NodeID?, epoch: Int64)?
     /// Whether the node heeds the later time of a peer. Only the simulator switches that off.
     private let heedsLater: Bool
     /// The latest epoch that this process has confirmed.
@@ -52,7 +52,7 @@ struct NodeTime: Sendable {
         // Stamps follow those of peers, which may be ahead by the skew.
         let isBehind: Bool = downtime < -2 * Self.skew
         line = Timeline(epoch: isBehind ? confirmedEpoch : clock.epoch, isResumed: isResumed, at: now)
-        if isResumed, saved.lead > 0 { laterEpoch = line.epoch + saved.lead }
+        if saved.lead > 0, isResumed || saved.slowUntil == 0 { later = (nil, line.epoch + saved.lead) }
         isConfirmed = false
         if !isBehind, isPlausible(clock.epoch, at: now) {
             confirm()
@@ -65,7 +65,7 @@ struct NodeTime: Sendable {
     var usesClock: Bool { line.source == nil && abs(line.epoch - clock.epoch) <= Self.skew }
 
     /// How far ahead of the node's time its expiries count: see DESIGN.md, "Slow expiries".
-    var lead: Int64 { laterEpoch.map { $0 - line.epoch } ?? 0 }
+    var lead: Int64 { later.map { $0.epoch - line.epoch } ?? 0 }
 
     /// `peers`: those that are heard now. `replicaCount`: the other replicas, heard or not.
     mutating func advance(_ clockMilliseconds: Int64, peers: [PeerClock], replicaCount: Int, at now: EngineInstant) {
@@ -100,7 +100,7 @@ struct NodeTime: Sendable {
         }
         judgedAt = now
         if isConfirmed { join(peers, at: now) }
-        findLaterEpoch(among: peers, hearsAll: peers.count >= replicaCount, at: now)
+        findLaterPeer(among: peers, hearsAll: peers.count >= replicaCount, at: now)
     }
 
     // MARK: Evidence
@@ -222,12 +222,16 @@ struct NodeTime: Sendable {
 
     /// A resumed clock may be slow, or a right one after a quick restart, so no peer moves it. The node only remembers the
     /// latest time that it has heard of, since that peer may be away when a record is written, and back when it is read.
-    private mutating func findLaterEpoch(among peers: [PeerClock], hearsAll: Bool, at now: EngineInstant) {
-        guard line.isResumed, heedsLater else { return laterEpoch = nil }
+    private mutating func findLaterPeer(among peers: [PeerClock], hearsAll: Bool, at now: EngineInstant) {
+        // A slow clock does not look resumed if its machine has run on without the node.
+        let isStillBehind: Bool = later != nil && !line.isShared && usesClock && !clock.hasStepped
+        guard line.isResumed || isStillBehind, heedsLater else { return later = nil }
         // An unconfirmed time is a guess, unless it goes on from a saved one.
-        let told: [Int64] = peers.filter { $0.claim.isConfirmed || $0.claim.isResumed }.map(\.epoch)
-        let known: [Int64] = hearsAll ? told : told + [laterEpoch ?? line.epoch]
-        laterEpoch = known.filter { $0 - line.epoch > Self.skew && isPlausible($0, at: now) }.max()
+        var known: [(node: NodeID?, epoch: Int64)] =
+            peers.filter { $0.claim.isConfirmed || $0.claim.isResumed }.map { ($0.node, $0.epoch) }
+        if let later, !hearsAll, !peers.contains(where: { $0.node == later.node }) { known.append(later) }
+        known.removeAll { $0.epoch - line.epoch <= Self.skew || !isPlausible($0.epoch, at: now) }
+        later = known.max { $0.epoch < $1.epoch }
     }
 
     /// Without other evidence the clock counts, but not behind the confirmed time.
