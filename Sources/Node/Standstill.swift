@@ -9,7 +9,8 @@ package enum Standstill: CaseIterable, Sendable {
     package var message: String {
         switch self {
         case .driver: "Node has stopped replicating, and does not recover by itself: restart it"
-        case .writer: "A write to the database does not end: check the disk, and restart the node"
+        case .writer:
+            "Node cannot write its database, and does not recover by itself: check the disk, and restart the node"
         }
     }
 }

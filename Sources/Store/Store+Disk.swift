@@ -14,7 +14,7 @@ extension Store {
     package var diskFault: DiskFault? { writer.queue.diskFault }
 
     /// Whether the writer stands still for good. As of the last `watchDisk`.
-    package var isWriterStuck: Bool { writer.queue.isStuck }
+    package var isWriterStuck: Bool { writer.queue.isStuck || writer.queue.vitals.isLogLost.isSet }
 
     /// Whether the disk would take a client's ordinary write now. Read from memory. On an idle node it follows the free space
     /// within about a second. A quota shows only in writes, so the next successful one ends that fault.

@@ -129,6 +129,7 @@ def test_a_log_that_the_system_has_dropped_is_not_copied_into_the_database(till:
             log.write(bytes(4_096))
     eventually("the node asks for a restart", lambda: "cannot be read back" in till.log.read_text())
     till.expect_refusal()
+    assert till.request("GET", "/health/live")[0] == 503
     till.stop()
     assert "The file is sound." in run(executable(), "check", till.database)
     till.start_ready()

@@ -8,8 +8,10 @@ package struct StallWatch: Sendable {
     /// walk with this node, and before this node takes its peers for silent.
     package static let looksThatCount = 4
 
-    /// So many times as long counts as for good: a minute, and a further second for each megabyte of an oversized log.
-    private static let lastingFactor: Int = 15
+    /// Looks in a row without progress that count as for good.
+    private static let lastingLooks: Int = 60
+    /// The slowest card writes this much between two looks.
+    private static let leastBytesPerLook: Int64 = 256 << 10
     /// One step of SQLite may sort or drop a whole table. A thread that computes for ten minutes without a step is in a loop.
     private static let maxComputingLooks: Int = 600
 
@@ -28,14 +30,14 @@ package struct StallWatch: Sendable {
 
     /// Call this once in each `interval`. `progress`: a count that changes with each step of the thread; `nil`: the
     /// thread has no work. `isComputing`: it has used the processor since the last look. `extraLooks`: how much longer than
-    /// usual a call to the disk may take now.
-    package mutating func look(progress: Int?, isComputing: Bool = false, extraLooks: Int = 0) {
+    /// usual a call to the disk may take now. `bytes`: the most that such a call may have to write.
+    package mutating func look(progress: Int?, isComputing: Bool = false, extraLooks: Int = 0, bytes: Int64 = 0) {
         let isInSameStep: Bool = progress != nil && progress == lastProgress
         stillLooks = isInSameStep && !isComputing ? stillLooks + 1 : 0
         computingLooks = isInSameStep ? computingLooks + (isComputing ? 1 : 0) : 0
-        let patience: Int = Self.looksThatCount + extraLooks
-        isStalled = stillLooks >= patience
-        isStuck = stillLooks >= patience * Self.lastingFactor || computingLooks >= Self.maxComputingLooks
+        isStalled = stillLooks >= Self.looksThatCount + extraLooks
+        let patience: Int = Self.lastingLooks + Int(bytes / Self.leastBytesPerLook)
+        isStuck = stillLooks >= patience || computingLooks >= Self.maxComputingLooks
         lastProgress = progress
     }
 }

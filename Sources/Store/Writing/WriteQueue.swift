@@ -149,7 +149,8 @@ final class WriteQueue: @unchecked Sendable {
         condition.lock()
         let wasStalled = stall.isStalled
         let progress: Int? = taken == nil ? nil : vitals.progress.value
-        stall.look(progress: progress, isComputing: isComputing, extraLooks: vitals.syncLooks)
+        stall.look(
+            progress: progress, isComputing: isComputing, extraLooks: vitals.syncLooks, bytes: vitals.logBytes.value)
         guard stall.isStalled, !wasStalled else { return condition.unlock() }
         let (begun, waiting, waitingMerges) = (taken ?? [], locals.map(Work.local) + chores.map(Work.chore), merges)
         (locals, chores, merges, bytes) = ([], [], [], 0)

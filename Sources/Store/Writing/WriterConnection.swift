@@ -267,7 +267,8 @@ final class WriterConnection {
         vitals.letGo(connection)
         defer { vitals.watch(connection) }
         guard vitals.syncFailure.value != nil else { return try copyLog(emptiesLog: true) }
-        guard connection.isLogIntact else {
+        vitals.isLogLost.set(!connection.isLogIntact)
+        guard !vitals.isLogLost.isSet else {
             connection.keepLogOnClose()
             throw noteFailedSync(
                 .ioError(path: logPath, reason: "it cannot be read back; restart the node once the disk works"))

@@ -29,6 +29,8 @@ final class WriterVitals: Sendable {
     let space = LockedBox<DiskSpace?>(nil)
     /// Whether the log was larger than `WriterConnection.maxUsualLogBytes` after the last try to empty it.
     let isLogOversized = AtomicFlag()
+    /// Whether the log cannot be read back after a failed sync. Only a restart lets the writer go on.
+    let isLogLost = AtomicFlag()
     /// The size of the log when the writer last looked.
     let logBytes: LockedBox<Int64> = LockedBox(0)
     /// `nil` without a writer thread, so the simulator does not depend on the processor.
