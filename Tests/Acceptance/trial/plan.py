@@ -120,6 +120,7 @@ def bulk(firm: Firm, chance: random.Random, at: float, count: int, cuts_power: b
     yield step(at, "the lines recover", next, lines, None)
     yield step(at, "the tills return to the hub", firm.await_hub)
     yield step(at, "the last customer leaves", firm.stop_selling)
+    yield step(at, "the lines become quiet", readings.await_quiet, firm)
 
 
 def week(firm: Firm, chance: random.Random) -> Iterator[Step]:

@@ -6,7 +6,7 @@ import subprocess
 import time
 
 from harness.clients import Record
-from harness.nodes import NO_ANSWER, PATIENCE_SECONDS, require
+from harness.nodes import NO_ANSWER, PATIENCE_SECONDS, eventually, require
 
 from .firm import HOSTS, LINE_KILOBITS, Firm
 from .machine import WORK, Machine
@@ -76,3 +76,13 @@ def await_everywhere(firm: Firm) -> None:
     for host, machine in firm.machines.items():
         records = machine.records("readings")
         firm.notes.copies[host] = {each["id"]: {name: each[name] for name in READING_FIELDS} for each in records}
+
+
+def await_quiet(firm: Firm) -> None:
+    """A host may have all readings while other peers still send them. The office's comparisons wait behind those."""
+
+    def has_asked_all() -> bool:
+        status, headers, _ = firm.office.machine.exchange("GET", "/api/sales?limit=1", None, {"Sync-Token": "latest"})
+        return status == 200 and not headers["Sync-Missing"]
+
+    eventually("the office has compared with all tills", has_asked_all, pause=1)
