@@ -283,7 +283,9 @@ def test_a_new_host_with_the_old_key_says_so(transport: str) -> None:
         command(f"keys use {new}")
         assert "the folders of 'init'" in command(f"keys remove {old}")
         desk.type(f"auto-cluster-sync init firm --hosts {till}; firm/{till}/start")
-        eventually("the till says so", lambda: "may have an old cluster key" in command("status", till), pause=0.2)
+        # The till may not listen yet.
+        status = f"auto-cluster-sync status --url {till}:8080 --token-file firm/{till}/admin-tokens || true"
+        eventually("the till says so", lambda: "may have an old cluster key" in desk.type(status), pause=0.2)
         options = f"--url {till}:8080 --token-file firm/{till}/tokens"
         probe = desk.type(f"auto-cluster-sync probe --wait 0 --synced {options}", status=1)
         assert "cluster key" in probe and "evict" not in probe + command("status", till) + command("status")
