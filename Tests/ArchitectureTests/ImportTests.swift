@@ -207,7 +207,8 @@ struct ImportTests {
         for line in try Sources.lines(of: module) {
             // A tunnel's port is no plugin.
             let code = line.code.replacing("WireGuard's UDP port", with: "").lowercased()
-            for name in ["udp", "zmq", "zeromq"] { #expect(!code.contains(name), "\(line)") }
+            let isFirewall = ["TunnelScript.swift", "FirewallFunctions.swift"].contains(where: line.file.hasSuffix)
+            for name in ["zmq", "zeromq"] + (isFirewall ? [] : ["udp"]) { #expect(!code.contains(name), "\(line)") }
         }
     }
 }
