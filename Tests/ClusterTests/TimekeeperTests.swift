@@ -271,24 +271,26 @@ struct TimekeeperTests {
         arguments: [[], [1], [2], [3], [1, 2], [1, 2, 3]] as [Set<Int>], [0, minute])
     func latestTime(in1970: Set<Int>, late: Int64) {
         let site = Site.founded(4)
-        for first in [[1, 2], [3], [1, 3], [2]] {
+        for (first, minutes) in [([1, 2], 60), ([3], 35), ([1, 3], 80), ([2], 45)] as [([Int], Int64)] {
             site.stop(first)
-            site.run(hour, step: 10_000)
+            site.run(minutes * minute, step: 10_000)
             site.stop((1..<4).filter { !first.contains($0) })
             site[0].isCutOff = true
             site.run(14 * hour, step: hour)
             site.boot(1..<4, in1970: in1970, late: late)
             site.run()
-            let errors = (1..<4).map { site.expiryError($0) ?? 0 }
-            #expect(Set(errors).count == 1 && errors[0] == (1..<4).compactMap(site.error).max(), "\(errors)")
+            let latest = (1..<4).compactMap(site.error).max() ?? 0
+            let leads = (1..<4).map { (site.expiryError($0) ?? 0) - latest }
+            // The lead of the last day stays while the office is away.
+            #expect(leads.allSatisfy((0...2 * hour).contains), "\(leads)")
         }
         site[0].isCutOff = false
         site.run()
         #expect(site.areRight && (0..<4).allSatisfy { site.expiryError($0) == 0 })
     }
 
-    @Test("a lead moves the earlier expiries once, outlasts its peer and a restart, and counts towards a later step")
-    func lead() {
+    /// Both machines have resumed, and the second has stopped an hour after the first. Now both are stopped again.
+    private func tillsAnHourApart() -> Site {
         let site = Site.founded(2)
         site.stop(0..<2)
         site.run(hour, step: hour)
@@ -298,14 +300,24 @@ struct TimekeeperTests {
         site.boot(0..<2)
         site.run()
         site.stop(0..<2)
-        site.boot([0])
-        site.run()
-        #expect(site.error(0) == -14 * hour && site.expiryError(0) == -13 * hour)
-        site.stop([0])
+        return site
+    }
+
+    @Test("a lead outlasts a long stop of the node, during which its clock runs on")
+    func leadAfterStop() {
+        let site = tillsAnHourApart()
         site.run(hour, step: hour)
         site.start([0])
         site.run()
         #expect(site.expiryError(0) == -13 * hour)
+    }
+
+    @Test("a lead moves the earlier expiries once, outlasts its peer and a restart, and counts towards a later step")
+    func lead() {
+        let site = tillsAnHourApart()
+        site.boot([0])
+        site.run()
+        #expect(site.error(0) == -14 * hour && site.expiryError(0) == -13 * hour)
         site[0].offset = 0
         site.run(2 * day, step: minute)
         #expect(site.expiryError(0) == 0)

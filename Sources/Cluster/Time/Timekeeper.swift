@@ -144,7 +144,9 @@ package struct Timekeeper: Sendable {
         var memory = SavedTime()
         memory.confirmed = time.confirmedEpoch + now.wholeMilliseconds
         memory.agreed = time.agreed
-        memory.timeline = !line.isShared ? time.witnesses.timeline : isDisputed ? 0 : line.id
+        // Two clocks that agree behind a third are no reason to forget the timeline on which a peer may still run.
+        let hasNewTimeline: Bool = line.isShared && time.lead == 0
+        memory.timeline = !hasNewTimeline ? time.witnesses.timeline : isDisputed ? 0 : line.id
         memory.lead = expiries.lead
         memory.probation = time.probation
         memory.slowSince = line.isResumed || pending != nil ? expiries.since : 0
