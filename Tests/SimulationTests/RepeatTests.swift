@@ -1,4 +1,4 @@
-import ACSReplicatedData
+@testable import ACSReplicatedData
 @testable import ACSSimulation
 import Testing
 import Transport
@@ -84,6 +84,20 @@ struct RepeatTests {
         let assigned = try #require(try both.applying(changes, at: stamp, WriteTerms(writer: 103)))
         let compacted = try #require(assigned.compacted(upTo: stamp.time, .eager))
         #expect(compacted.merged(with: old) == compacted)
+    }
+
+    @Test("Executions of different requests have different names, even if their receipts have one stamp")
+    func namesOfExecutions() throws {
+        let names = try (1...2 as ClosedRange<UInt64>).map { number in
+            var replica = MemoryReplica(nodeID: NodeID(1))
+            let request = KeyedRequest(number: number, increments: KeyedRequest.sale.increments)
+            let wall = WallReading(milliseconds: 10_000)
+            _ = replica.restart(wall, shareWriter: 100)
+            _ = replica.write(request.writes, key: request.key, at: wall)
+            let receipt = Receipt(replica.rows[request.key.receipt.text]?.record)
+            return try #require(receipt.effects.first).header.execution
+        }
+        #expect(names[0] != names[1])
     }
 
     @Test("The digits of a counter tell how often each amount has counted")

@@ -133,7 +133,8 @@ extension RecordWriter {
             base = UserRecord(creating: key.receipt, atMilliseconds: shown, over: old, at: created, terms)
             stamp = created
         }
-        let seed = SipHash(key0: stamp.time.rawValue, key1: stamp.origin.rawValue ^ terms.writer)
+        // Receipts that follow a watermark from the future may all have one stamp. The fingerprint tells them apart.
+        let seed = SipHash(key0: stamp.time.rawValue, key1: stamp.origin.rawValue ^ terms.writer ^ key.fingerprint)
         let header = Receipt.Header(
             execution: UInt64(truncatingIfNeeded: seed.hash([])), fingerprint: key.fingerprint, writer: terms.writer,
             writeCount: writes.count)
