@@ -244,7 +244,8 @@ def test_lists_have_the_union_of_own_cards_and_those_of_all_teams(node):
 
 def test_only_the_exact_name_in_the_claim_opens_a_team(node):
     Client(node, ADMIN).load("cards", [{"id": "of no team"}, {"id": "of the empty text", "board": ""}])
-    for claim in [None, [], "RED", "re", "%", "red,blue", "red blue", ["blue,red"], [None], {"red": True}, True]:
+    objects = [{"red": False}, {"RED": True}, {"team": "red"}]
+    for claim in [None, [], "RED", "re", "%", "red,blue", "red blue", ["blue,red"], [None], True, *objects]:
         client = Client(node, LOGIN.token("cat", "team", "owner", "red", groups=claim))
         assert client.get("/api/cards").json == client.get("/api/titles").json == [], claim
         client.expect(404, f"GET {CARD}")
