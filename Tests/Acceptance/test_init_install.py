@@ -35,7 +35,8 @@ STAND_INS: dict[str, str] = {
     "timeout": "[ -e /run/firewall ] || echo refused",
     "wg": r"printf 'key\t192.0.2.1:51820\n'",
     "nft": "[ ! -e /run/no-filter ]",
-    **dict.fromkeys(["wg-quick", "ip", "journalctl", "sleep", "sync"], "true"),
+    "ip": f'echo "ip $*" >>{CALLS}',
+    **dict.fromkeys(["wg-quick", "journalctl", "sleep", "sync"], "true"),
     # Each line of /run/locks is a lock that one call meets. The first install that meets none lacks the lists.
     "apt-get": f"""
         if [ -s /run/locks ]; then
@@ -125,13 +126,23 @@ def test_a_fault_of_the_filter_shows(tmp_path: pathlib.Path) -> None:
     desk.type("sed -i 's/8080$/8080,9100 # metrics/' firm/south/wg0.conf")
     desk.type("touch /run/no-filter")
     output = install(desk, "firm/south", status=1)
-    assert "the filter does not load" in output and "start wg-quick" not in output
+    assert "the filter does not load" in output and "start wg-quick" not in output and not TUNNEL.exists()
+    desk.type("rm /run/no-filter")
+    assert "start wg-quick" in install(desk, "firm/south")
     # A boot does not get past the filter either.
     drop_in = desk.type("cat /etc/systemd/system/wg-quick@wg0.service.d/*.conf")
     [check] = re.findall("^ExecStartPre=(.*)", drop_in, re.MULTILINE)
-    desk.type(f"PATH=/usr/bin {check}", status=1)
-    desk.type(f"rm /run/no-filter; PATH=/usr/bin {check}")
-    assert "start wg-quick" in install(desk, "firm/south")
+    desk.type(f"touch /run/no-filter; PATH=/usr/bin {check}", status=1)
+    # The folder of another release may bring a script that lacks this step.
+    desk.type(f"rm /run/no-filter; echo 'exit 1' >/etc/{NAME}/tunnel; PATH=/usr/bin {check}")
+
+
+def test_an_install_whose_filter_would_not_load_leaves_the_running_tunnel_up(tmp_path: pathlib.Path) -> None:
+    desk = make_host(tmp_path)
+    install(desk, "firm/south")
+    desk.type("touch /run/no-filter; echo other >firm/south/tokens")
+    output = install(desk, "firm/south", status=1)
+    assert "wg0 down" not in output and "the tunnel stays as it is" in output
 
 
 def test_install_waits_for_each_lock_of_apt_and_dpkg(tmp_path: pathlib.Path) -> None:

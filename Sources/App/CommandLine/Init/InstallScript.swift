@@ -32,7 +32,7 @@ struct InstallScript {
         data=/var/lib/$name
         tunnel=/etc/wireguard/wg0.conf
         unit=\#(TunnelScript.unitName)
-        drop_in=/etc/systemd/system/\#(TunnelScript.dropInFolder)/$name.conf
+        drop_in=\#(TunnelScript.dropInFolder)/$name.conf
         # The checksum and the version of the last package, which any user may read.
         receipt=/var/cache/$name.package
         # The checksums of what this folder has installed.
@@ -89,7 +89,7 @@ struct InstallScript {
         hooks() { grep -s '^Address\|^DNS\|^PreUp\|^PostUp' "$1" | grep -v '%i/forwarding$\|wg show %i &&' || true; }
         start_tunnel() {
             install -d -m 700 ${tunnel%/*} && install -m 600 "$1" $tunnel.new &&
-                sync $tunnel.new $etc/tunnel /etc/systemd/system/$unit $drop_in && mv $tunnel.new $tunnel &&
+                sync $tunnel.new $etc/tunnel /etc/systemd/system/$unit ${drop_in%/*}/* && mv $tunnel.new $tunnel &&
                 sh $etc/tunnel filter && run_unit "$2" wg-quick@wg0 && run_unit restart $unit
         }
         # A refusal is an answer too.
@@ -234,9 +234,10 @@ struct InstallScript {
             install_packages --no-install-recommends wireguard-tools iproute2
         fi
 
-        # Without nft the tunnel fails below, and stays down at each boot.
-        if grep -qs '^# Ports = ' wg0.conf && ! command -v nft >/dev/null; then
-            install_packages --no-install-recommends nftables || true
+        # A tunnel without its filter goes down, and it may be the only way to this host.
+        if grep -qs '^# Ports = ' wg0.conf; then
+            command -v nft >/dev/null || install_packages --no-install-recommends nftables || true
+            sh ./tunnel check || fail "the tunnel stays as it is: mend nftables, or remove the line '# Ports' from wg0.conf"
         fi
 
         note_pending "$must_restart"
@@ -293,6 +294,7 @@ struct InstallScript {
         \#(TunnelScript.unit)
         END
             install -d -m 755 ${drop_in%/*}
+            install -m 644 $etc/tunnel ${drop_in%/*}/
             cat >$drop_in <<'END'
         \#(TunnelScript.dropIn)
         END

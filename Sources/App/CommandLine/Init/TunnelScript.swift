@@ -5,14 +5,15 @@
 enum TunnelScript {
     static let fileName: String = "tunnel"
     static let unitName: String = "auto-cluster-sync-tunnel.service"
-    /// Where `dropIn` belongs, below the folder of systemd's units.
-    static let dropInFolder: String = "wg-quick@wg0.service.d"
+    /// Where `dropIn` belongs.
+    static let dropInFolder: String = "/etc/systemd/system/wg-quick@wg0.service.d"
 
-    /// The tunnel does not come up without its filter, at a boot or by hand.
+    /// The tunnel does not come up without its filter, at a boot or by hand. The script is a copy beside the drop-in, since
+    /// the `install` of another release may put a script with other steps into the node's folder.
     static let dropIn: String = """
         [Service]
-        ExecStartPre=/bin/sh \(PackagedService.folder)/\(fileName) filter
-        ExecStopPost=-/bin/sh \(PackagedService.folder)/\(fileName) withdraw
+        ExecStartPre=/bin/sh \(dropInFolder)/\(fileName) filter
+        ExecStopPost=-/bin/sh \(dropInFolder)/\(fileName) withdraw
         """
 
     static let unit: String = """
@@ -104,14 +105,25 @@ enum TunnelScript {
             table ip6 $table { chain on_input { type filter hook input priority -500; $outer; }; }"
         }
 
+        load_rules() {
+            if rules | nft "$@" -f -; then return 0; fi
+            cause="nft refuses it"
+            command -v nft >/dev/null || cause="nft is missing: install nftables"
+            echo "tunnel: the filter does not load, since $cause" >&2
+            return 1
+        }
+
+        # Tries the filter of this folder, and changes nothing.
+        check() {
+            conf=$(dirname -- "$0")/wg0.conf
+            ! has_ports || load_rules --check
+        }
+
         # nft changes all or nothing, so a former filter outlasts a failure. Without any, no packet may pass.
         filter() {
             if ! has_ports; then
-                rules | nft -f - 2>/dev/null || true
-            elif ! rules | nft -f -; then
-                cause="nft refuses it"
-                command -v nft >/dev/null || cause="nft is missing: install nftables"
-                echo "tunnel: the filter does not load, since $cause" >&2
+                load_rules 2>/dev/null || true
+            elif ! load_rules; then
                 nft list table ip $table >/dev/null 2>&1 || ip link set wg0 down 2>/dev/null || true
                 return 1
             fi
@@ -237,7 +249,7 @@ enum TunnelScript {
 
         case ${1-} in
         '') start ;;
-        filter | apply | admit | keep | withdraw) "$1" ;;
+        check | filter | apply | admit | keep | withdraw) "$1" ;;
         *) fail "expected no argument" ;;
         esac
 
