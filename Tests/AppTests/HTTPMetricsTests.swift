@@ -85,7 +85,7 @@ struct HTTPMetricsTests {
         #expect(requests(metrics, "get-todo", "other") == 1 && requests(metrics, "none", "other") == 1)
         #expect(requests(metrics, "none", "404") == 50 && requests(metrics, "none", "405") == 50)
         #expect(Set(metrics.requests.map { $0.labels[0] }) == ["get-todo", "none"])
-        #expect(Set(metrics.requests.map { $0.labels[1] }).isSubset(of: ["404", "405", "500", "503", "other"]))
+        #expect(Set(metrics.requests.map { $0.labels[1] }).isSubset(of: ["404", "405", "500", "503", "507", "other"]))
     }
 
     @Test("A request whose connection breaks before its answer is not counted, and not in flight")

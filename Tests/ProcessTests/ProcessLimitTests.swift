@@ -40,15 +40,14 @@ final class ProcessLimitTests: SingleNode {
     func exposedDatabase() async throws {
         let path = directory.appendingPathComponent("node.db").path
         try database.run(SQLiteFile.seedSchema)
-        for (suffix, mode, warns) in [("", 0o644, true), ("", 0o600, true), ("-wal", 0o600, false)]
-            as [(String, mode_t, Bool)]
-        {
-            #expect(chmod(path + suffix, mode) == 0)
+        for (mode, warns) in [(0o644, true), (0o600, false)] {
+            #expect(chmod(path, mode_t(mode)) == 0)
             let node = try await run(http())
             // The log may lag behind the answers. This line comes after the warning.
             try await node.prints("Node is ready")
             #expect(node.hasLogged("can read the database", "path=\(path) ", "chmod 600") == warns, "\(node.output)")
-            // After a crash the database's log stays, with its mode.
+            // The log of a crash stays, but the next start empties it, and SQLite gives it the database's mode.
+            #expect(try FileManager.default.attributesOfItem(atPath: path + "-wal")[.posixPermissions] as? Int == mode)
             node.crash()
             try FileManager.default.removeItem(at: node.logFile)
         }
