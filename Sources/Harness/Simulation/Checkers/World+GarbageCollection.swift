@@ -240,7 +240,11 @@ extension World {
         lost.heldCreates = []
         for index in graveyard.rounds.indices { graveyard.rounds[index].databases.remove(lost.nodeID) }
         let floors = nodes.filter { $0 !== lost && !$0.isLost }.map(\.replica.gc.state.watermark)
-        for (key, grave) in graveyard.graves where !floors.contains(where: { $0.includes(grave.floor) }) {
+        for (key, grave) in graveyard.graves {
+            // The floor of a forgotten round includes that of an old image, but stands for none of its unseen rows.
+            let tombstone: RowHeader = EncodedRow(grave.tombstone).header
+            let isUnseen: Bool = tombstone.presenceStamp.origin == lost.nodeID && endsUnseenCreate(tombstone)
+            guard isUnseen || !floors.contains(where: { $0.includes(grave.floor) }) else { continue }
             graveyard.contest(key, upTo: .least, .lostDisk)
         }
     }
