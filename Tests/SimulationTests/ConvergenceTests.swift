@@ -87,10 +87,10 @@ struct ConvergenceTests {
     func failover(seed: UInt64) {
         let world = started(4, .udp, seed: seed)
         let text = String(repeating: "x", count: 500)
-        for index in 0..<400 { world.write(.create(text: text), key: "key \(index)", on: index % 3) }
+        for index in 0..<1_000 { world.write(.create(text: text), key: "key \(index)", on: index % 3) }
         #expect(
             world.reach(within: .seconds(10)) { world in
-                world.nodes.allSatisfy { $0.replica.rows.count == 400 }
+                world.nodes.allSatisfy { $0.replica.rows.count == 1_000 }
             })
         world.kill(3)
         world.run(until: world.now + .seconds(8))
@@ -99,14 +99,14 @@ struct ConvergenceTests {
         #expect(
             world.reach(within: .seconds(5), every: .microseconds(200)) {
                 let count = $0.nodes[3].replica.rows.count
-                return count > 0 && count < 400
+                return count > 0 && count < 1_000
             }, "no moment in the middle")
         let donor = world.exchanges.values.first { $0.sides[0].node == 3 && $0.sides[0].id?.channel == .replication }?
             .sides[1].node
         #expect(donor != nil)
         world.kill(donor ?? 0)
         #expect(world.reach(within: .seconds(2), every: .milliseconds(1)) { $0.isServing(3) })
-        #expect(world.nodes[3].replica.rows.count == 400)
+        #expect(world.nodes[3].replica.rows.count == 1_000)
     }
 
     // MARK: - Helpers
