@@ -42,7 +42,7 @@ struct NodeView {
     /// The node has given up this row as a guest.
     mutating func forget(_ key: ByteString) { shown[key] = nil }
 
-    /// A power cut has taken a write of this row, so peers cannot have it for long.
+    /// A power cut or a watermark has taken a write of this row, so peers cannot have it for long.
     mutating func lose(_ key: ByteString) {
         forget(key)
         for index in samples.indices { samples[index].rows[key] = nil }

@@ -181,7 +181,8 @@ extension World {
 
     /// A guest has given up a row. A node that every round has waited for has no todo to give up.
     private func noteForgotten(_ row: RowHeader, by node: SimulatedNode) {
-        node.view.forget(row.key.text)
+        // Peers cannot get a tombstone that the node no longer has. Whether it may give that up is judged below.
+        if row.isDeleted { node.view.lose(row.key.text) } else { node.view.forget(row.key.text) }
         if !row.isDeleted, Receipt.isKey(row.key) { violate(.repeats, "\(node.name) rescues \(row.key.text)") }
         if !row.isDeleted {
             node.rescuedCount += 1

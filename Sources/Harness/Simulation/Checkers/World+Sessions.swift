@@ -62,9 +62,9 @@ extension World {
         func holds(_ other: SimulatedNode) -> Bool {
             other.discardedAt ?? .zero >= began || has(row, other.replica.rows[row.key.text])
         }
-        // A machine that has got a copy meanwhile has confirmed with two databases.
+        // A machine that has got a copy or another node id meanwhile has confirmed with two databases.
         let copies: Int = nodes.count {
-            $0.isCopy && $0.discardedAt ?? .zero >= began && has(row, $0.replica.rows[row.key.text])
+            ($0.isCopy ? $0.discardedAt : $0.replacedAt) ?? .zero >= began && has(row, $0.replica.rows[row.key.text])
         }
         let (holders, members): (Int, [SimulatedNode]) = (nodes.count(where: holds) + copies, members)
         let isHit: Bool = excuses.forgottenKeys[row.key.text] != nil

@@ -331,7 +331,10 @@ extension World {
         // A damaged file may lack rows that its process still had.
         if let lost = node.disk.lastContents { exempt(lost, of: index, replacement: replacement) }
         if let replacement { excuses.unreliable[replacement.nodeID] = .oldFile }
-        if !node.isCopy, replacement?.nodeID != node.nodeID { node.formerIDs.append(node.nodeID) }
+        if !node.isCopy, replacement?.nodeID != node.nodeID {
+            node.formerIDs.append(node.nodeID)
+            node.replacedAt = now
+        }
         node.replica = replacement ?? makeDatabase(NodeID(generator.next() | 1), for: node.clusterName)
         (lastTimes[index], lastStarts[index]) = (nil, nil)
         (node.roundBeganAt, node.lonelyCreates) = (.zero, [])

@@ -78,6 +78,8 @@ final class SimulatedNode {
     var isGone = false
     /// When the database, or a part of it, was last lost.
     var discardedAt: EngineInstant?
+    /// When the machine last got a database with another node id.
+    var replacedAt: EngineInstant?
     /// When the node last began a round of garbage collection.
     var roundBeganAt = EngineInstant.zero
     /// The tombstones that it had then.
