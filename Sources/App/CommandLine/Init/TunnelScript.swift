@@ -55,9 +55,9 @@ enum TunnelScript {
 
         network() { setting Address | cut -d . -f 1-3; }
         is_hub() { [ "$(setting '# Role')" = hub ]; }
-        has_ports() { grep -qi '^# *Ports *=' $conf; }
+        has_ports() { grep -qi '^# *Ports *=' "$conf"; }
         # A site that is alone only dials out.
-        takes_calls() { is_hub || [ "$(grep -c '^AllowedIPs' $conf)" -gt 1 ]; }
+        takes_calls() { is_hub || [ "$(grep -c '^AllowedIPs' "$conf")" -gt 1 ]; }
         ssh_ports() {
             cat /etc/ssh/sshd_config /etc/ssh/sshd_config.d/*.conf 2>/dev/null |
                 awk 'tolower($1) == "port" && !seen[$2 + 0]++ { print $2 + 0; found = 1 } END { if (!found) print 22 }'
