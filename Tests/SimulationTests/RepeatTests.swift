@@ -100,6 +100,22 @@ struct RepeatTests {
         #expect(names[0] != names[1])
     }
 
+    @Test("An order that comes before its receipt is not made again, even if its writer's time was a day slow")
+    func slowWriter() throws {
+        let sale = KeyedRequest.sale
+        let order = try #require(sale.orderKey)
+        var (slow, right) = (MemoryReplica(nodeID: NodeID(1)), MemoryReplica(nodeID: NodeID(2)))
+        let yesterday = WallReading(milliseconds: 10_000)
+        let today = WallReading(milliseconds: 40_000 + IdempotencyKey.lifeMilliseconds)
+        _ = slow.restart(yesterday, shareWriter: 101)
+        _ = right.restart(today, shareWriter: 102)
+        _ = slow.write(sale.writes, key: sale.key, at: yesterday)
+        _ = right.merge([try #require(slow.rows[order])], at: today)
+        try #require(right.rows[order] != nil)
+        _ = right.write(sale.writes, key: sale.key, at: today)
+        #expect(Set(right.rows.keys) == Set(slow.rows.keys))
+    }
+
     @Test("The digits of a counter tell how often each amount has counted")
     func digits() {
         let amounts = [0, 1, 2, RepeatLedger.digitCount - 1].map(RepeatLedger.amount(ofDigit:))

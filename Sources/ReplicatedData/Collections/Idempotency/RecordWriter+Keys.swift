@@ -105,7 +105,9 @@ extension RecordWriter {
             let created: Stamp? =
                 isGenerated && stored.isDeleted ? stored.presence.stamp : stored.creation(by: key.fingerprint)
             let age: Int64 = wallReading.confirmedMilliseconds - (created ?? stored.presence.stamp).time.milliseconds
-            if created != nil, age < IdempotencyKey.lifeMilliseconds, !isExpired {
+            // A writer whose time was slow makes a create look old. Its receipt is still to come, unless it was collected.
+            let isAwaited: Bool = !stored.isDeleted && terms(for: key.receipt).collectedUpTo < created?.time ?? .zero
+            if created != nil, age < IdempotencyKey.lifeMilliseconds || isAwaited, !isExpired {
                 let steps: [(index: Int, status: Replay.Status)] = progress.writes.enumerated()
                     .filter { $0.element.key == row.key }
                     .map { ($0, $0 == index ? .created : $1.action == .delete ? .deleted : .updated) }
