@@ -33,6 +33,5 @@ package struct HTTPLimits: Sendable, Equatable {
     /// Concurrent requests on one HTTP/2 connection.
     package var maximumStreams = 100
 
-    /// The defaults.
     package init() {}
 }

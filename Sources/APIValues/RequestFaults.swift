@@ -7,7 +7,6 @@ package struct RequestFault: Sendable, Equatable {
     /// The value at that place; `nil`: there is no value to show.
     package var value: JSONValue?
 
-    /// See the properties.
     package init(message: String, location: String, value: JSONValue? = nil) {
         self.message = message
         self.location = location

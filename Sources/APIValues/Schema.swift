@@ -136,13 +136,9 @@ extension Schema {
     /// See `Kind.either`.
     package static func either(_ other: Self, _ object: Self) -> Self { Self(kind: .either(other, object: object)) }
 
-    /// Only `null`.
     package static let null: Self = Self(kind: .null)
-    /// Any number.
     package static let number = Self(kind: .number)
-    /// `true` or `false`.
     package static let boolean = Self(kind: .boolean)
-    /// Any value.
     package static let any = Self(kind: .any)
 
     /// The same schema with a sentence for the document.

@@ -2,7 +2,6 @@ package import Transport
 
 /// A member known from an earlier run, which is tried at the start.
 package struct KnownMember: Hashable, Sendable {
-    /// The member's name.
     package var name: String
     /// The identity behind the name; `nil` for foreign agents that send none.
     package var nodeID: NodeID?

@@ -97,7 +97,6 @@ package struct MembershipConfiguration: Hashable, Sendable {
     /// How seeds and failed members are tried.
     package var joining = JoinConfiguration()
 
-    /// The defaults.
     package init() {}
 
     /// The settings of a profile. With `wan` and up to 6 members, a crashed one is failed within 58 s.
@@ -222,7 +221,6 @@ package struct JoinConfiguration: Hashable, Sendable {
     /// Tries under way at once. Default 16.
     package var maxAttemptsAtOnce = 16
 
-    /// The defaults.
     package init() {}
 
     /// Time between the beginnings of two tries after the start.

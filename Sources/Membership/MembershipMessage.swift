@@ -68,7 +68,6 @@ package struct AccusationBody: Hashable, Sendable {
 package struct AliveBody: Hashable, Sendable {
     /// The member's incarnation; a higher one replaces the description.
     package var incarnation: UInt32
-    /// The member's name.
     package var node: String
     /// Port 0 means the receiver's own port.
     package var address: PeerAddress

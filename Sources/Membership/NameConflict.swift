@@ -6,7 +6,6 @@ package struct NameConflict: Hashable, Sendable {
     package struct Party: Hashable, Sendable {
         /// The node's identity; `nil` for foreign agents that send none.
         package var nodeID: NodeID?
-        /// The node's address.
         package var address: PeerAddress
     }
 

@@ -4,7 +4,6 @@ internal import Synchronization
 package final class AtomicCount: Sendable {
     private let count = Atomic(0)
 
-    /// Zero.
     package init() {}
 
     /// The sum of everything added.

@@ -21,7 +21,6 @@ package final class LockedBox<Value: Sendable>: @unchecked Sendable {
     /// Changes the value in place, in one step.
     package func update<Result>(_ change: (inout Value) -> Result) -> Result { lock.withLock { change(&current) } }
 
-    /// The current value.
     package var value: Value {
         get { lock.withLock { current } }
         set { lock.withLock { current = newValue } }

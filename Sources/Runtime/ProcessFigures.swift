@@ -3,7 +3,6 @@ internal import Foundation
 /// The kernel's figures for one process. Each is read when it is used, which blocks. It is 0 if the kernel does not
 /// tell it, for example after the process has ended.
 package struct ProcessFigures: Sendable {
-    /// The process's id.
     package let pid: Int32
 
     /// Reads nothing until a figure is used.

@@ -13,7 +13,6 @@ package struct SmallFile {
     /// How long the writer of a pipe may take to come, to write and to close it.
     package static let pipeTimeout: Duration = .seconds(20)
 
-    /// The content.
     package let bytes: [UInt8]
     /// Whether the mode of the file lets every user of the machine read it.
     package let isReadableByAll: Bool

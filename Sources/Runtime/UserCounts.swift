@@ -5,7 +5,6 @@ package typealias UserID = Int
 package struct UserCounts: Sendable {
     private var counts: [UserID: Int] = [:]
 
-    /// All counts are zero.
     package init() {}
 
     /// The amount of one user.

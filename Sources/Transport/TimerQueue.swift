@@ -33,7 +33,6 @@ package struct TimerQueue<Timer: Sendable>: Sendable {
     /// Engines ask for this after each input. A look at the heap would copy a timer.
     @usableFromInline var firstInstant: EngineInstant?
 
-    /// An empty queue.
     @inlinable package init() {}
 
     /// Number of waiting timers, including obsolete ones.

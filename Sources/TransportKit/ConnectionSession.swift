@@ -41,7 +41,6 @@ extension StreamSession: ConnectionSession {
     /// Never needed: frames have lengths.
     package var lookDelay: Duration? { nil }
 
-    /// See `ConnectionSession`.
     package mutating func handle(_ input: SessionInput) -> [SessionOutput] {
         let outputs: [Output] =
             switch input {

@@ -40,7 +40,6 @@ package struct GossipConfiguration: Hashable, Sendable {
     /// The most peers. Those with the highest addresses are left out. Default 4,096.
     package var maxPeers = 4_096
 
-    /// The defaults.
     package init() {}
 
     /// The limit for each queue of one channel, in bytes.

@@ -5,7 +5,6 @@ internal import TransportKit
 /// The UDP plugin: raw UDP packets for messages, TCP on the same port number for exchanges. It uses memberlist's
 /// formats, so that Serf agents can be members. `DESIGN.md` beside this file describes the formats and limits.
 package final class UDPTransport: Transport {
-    /// Always `udp`.
     package let kind = "udp"
     /// See `Transport`. Holds for UDP and TCP.
     package let boundAddress: PeerAddress
@@ -46,31 +45,24 @@ package final class UDPTransport: Transport {
         return try UDPTransport(configuration, sockets)
     }
 
-    /// See `Transport`.
     package func send(_ message: [UInt8], on channel: Channel, to peer: PeerAddress) {
         port.enqueue(.send(message, channel, peer), on: channel)
     }
 
-    /// See `Transport`.
     package func broadcast(_ message: [UInt8], on channel: Channel, options: BroadcastOptions) {
         port.enqueue(.broadcast(message, channel, options), on: channel)
     }
 
-    /// See `Transport`.
     package func exchange(on channel: Channel, with peer: PeerAddress) async throws(ExchangeError) -> any Exchange {
         try await hub.dial(peer, on: channel)
     }
 
-    /// See `Transport`.
     package func arrivals(on channel: Channel) -> BatchQueue<Arrival> { inlets.arrivals[channel] }
 
-    /// See `Transport`.
     package func exchanges(on channel: Channel) -> BatchQueue<any Exchange> { inlets.exchanges[channel] }
 
-    /// See `Transport`.
     package var events: BatchQueue<TransportEvent> { inlets.events.queue }
 
-    /// See `Transport`.
     package var stats: TransportStats {
         var stats = port.stats
         inlets.complete(&stats)
@@ -78,7 +70,6 @@ package final class UDPTransport: Transport {
         return stats
     }
 
-    /// See `Transport`.
     package func setPeers(_ peers: [Peer]) {
         directory.setPeers(peers)
         port.setPeers(peers)

@@ -45,7 +45,6 @@ package struct UDPTransportConfiguration: Sendable {
     /// `net.core.rmem_max` applies.
     package var receiveBufferBytes = 4 * 1024 * 1024
 
-    /// The defaults.
     package init() {}
 
     /// Throws `invalidConfiguration` with all invalid settings and their allowed values.

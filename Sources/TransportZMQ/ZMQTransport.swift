@@ -63,10 +63,8 @@ package final class ZMQTransport: Transport {
     /// Bounded by `maxExchanges` and `maxExchangesPerHost`. See `Transport`.
     package func exchanges(on channel: Channel) -> BatchQueue<any Exchange> { port.inlets.exchanges[channel] }
 
-    /// See `Transport`.
     package var events: BatchQueue<TransportEvent> { port.inlets.events.queue }
 
-    /// See `Transport`.
     package var stats: TransportStats { port.stats }
 
     /// Links and subscriptions follow this list. See `Transport`.

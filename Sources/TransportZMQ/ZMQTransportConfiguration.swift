@@ -58,7 +58,6 @@ package struct ZMQTransportConfiguration: Sendable {
     /// In a large cluster, the second link between two nodes is closed when unused for this long. Default 5 s.
     package var spareTimeout: Duration = .seconds(5)
 
-    /// The default settings.
     package init() {}
 
     /// Throws `invalidConfiguration` with all faults, each with the name of its setting.

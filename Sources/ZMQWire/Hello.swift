@@ -30,7 +30,6 @@ package struct Hello: Hashable, Sendable {
     package let publishPort: UInt16
     /// The host of the sender's XPUB in canonical form; `nil` for the host of the connection.
     package let publishHost: PeerAddress.Host?
-    /// The sender's cluster.
     package let cluster: ClusterName
     /// Whether the sender takes relays, and unicasts over the links that it has made itself. Older builds do not.
     package let sharesLinks: Bool

@@ -8,7 +8,6 @@ package struct JSONObject: Sendable, Equatable {
         /// Any value, also null.
         package var value: JSONValue
 
-        /// See the properties.
         package init(name: String, value: JSONValue) { (self.name, self.value) = (name, value) }
 
         /// Compares the names byte for byte.

@@ -5,7 +5,6 @@ package struct JSONSyntaxError: Error, Equatable, CustomStringConvertible {
     /// In bytes from the start of the text.
     package var offset: Int
 
-    /// See the properties.
     package init(message: String, offset: Int) { (self.message, self.offset) = (message, offset) }
 
     /// The fault and its place.

@@ -13,7 +13,6 @@ package enum JSONValue: Sendable, Equatable {
         self = try JSONParser.parse(bytes, maximumValueCount: maximumValueCount ?? JSONParser.maximumValueCount)
     }
 
-    /// A whole number.
     package static func integer(_ number: some BinaryInteger) -> Self { .number(String(number)) }
 
     /// An object of those members that have a value.
@@ -39,13 +38,9 @@ package enum JSONValue: Sendable, Equatable {
 extension JSONValue: ExpressibleByStringInterpolation, ExpressibleByIntegerLiteral, ExpressibleByBooleanLiteral,
     ExpressibleByArrayLiteral, ExpressibleByDictionaryLiteral
 {
-    /// A string.
     package init(stringLiteral text: String) { self = .string(text) }
-    /// A number.
     package init(integerLiteral number: Int) { self = .number(String(number)) }
-    /// `true` or `false`.
     package init(booleanLiteral value: Bool) { self = .boolean(value) }
-    /// An array.
     package init(arrayLiteral values: JSONValue...) { self = .array(values) }
     /// An object. Each name occurs once.
     package init(dictionaryLiteral members: (String, JSONValue)...) { self = .object(JSONObject(members)) }

@@ -2,7 +2,6 @@ internal import ACSRuntime
 
 /// Horizontal bars of one unit, which begin at 0.
 package struct BarChart: Sendable {
-    /// One bar.
     package struct Bar: Sendable {
         /// The label on the left.
         package var name: String
@@ -11,7 +10,6 @@ package struct BarChart: Sendable {
         /// Bars of one kind share a colour.
         package var kind: Int
 
-        /// Creates a bar.
         package init(_ name: String, _ value: Double, kind: Int = 0) {
             (self.name, self.value, self.kind) = (name, value, kind)
         }

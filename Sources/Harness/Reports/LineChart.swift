@@ -17,7 +17,6 @@ package struct LineChart: Sendable {
         /// Dashes tell a baseline from the line of the same colour.
         package var isDashed: Bool
 
-        /// Creates a line.
         package init(name: String, points: [Point], kind: Int? = nil, isDashed: Bool = false) {
             (self.name, self.points, self.kind, self.isDashed) = (
                 name, points.filter { $0.x > 0 && $0.y > 0 }, kind, isDashed

@@ -40,7 +40,6 @@ package struct SimulateCommand: AsyncParsableCommand {
         ],
         defaultSubcommand: SimulateRunCommand.self, helpNames: CommandLineNames.help)
 
-    /// For the parser.
     package init() {}
 
     static func mechanisms(_ names: [String]) throws -> Set<Mechanism> {

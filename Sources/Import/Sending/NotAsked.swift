@@ -5,7 +5,6 @@ package struct NotAsked: Sendable {
     /// Their node names.
     package private(set) var names: Set<String> = []
 
-    /// Without names.
     package init() {}
 
     /// Whether the node has asked all replicas.

@@ -19,7 +19,6 @@ package final class RecordRules: Sendable {
 
     private static let ids: LockedBox<RecordIDGenerator> = LockedBox(RecordIDGenerator())
 
-    /// The collection.
     package let declaration: CollectionDeclaration
     /// The body of a create.
     package let create: Schema

@@ -8,7 +8,6 @@ package struct MigrationTally: Sendable {
         package let field: String
         /// What has become of them.
         package let result: MigrationResult
-        /// Their number.
         package fileprivate(set) var count: Int = 0
         /// Those of the first `namedCount` records.
         package fileprivate(set) var ids: [String] = []
@@ -20,7 +19,6 @@ package struct MigrationTally: Sendable {
     /// In the order of their first values.
     package private(set) var entries: [Entry] = []
 
-    /// Without entries.
     package init() {}
 
     /// The entries as the API and the command show them.

@@ -11,7 +11,6 @@ package struct CollectionsFile: Sendable, Equatable {
     /// In the order of the file.
     package let views: [CollectionDeclaration]
 
-    /// See the properties.
     package init(collections: [CollectionDeclaration], views: [CollectionDeclaration]) {
         self.collections = collections
         self.views = views

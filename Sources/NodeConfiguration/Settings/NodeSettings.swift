@@ -21,7 +21,6 @@ package struct NodeSettings: Sendable {
         /// The collections that get a table.
         package var collections: [CollectionLayout] = []
 
-        /// The defaults.
         package init() {}
     }
 
@@ -67,7 +66,6 @@ package struct NodeSettings: Sendable {
         /// Whether a node without a key may have an address that other machines reach.
         package var allowsClear = false
 
-        /// The defaults.
         package init(transport: TransportPlugin) { self.transport = transport }
 
         /// The keys of the configuration. `encryptKeys` must have 1 to 8 different entries.

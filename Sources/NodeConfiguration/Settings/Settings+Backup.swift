@@ -8,7 +8,6 @@ extension Settings {
         /// The number of good backups that stay; at least one.
         package var keepCount: Int = 24
 
-        /// The defaults.
         package init() {}
 
         /// Whether `node.backup.interval` accepts this text, and YAML needs no quotes for it.

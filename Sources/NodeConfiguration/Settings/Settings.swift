@@ -87,9 +87,7 @@ package struct Settings: Sendable, Equatable {
     package var cluster: NodeSettings.Cluster?
     /// `nil`: the program does not serve Serf's RPC. Only a member of a cluster does.
     package var rpc: RPC?
-    /// The declared collections.
     package var collections: [CollectionDeclaration] = []
-    /// The declared views.
     package var views: [CollectionDeclaration] = []
     /// Whether the declarations that `apply` stores in the cluster replace `collections` and `views`.
     package var sharesDeclarations: Bool = false

@@ -11,7 +11,6 @@ package struct Identity: Sendable {
     /// The texts of a claim: one text, or those of an array. Dots in the name lead into objects.
     package var claim: @Sendable (String) -> [String] = { _ in [] }
 
-    /// See the properties.
     package init(subject: String?, roles: Set<String>, expiry: Double?) {
         (self.subject, self.roles, self.expiry) = (subject, roles, expiry)
     }

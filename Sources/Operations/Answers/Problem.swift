@@ -22,7 +22,6 @@ package struct Problem: Error, Equatable, Sendable {
     static let maximumValueBytes = 4096
     static let mediaType = "application/problem+json"
 
-    /// See the properties.
     package init(
         status: HTTPResponse.Status, detail: String, faults: [RequestFault] = [], members: JSONObject = JSONObject(),
         headers: HTTPFields = [:], isFault: Bool? = nil

@@ -12,7 +12,6 @@ package struct API: Sendable {
         /// One sentence for the document.
         package var note: String
 
-        /// See the properties.
         package init(_ name: String, _ note: String) {
             self.name = name
             self.note = note
@@ -63,7 +62,6 @@ package struct API: Sendable {
     /// The request that the document proposes for an operation.
     package var example: @Sendable (Operation) -> RequestExample = { RequestExample(of: $0) }
 
-    /// See the properties.
     package init(
         title: String, version: String, note: String = "", license: String? = nil, tags: [Tag] = [],
         endpoints: [Endpoint]

@@ -20,7 +20,6 @@ package struct Operation: Sendable {
         /// The events of a stream, each with the schema of its data; empty for any other answer.
         package internal(set) var events: [(name: String, data: Schema)] = []
 
-        /// See the properties.
         package init(
             status: HTTPResponse.Status, note: String, schema: Schema? = nil, mediaType: String? = nil,
             headers: [Header] = []
@@ -40,7 +39,6 @@ package struct Operation: Sendable {
         /// One sentence for the document.
         package var note: String
 
-        /// See the properties.
         package init(name: HTTPField.Name, note: String) {
             self.name = name
             self.note = note
@@ -91,7 +89,6 @@ package struct Operation: Sendable {
     package var admitsAdmin: Bool = false
     /// For a public operation: whether a long answer depends on the token, and so ends when that is withdrawn.
     package var showsMoreToTokens: Bool = false
-    /// See `QueryRule`.
     package var queryRule = QueryRule.ignored
     /// For `QueryRule.free`: parameters that only the document needs. They are made when it is.
     package var freeParameters: @Sendable () -> [Parameter] = { [] }
@@ -106,7 +103,6 @@ package struct Operation: Sendable {
     /// Who may use the operation; `nil`: the server's tokens decide.
     package var access: Access?
 
-    /// See the properties.
     package init(
         id: String, method: HTTPRequest.Method, path: String, tag: String? = nil, summary: String, note: String = "",
         parameters: [Parameter] = [], unsupportedParameters: [UnsupportedParameter] = [], body: Schema? = nil,

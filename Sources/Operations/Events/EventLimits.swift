@@ -44,6 +44,5 @@ package struct EventFigures: Sendable, Equatable {
     /// Readers that were cut off since the start, because the ring had dropped their next event.
     package var cutReaders = 0
 
-    /// All counts are zero.
     package init() {}
 }

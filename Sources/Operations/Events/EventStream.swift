@@ -43,7 +43,6 @@ package actor EventStream<Event: ServerEvent>: Service {
     /// The events since the last round that woke all readers with news.
     private var backlogBytes: Int = 0
     private var lastLeft = ContinuousClock.now
-    /// The current counts.
     package private(set) var figures = EventFigures()
 
     /// Readers get events only while `run` runs.

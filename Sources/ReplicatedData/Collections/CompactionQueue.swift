@@ -23,7 +23,6 @@ package struct CompactionQueue: Sendable {
     /// The least time that a record waits for.
     package private(set) var earliest: Int64?
 
-    /// An empty queue.
     package init() {}
 
     /// Moves the records to these places, in order.

@@ -18,7 +18,6 @@ package struct Conflict: Hashable, Sendable {
     private static let ownerFieldName: ArraySlice<UInt8> = ArraySlice("owner_field".utf8)
     private static let teamFieldName: ArraySlice<UInt8> = ArraySlice("team_field".utf8)
 
-    /// The record.
     package let key: RowKey
     /// The stored name of the field.
     package let field: ArraySlice<UInt8>
@@ -33,7 +32,6 @@ package struct Conflict: Hashable, Sendable {
     /// The stored names of the fields that `ownership` comes from, as strings. A finder of 0.5.0 leaves them null.
     private var ownershipFields = Ownership()
 
-    /// See the properties.
     package init(key: RowKey, field: ArraySlice<UInt8>, lost: FieldValue, kept: FieldValue, stamp: Stamp) {
         (self.key, self.field, self.lost, self.kept, self.stamp) = (key, field, lost, kept, stamp)
     }

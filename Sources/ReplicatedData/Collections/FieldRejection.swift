@@ -1,6 +1,5 @@
 /// Why a record cannot take a write.
 package struct FieldRejection: Error, Hashable, Sendable {
-    /// What is wrong.
     package enum Cause: Hashable, Sendable {
         case below(Int64)
         case above(Int64)
@@ -33,6 +32,5 @@ package struct FieldRejection: Error, Hashable, Sendable {
     /// The record, if it is full and would take the write after a compaction.
     package var compactable: RowKey?
 
-    /// See the properties.
     package init(_ name: ArraySlice<UInt8>, _ cause: Cause) { (self.name, self.cause) = (name, cause) }
 }

@@ -49,7 +49,6 @@ package struct RecordWrite: Sendable {
     /// one more. Beyond it they fail with `tooLarge`.
     package static let maxTouchedBytes = 16 << 20
 
-    /// The record.
     package var key: RowKey
     /// The client has named no id. With an `IdempotencyKey`, the record gets the id that follows from that.
     package var hasGeneratedID: Bool = false
@@ -78,7 +77,6 @@ package struct RecordWrite: Sendable {
     package var createdAtMilliseconds: Int64?
     /// `nil`: the write leaves the expiry as it is, or has it among its values.
     package var timeToLive: TimeToLive?
-    /// See `Renewal`.
     package var renewal: Renewal = .always
     /// See `UserRecord.isExpiryPinned`.
     package var pinsExpiry: Bool = false

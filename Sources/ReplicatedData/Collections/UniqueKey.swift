@@ -7,7 +7,6 @@ package struct UniqueKey: Sendable {
     /// The records with other ids that may have these values. The store adds them.
     package var candidates: [RowKey] = []
 
-    /// See the properties.
     package init(_ values: [RecordWrite.Value], selectsRecord: Bool) {
         self.values = values
         self.selectsRecord = selectsRecord

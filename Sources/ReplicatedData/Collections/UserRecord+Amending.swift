@@ -10,7 +10,6 @@ package struct Amendment: Sendable {
     /// `false`: the value replaces only the base, and the shares and elements count on top of it as before.
     package let includesEntries: Bool
 
-    /// See the properties.
     package init(_ name: ArraySlice<UInt8>, _ value: FieldValue, includesEntries: Bool = false) {
         self.name = name
         self.value = value

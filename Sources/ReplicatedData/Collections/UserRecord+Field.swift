@@ -3,7 +3,6 @@ extension UserRecord {
     package struct Field: Hashable, Sendable {
         /// For a plain value see `RowKey.isFieldName` and `expiryName`, and for an entry `EntryKind`.
         package let name: ArraySlice<UInt8>
-        /// What was written.
         package let value: FieldValue
         /// When and by which node it was written. A default has the least stamp, so any written value beats it.
         package let stamp: Stamp

@@ -13,7 +13,6 @@ package struct WriteTerms: Sendable {
     /// What the write has to keep to.
     package var limits: RecordLimits
 
-    /// See the properties.
     package init(
         writer: UInt64, collectedUpTo: HybridTime = .zero, keepsHistory: Bool = false,
         compaction: Compaction = .off, limits: RecordLimits = .standard
@@ -43,7 +42,6 @@ package struct FieldChanges: Sendable {
     /// Whether the request has an `IdempotencyKey`.
     var isKeyed: Bool = false
 
-    /// Plain values.
     package init(_ values: [RecordWrite.Value] = []) { self.values = values }
 }
 

@@ -56,7 +56,6 @@ package final class UserRecord: Hashable, Sendable {
             && left.marks == right.marks
     }
 
-    /// See `==`.
     package func hash(into hasher: inout Hasher) {
         hasher.combine(key)
         hasher.combine(presence)

@@ -15,6 +15,5 @@ package final class WriteRefusal: Hashable, Sendable {
     /// Compares identities.
     package static func == (left: WriteRefusal, right: WriteRefusal) -> Bool { left === right }
 
-    /// See `==`.
     package func hash(into hasher: inout Hasher) { hasher.combine(ObjectIdentifier(self)) }
 }

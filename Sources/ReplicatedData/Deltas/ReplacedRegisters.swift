@@ -42,7 +42,6 @@ package struct ReplacedRegisters: Sendable {
         }
     }
 
-    /// See `Query`.
     package subscript(query: Query) -> UserRecord.Field? {
         [young, old].compactMap { $0[query.key]?[query.name]?.last(where: query.horizon.covers) }
             .max { $0.stamp < $1.stamp }

@@ -41,7 +41,6 @@ package struct OfflineStarts: Hashable, Sendable {
 
     private var sorted: [(key: NodeID, value: [HybridTime])] { times.sorted { $0.key < $1.key } }
 
-    /// Appends the encoding.
     package func append(to bytes: inout [UInt8]) {
         bytes.append(bigEndian: UInt16(times.count))
         for (node, starts) in sorted {

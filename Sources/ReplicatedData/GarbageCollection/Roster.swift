@@ -13,7 +13,6 @@ package struct Roster: Hashable, Sendable {
         /// Printable ASCII.
         package let name: String
 
-        /// Creates a replica.
         package init(nodeID: NodeID, name: String) {
             self.nodeID = nodeID
             self.name = name
@@ -41,7 +40,6 @@ package struct Roster: Hashable, Sendable {
     private var entries: [NodeID: Entry] = [:]
     private var nameBytes = 0
 
-    /// An empty roster.
     package init() {}
 
     /// Sorted by id.

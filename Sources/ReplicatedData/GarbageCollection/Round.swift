@@ -23,7 +23,6 @@ package struct Round: Hashable, Sendable {
         /// Whether the round takes only one page of tombstones, since the next round can follow at once.
         package let isBounded: Bool
 
-        /// Creates a plan.
         package init(leader: NodeID, age: Duration, pageSize: Int = Round.usualPageSize, isBounded: Bool = true) {
             (self.leader, self.age, self.pageSize, self.isBounded) = (leader, age, pageSize, isBounded)
         }

@@ -9,7 +9,6 @@ package struct SavedComparisons: Hashable, Sendable {
     private var walls = VersionVector()
     private var informed = VersionVector()
 
-    /// No comparison.
     package init() {}
 
     /// No comparison so far. Later ones hold while the roster has the same former replicas.

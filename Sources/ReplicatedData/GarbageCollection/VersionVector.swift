@@ -9,7 +9,6 @@ package struct VersionVector: Hashable, Sendable {
 
     private var times: [NodeID: HybridTime] = [:]
 
-    /// An empty vector.
     package init() {}
 
     /// Whether no node has a time.

@@ -83,7 +83,6 @@ package struct Watermark: Hashable, Sendable {
     /// For a file whose stamps were all moved in the same way.
     mutating func moveTimes(_ move: (HybridTime) -> HybridTime) { (time, stamps) = (move(time), stamps.mapTimes(move)) }
 
-    /// Appends the encoding.
     package func append(to bytes: inout [UInt8]) {
         bytes.append(bigEndian: time.rawValue)
         rounds.append(to: &bytes)

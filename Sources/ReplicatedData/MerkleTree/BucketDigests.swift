@@ -7,7 +7,6 @@ package struct BucketDigests: Hashable, Sendable {
         /// The hash of the row, shortened to eight bytes.
         package var rowHash: UInt64
 
-        /// Creates an entry.
         package init(keyHash: UInt64, rowHash: UInt64) {
             self.keyHash = keyHash
             self.rowHash = rowHash
@@ -75,7 +74,6 @@ package struct Comparison: Hashable, Sendable {
     /// Rows of the peer that this node lacks or has in another version.
     package var wanted: [BucketWant]
 
-    /// Creates a comparison.
     package init(ours: RowBatch, wanted: [BucketWant]) {
         self.ours = ours
         self.wanted = wanted

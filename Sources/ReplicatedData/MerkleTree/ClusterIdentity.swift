@@ -144,7 +144,6 @@ package struct ClusterMark: Hashable, Sendable {
         self.init(name: try reader.integer(), id: try reader.integer())
     }
 
-    /// Appends the encoding.
     package func append(to bytes: inout [UInt8]) {
         bytes.append(bigEndian: name)
         bytes.append(bigEndian: id)

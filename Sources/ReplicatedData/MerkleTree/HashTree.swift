@@ -16,7 +16,6 @@ package struct HashTree: Sendable {
     /// Rows in the tree, tombstones included.
     package private(set) var count = 0
 
-    /// An empty tree.
     package init() {}
 
     /// Adds a row.

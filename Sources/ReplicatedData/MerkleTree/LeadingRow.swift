@@ -13,7 +13,6 @@ extension RowKey {
 package struct LeadingRow: Hashable, Sendable {
     /// The bucket of the hash tree that has the row.
     package let bucket: UInt16
-    /// The row.
     package let encoded: EncodedRow
 
     /// `row` is the answer to `want`.

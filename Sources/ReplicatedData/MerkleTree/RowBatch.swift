@@ -24,7 +24,6 @@ package struct RowPlace: Hashable, Sendable {
     /// By this the store finds the row.
     package var reference: Int64
 
-    /// Creates a place.
     package init(keyHash: UInt64, reference: Int64) {
         self.keyHash = keyHash
         self.reference = reference

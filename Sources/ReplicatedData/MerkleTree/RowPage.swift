@@ -11,7 +11,6 @@ package struct RowPage: Hashable, Sendable {
     /// Where each row begins in `bytes`, and where the last one ends.
     private var offsets: [Int] = [0]
 
-    /// Creates a page.
     package init(rows: [EncodedRow], isLast: Bool) {
         self.isLast = isLast
         for row in rows { append(row.bytes) }

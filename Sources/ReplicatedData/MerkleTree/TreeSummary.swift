@@ -8,7 +8,6 @@ package struct TreeSummary: Hashable, Sendable {
     /// The summary of an empty tree.
     package static let empty = TreeSummary(root: 0, count: 0)
 
-    /// Creates a summary.
     package init(root: UInt128, count: UInt64) {
         self.root = root
         self.count = count

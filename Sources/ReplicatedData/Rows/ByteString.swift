@@ -3,7 +3,6 @@
 /// `String ==` tests canonical equivalence: `é` equals `e` with a combining accent. Keys must be compared by their
 /// bytes alone, and so must values where replicas break a tie.
 package struct ByteString: Hashable, Comparable, Sendable, CustomStringConvertible, ExpressibleByStringInterpolation {
-    /// The text.
     package let string: String
 
     /// Takes the text as it is.
@@ -39,14 +38,12 @@ package struct ByteString: Hashable, Comparable, Sendable, CustomStringConvertib
         }
     }
 
-    /// Hashes the bytes.
     package func hash(into hasher: inout Hasher) {
         var string = string
         string.withUTF8 { hasher.combine(bytes: UnsafeRawBufferPointer($0)) }
         hasher.combine(0xff as UInt8)
     }
 
-    /// The text.
     package var description: String { string }
 
     // MARK: Contiguous bytes, which every native Swift string has

@@ -29,13 +29,11 @@ package struct EncodedRow: Hashable, Sendable {
     /// Among a node's commits: a repeated request has only met this row, and has not changed it.
     package var isResent: Bool = false
 
-    /// Encodes the todo.
     package init(_ row: consuming Row) {
         bytes = RowCodec.encode(row)[...]
         content = .decoded(.todo(row))
     }
 
-    /// Encodes the record.
     package init(_ record: UserRecord) { self.init(.record(record), bytes: RowCodec.encode(record)[...]) }
 
     /// `bytes` must be the encoding of `body`.
@@ -67,7 +65,6 @@ package struct EncodedRow: Hashable, Sendable {
     /// A row has one encoding, so the bytes decide.
     package static func == (left: Self, right: Self) -> Bool { left.bytes == right.bytes }
 
-    /// See `==`.
     package func hash(into hasher: inout Hasher) { hasher.combine(bytes) }
 
     /// Replication itself reads only `header` and `bytes`.

@@ -19,6 +19,5 @@ package struct RowKey: Hashable, Comparable, Sendable, CustomStringConvertible {
         left.kind == right.kind ? left.text < right.text : left.kind.rawValue < right.kind.rawValue
     }
 
-    /// The text.
     package var description: String { text.string }
 }

@@ -14,7 +14,6 @@ package struct Stamp: Hashable, Comparable, Sendable, CustomStringConvertible {
     /// still find later stamps.
     package static let maxMilliseconds: Int64 = 253_402_300_799_999
 
-    /// Creates a stamp.
     package init(time: HybridTime, origin: NodeID) {
         self.time = time
         self.origin = origin

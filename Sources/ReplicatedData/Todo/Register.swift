@@ -1,11 +1,9 @@
 /// A last-writer-wins register: a value and the stamp of its write.
 package struct Register<Value: ReplicatedValue>: Hashable, Sendable {
-    /// What was written.
     package let value: Value
     /// When and by which node it was written.
     package let stamp: Stamp
 
-    /// Creates a register.
     package init(_ value: Value, _ stamp: Stamp) {
         self.value = value
         self.stamp = stamp

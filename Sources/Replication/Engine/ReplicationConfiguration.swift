@@ -123,7 +123,6 @@ package struct ReplicationConfiguration: Hashable, Sendable {
     /// something is missing. With the profile `wan`, membership fails a crashed peer before that.
     var usualDifference: Duration { .seconds(10 * silenceFactor) }
 
-    /// The defaults.
     package init() {}
 
     /// The settings of a profile. `maxStaleness`: this node must hear from a peer within that time.

@@ -10,7 +10,6 @@ package struct Holdup: Hashable, Sendable {
         case behind
     }
 
-    /// The replica.
     package let replica: Roster.Replica
     /// Why it proves nothing.
     package let cause: Cause

@@ -77,7 +77,6 @@ package enum ReconciliationMessage: Hashable, Sendable {
     package struct Open: Hashable, Sendable {
         /// The highest version that the sender speaks.
         package var highestVersion = ReconciliationMessage.versions.upperBound
-        /// The sender's id.
         package var node: NodeID
         /// The cluster whose key the sums were made with.
         package var cluster: ClusterIdentity
@@ -131,7 +130,6 @@ package enum ReconciliationMessage: Hashable, Sendable {
     package struct Push: Hashable, Sendable {
         /// The sender pushes them to all of its peers, so that no relay is needed.
         package var reachedEveryone: Bool
-        /// The sender's id.
         package var sender: NodeID
         /// A changes message, encoded.
         package var changes: [UInt8]

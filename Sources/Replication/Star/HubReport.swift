@@ -12,7 +12,6 @@ package struct HubReport: Hashable, Sendable {
     /// The peers that the hub does not vouch for.
     package var doubted: [NodeID]
 
-    /// Creates a report.
     package init(membersSum: UInt32, doubted: [NodeID]) {
         self.membersSum = membersSum
         self.doubted = doubted

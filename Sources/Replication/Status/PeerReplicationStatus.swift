@@ -3,7 +3,6 @@ package import Transport
 
 /// The replication state of one peer, for `/health/info`.
 package struct PeerReplicationStatus: Hashable, Sendable {
-    /// The peer's id.
     package var nodeID: NodeID
     /// For how long this node has lacked data of the peer, by the peer's heartbeats and the numbers of its messages;
     /// zero: nothing is missing; `nil`: no heartbeat yet.

@@ -55,7 +55,6 @@ package struct ReplicationStats: Hashable, Sendable {
     /// Rows received in reconciliations that ended well, led or served.
     package var reconciledRowsReceived = 0
 
-    /// All counts are zero.
     package init() {}
 
     mutating func count(_ failure: ReplicationMessage.Failure) {

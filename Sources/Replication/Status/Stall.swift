@@ -3,7 +3,6 @@ internal import Transport
 
 /// Work that an open node cannot do until replicas return or the operator acts.
 package struct Stall: Hashable, Sendable {
-    /// What waits.
     package enum Work: String, Sendable, CaseIterable {
         /// Writes with the concern `majority`.
         case majority
@@ -14,7 +13,6 @@ package struct Stall: Hashable, Sendable {
     /// A sweep that is later than this has missed its turn.
     private static let sweepPatienceMilliseconds: Int64 = 15_000
 
-    /// What waits.
     package let work: Work
     /// The cause and its remedy.
     private let cause: String

@@ -46,7 +46,6 @@ package enum Wait: Hashable, Sendable {
         /// For `latest`: those that are out of reach, or after a time-out those that are too slow.
         package internal(set) var notAsked: [String] = []
 
-        /// Creates a result.
         package init(_ cause: Cause, replicaCount: Int = 1) { (self.cause, self.replicaCount) = (cause, replicaCount) }
     }
 

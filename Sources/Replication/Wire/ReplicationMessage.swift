@@ -78,12 +78,10 @@ package enum ReplicationMessage: Hashable, Sendable {
 
     /// The last number of a stream that a node knows of.
     package struct StreamHead: Hashable, Sendable {
-        /// The stream.
         package var stream: StreamID
         /// Its last known number.
         package var head: UInt64
 
-        /// Creates a head.
         package init(stream: StreamID, head: UInt64) { (self.stream, self.head) = (stream, head) }
     }
 

@@ -8,7 +8,6 @@ internal import ACSReplicatedData
 /// the highest common one. So a cluster that is upgraded node by node keeps the old version until its last node is new.
 /// Peers that do not speak the chosen version are left out.
 package struct VersionChoice: Hashable, Sendable {
-    /// The chosen version.
     package let version: UInt8
     /// Peers that speak it, in the given order.
     package let peers: [ReplicationPeer]

@@ -1,6 +1,5 @@
 /// How large a declared collection is, and how near to its limits.
 package struct CollectionFigures: Sendable, Equatable {
-    /// The collection.
     package let name: String
     /// `nil` until the collection was measured.
     package let size: CollectionSize?

@@ -6,10 +6,8 @@ package struct SystemFiles: FileSystem {
     /// SQLite's default.
     package var vfsName: String? { nil }
 
-    /// The only value.
     package init() {}
 
-    /// See `FileSystem`.
     package func resolve(_ name: String) throws(StoreError) -> String {
         guard !name.isEmpty, !name.utf8.contains(0) else {
             throw .cannotOpen(path: name, reason: "the path is empty or holds a NUL")
@@ -58,30 +56,24 @@ package struct SystemFiles: FileSystem {
         return Array(bytes.prefix(found))
     }
 
-    /// See `FileSystem`.
     package func size(of path: String) -> Int64 { FileSize.find(path) }
 
-    /// See `FileSystem`.
     package func identity(of path: String) -> FileIdentity? {
         FileNumber.find(path).map { FileIdentity(device: $0.device, number: $0.number) }
     }
 
-    /// See `FileSystem`.
     package func lock(database: String) throws(StoreError) -> any DatabaseLock { try FileLock(database: database) }
 
-    /// See `FileSystem`.
     package func watchRemoval(of path: String) -> @Sendable () -> Bool {
         let file = PinnedFile(path)
         return { file?.isUnlinked == true }
     }
 
-    /// See `FileSystem`.
     package func rename(_ path: String, to target: String) throws(StoreError) {
         guard Glibc.rename(path, target) == 0 else { throw .ioError(path: target, reason: systemMessage(errno)) }
         try syncDirectory(of: target)
     }
 
-    /// See `FileSystem`.
     package func remove(_ path: String) throws(StoreError) {
         guard unlink(path) == 0 || errno == ENOENT else { throw .ioError(path: path, reason: systemMessage(errno)) }
     }

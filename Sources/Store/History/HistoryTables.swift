@@ -11,7 +11,6 @@ package struct HistoryLimits: Hashable, Sendable {
     /// Beyond this size the oldest versions go earlier.
     package let bytes: Int64
 
-    /// See the properties.
     package init(milliseconds: Int64, bytes: Int64 = defaultBytes) {
         (self.milliseconds, self.bytes) = (milliseconds, bytes)
     }

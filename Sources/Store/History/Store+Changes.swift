@@ -5,7 +5,6 @@ internal import Transport
 package struct ChangePage: Sendable {
     /// The present state of one record.
     package struct Change: Sendable {
-        /// The record.
         package let key: RowKey
         /// `nil`: it is deleted, or has expired.
         package let row: EncodedRow?

@@ -29,7 +29,6 @@ package struct FoundVersion: Sendable {
 
 /// A record at an earlier moment and now; `nil`: there was none, or is none.
 package struct PastRecord: Sendable {
-    /// The record.
     package let key: RowKey
     /// At the earlier moment.
     package let then: UserRecord?
@@ -38,7 +37,6 @@ package struct PastRecord: Sendable {
     /// `then` may lack a write of this node, and must not be used.
     package let hiddenWriter: NodeID?
 
-    /// See the properties.
     package init(key: RowKey, then: UserRecord?, now: UserRecord?, hiddenWriter: NodeID? = nil) {
         (self.key, self.then, self.now, self.hiddenWriter) = (key, then, now, hiddenWriter)
     }

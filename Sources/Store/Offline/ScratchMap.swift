@@ -4,7 +4,6 @@ package final class ScratchMap {
     private let insertion: Statement
     private let lookup: Statement
 
-    /// An empty map.
     package init() throws(StoreError) {
         let connection: Connection = try Connection(path: ScratchSet.temporaryPath, mode: .readWrite)
         try connection.execute(

@@ -14,7 +14,6 @@ package struct ListCaller: Sendable {
     /// From then on, slow queries fail with `cancelled`. Quick ones still run.
     package var slowDeadline: ContinuousClock.Instant?
 
-    /// See the properties.
     package init(id: UserID = 0, isPatient: Bool = false, isThere: @escaping @Sendable () -> Bool = { true }) {
         (self.id, self.isPatient, self.isThere) = (id, isPatient, isThere)
     }

@@ -6,7 +6,6 @@ package struct ClusterPlace: Hashable, Sendable {
     /// does not lead its node to the members that the original knew.
     package var leads: String
 
-    /// Creates a place.
     package init(name: String, leads: String) {
         self.name = name
         self.leads = leads

@@ -6,7 +6,6 @@ package struct Todo: Hashable, Sendable {
     package let id: Int64
     /// The id that a client has given; the same on every node.
     package let externID: String
-    /// The text.
     package let text: String
     /// Whether the todo is completed.
     package let isCompleted: Bool

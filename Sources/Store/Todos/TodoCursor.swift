@@ -15,7 +15,6 @@ package struct TodoCursor: Hashable, Sendable {
     /// Its `extern_id`, for `Ties.byExternID`.
     package let externID: String
 
-    /// Creates a cursor.
     package init(createdAtMilliseconds: Int64, id: Int64, externID: String = "") {
         self.createdAtMilliseconds = createdAtMilliseconds
         self.id = id

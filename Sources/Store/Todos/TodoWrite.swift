@@ -15,7 +15,6 @@ package struct TodoWrite: Sendable {
 
     /// What the write does.
     package let action: Action
-    /// The todo.
     package let address: TodoAddress
     /// `nil`: an update leaves the text as it is.
     package let text: String?

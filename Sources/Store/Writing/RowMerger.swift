@@ -53,7 +53,6 @@ package struct MergePlan {
 }
 
 extension RowMerger {
-    /// See the protocol.
     @inline(__always)
     package mutating func plan(
         merging row: EncodedRow, over stored: EncodedRow?, _ trust: Fence.Trust, at wall: WallReading

@@ -46,7 +46,6 @@ package final class VirtualDisk {
     /// The bytes that all processes have written to the files.
     var writtenBytes: Int = 0
     private var generator: SeededGenerator
-    /// The current faults.
     package var faults = DiskFaults()
 
     /// An empty disk. All chance on it follows from `seed`.

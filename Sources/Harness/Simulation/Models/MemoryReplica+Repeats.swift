@@ -9,10 +9,8 @@ extension MemoryReplica: RepeatCorrector {
         correct(exchange(&repeatNews, with: RepeatNews()))
     }
 
-    /// See the protocol.
     package func latest(_ key: RowKey) -> (stored: EncodedRow, row: EncodedRow)? { self[key].map { ($0, $0) } }
 
-    /// See the protocol.
     package func terms(for key: RowKey) -> WriteTerms {
         var result: WriteTerms = terms
         if key.isBookkeeping { result.keepsHistory = false }
@@ -20,7 +18,6 @@ extension MemoryReplica: RepeatCorrector {
         return result
     }
 
-    /// See the protocol.
     package func receipts(of record: RowKey, includingSettled: Bool) -> [RowKey] {
         (repeatLinks[record] ?? [:]).filter { includingSettled || $0.value == .open }.keys.sorted()
     }
@@ -31,13 +28,11 @@ extension MemoryReplica: RepeatCorrector {
             ? [] : expiries.keys.filter { $0.text.utf8.starts(with: prefix.utf8) }.sorted()
     }
 
-    /// See the protocol.
     package mutating func link(_ record: RowKey, to receipt: RowKey, as link: RepeatLink?) {
         repeatLinks[record, default: [:]][receipt] = link
         if repeatLinks[record]?.isEmpty == true { repeatLinks[record] = nil }
     }
 
-    /// See the protocol.
     package mutating func store(correction: EncodedRow, over old: EncodedRow) {
         let isOff: Bool = without.contains(correction.header.isDeleted ? .repeatedDelete : .corrections)
         guard !isOff || Conflict.isKey(correction.key) else { return }

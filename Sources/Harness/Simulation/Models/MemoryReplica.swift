@@ -57,7 +57,6 @@ package struct MemoryReplica: Replica, Sendable {
     /// Mechanisms that are switched off.
     let without: Set<Mechanism>
 
-    /// An empty replica.
     package init(
         nodeID: NodeID, cluster: ClusterIdentity = ClusterIdentity(madeAt: 0, key0: 1, key1: 2),
         without: Set<Mechanism> = []
@@ -367,7 +366,6 @@ extension MemoryReplica: RowMerger {
         return plan
     }
 
-    /// See the protocol.
     package mutating func keep(_ conflicts: [Conflict], of _: [UserRecord], at wall: WallReading) {
         for conflict in conflicts where self[conflict.ownKey] == nil && !without.contains(.conflicts) {
             writtenByMerges += write([conflict.create(forMilliseconds: historyMilliseconds)], at: wall).map(\.new)
@@ -375,22 +373,18 @@ extension MemoryReplica: RowMerger {
         }
     }
 
-    /// See the protocol.
     package mutating func note(_ version: EncodedRow, replacedBy result: EncodedRow) {
         replaced.note(version, replacedBy: result)
     }
 
-    /// See the protocol.
     package mutating func observe(_ time: HybridTime, at wall: WallReading) { clock.observe(time, at: wall) }
 
-    /// See the protocol.
     package mutating func rewrite(_ entries: [UserRecord.Field], in record: UserRecord) -> UserRecord {
         guard !without.contains(.offlineEntries) else { return record }
         let stamp: Stamp = nextStamp(after: record.latestStamp.time, at: correctionTime)
         return record.rewriting(entries, at: stamp, writer: shareWriter)
     }
 
-    /// See the protocol.
     package mutating func rescue(_ row: EncodedRow) {
         if !without.contains(.presumedEnds) { rescued[row.key] = row.record }
     }
@@ -413,7 +407,6 @@ extension MemoryReplica: FencedRows {
         return fence.carryOut(request, on: &self, at: wall)
     }
 
-    /// See the protocol.
     package func tombstones(
         of kind: RowKey.Kind, upTo time: HybridTime, arrivals: ClosedRange<Int64>, _ take: (EncodedRow, Int64) -> Bool
     ) {
@@ -424,7 +417,6 @@ extension MemoryReplica: FencedRows {
         }
     }
 
-    /// See the protocol.
     package func lastArrival(of kind: RowKey.Kind) -> Int64 {
         tombstoneKeys.reduce(0) { $1.key.kind == kind ? max($0, $1.value) : $0 }
     }

@@ -14,7 +14,6 @@ package struct MutationCheck: Sendable {
         /// The transport of the cluster.
         package var transport: TransportKind
         var store: StoreKind
-        /// Number of nodes.
         package var nodeCount: Int
         /// Seconds of virtual time with faults.
         package var seconds: Int
@@ -42,7 +41,6 @@ package struct MutationCheck: Sendable {
 
     /// The results of one scene over some seeds.
     package struct Finding: Sendable {
-        /// What was run.
         package var scene: Scene
         /// Number of seeds with a violation while everything was on.
         package var failedWith: Int

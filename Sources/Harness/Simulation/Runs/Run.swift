@@ -7,7 +7,6 @@ internal import Transport
 /// One run of one seed. The cluster starts, clients write while faults strike, everything is mended, and the checkers
 /// look.
 package struct Run {
-    /// What to run.
     package struct Plan: Sendable {
         /// The cluster and its faults.
         package var options = WorldOptions()

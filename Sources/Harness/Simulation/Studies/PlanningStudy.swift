@@ -8,7 +8,6 @@ internal import Transport
 package struct PlanningStudy {
     /// What was measured with one size of cluster. Times are in seconds. Bytes are those on the wire, headers included.
     package struct Finding: Codable, Sendable {
-        /// Number of nodes.
         package var nodes: Int
         /// The name of the transport.
         package var transport: String

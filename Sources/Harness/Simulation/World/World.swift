@@ -7,7 +7,6 @@ package import Transport
 
 /// What a simulated cluster consists of.
 package struct WorldOptions: Sendable {
-    /// Number of nodes.
     package var nodeCount = 3
     /// The transport whose model carries all messages.
     package var transport = TransportKind.udp

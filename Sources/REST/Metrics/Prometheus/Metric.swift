@@ -35,7 +35,6 @@ package struct Sample: Sendable {
     let labels: [String]
     let value: Value
 
-    /// A number.
     package init(_ labels: [String], _ number: Double) {
         self.labels = labels
         value = .number(number)

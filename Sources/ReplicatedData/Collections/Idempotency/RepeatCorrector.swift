@@ -39,7 +39,6 @@ package struct RepeatNews: Sendable {
     /// For each record: whether its settled links count too.
     fileprivate var records: [RowKey: Bool] = [:]
 
-    /// No changes.
     package init() {}
 
     /// Whether there is nothing to do.

@@ -5,7 +5,6 @@ package struct Replay: Hashable, Sendable {
 
     /// What the write did then.
     package let status: Status
-    /// The record.
     package let key: RowKey
     /// The record as it is now; `nil`: it is gone, or the records of the request are too large to show.
     package let row: EncodedRow?
