@@ -12,7 +12,8 @@
 # make fuzz     tries every decoder with a million inputs
 # make docs     writes configs/reference.yaml from the table of settings
 # make build    builds the release executable
-# make dist     writes the executable without symbols into dist/, and the symbols beside it
+# make lab      also builds auto-cluster-sync-lab, which has the simulator and the other benchmarks
+# make dist     writes both executables without symbols into dist/, and the symbols beside them
 # make deb      writes the Debian package into dist/
 # make release  writes the archive and the package into dist/, with checksums and licences, and tests them
 # make format   formats the Swift code
@@ -22,7 +23,7 @@
 
 .PHONY: run bench test test-extended test-exhaustive quick test-upgrade test-install soak fuzz docs build build-tests
 .PHONY: dist deb release format clean install install-for-packages install-for-tests install-for-extended
-.PHONY: install-for-exhaustive demo install-for-demo test-sanitizers build-sanitized
+.PHONY: install-for-exhaustive demo install-for-demo test-sanitizers build-sanitized lab
 
 run: build
 	scripts/run-cluster $(TRANSPORT)
@@ -68,6 +69,9 @@ build: install
 	@test -x .build/release/auto-cluster-sync || echo "The first build takes 10 to 30 minutes on two cores."
 	scripts/swift-build --product auto-cluster-sync
 
+lab: build
+	scripts/swift-build --product auto-cluster-sync-lab
+
 build-tests: install-for-tests
 	scripts/build-tests
 
@@ -75,13 +79,13 @@ build-sanitized: install-for-tests
 	scripts/build-sanitized thread
 	scripts/build-sanitized address
 
-dist: build install-for-packages
+dist: lab install-for-packages
 	scripts/make-dist
 
-deb: build install-for-packages
+deb: lab install-for-packages
 	scripts/make-deb
 
-release: build install-for-packages install-for-tests
+release: lab install-for-packages install-for-tests
 	scripts/make-release
 
 format: install

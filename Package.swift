@@ -76,7 +76,7 @@ func module(
         swiftSettings: strict + testable + settings)
 }
 
-/// Tests may also import all that their dependencies import. None may depend on `ACSExecutable`, whose static linking
+/// Tests may also import all that their dependencies import. None may depend on an executable, whose static linking
 /// the tests would inherit.
 func tests(_ name: String, _ dependencies: [Target.Dependency], exclude: [String] = [], resources: [Resource]? = nil)
     -> Target
@@ -90,7 +90,9 @@ let package = Package(
     name: "auto-cluster-sync",
     products: [
         .executable(name: "auto-cluster-sync", targets: ["ACSExecutable"]),
-        // The simulator alone, for scripts.
+        // The same with the simulator and all benchmarks.
+        .executable(name: "auto-cluster-sync-lab", targets: ["ACSLabExecutable"]),
+        // The simulator alone, for scripts. It builds again soonest after an edit of the core.
         .executable(name: "simulator", targets: ["ACSSimulator"]),
         // A node inside a Swift program: docs/swift.md. `TransportKit` has the type of the transports' plugins.
         .library(name: "AutoClusterSyncNode", targets: ["AutoClusterSyncNode", "TransportKit"]),
@@ -214,19 +216,11 @@ let package = Package(
             ]),
         // What measures or simulates.
         module("ACSReports", in: "Harness/Reports", ["ACSRuntime"]),
-        module(
-            "ACSWorkloads", in: "Harness/Workloads",
-            [
-                "ACSReplicatedData", "ACSRuntime", "ACSStore", "AutoClusterSyncNode", "CACSRawLimits", "CACSSQLite",
-                "CACSSockets", "CACSSodium", "Transport", httpTypes, hummingbirdCore, lifecycle, logging, nioCore,
-                nioPosix,
-            ]),
+        module("ACSWorkloads", in: "Harness/Workloads", ["ACSRuntime", "CACSRawLimits", "CACSSockets", "Transport"]),
         module(
             "ACSBenchmarks", in: "Harness/Benchmarks",
-            [
-                "ACSReplicatedData", "ACSReports", "ACSRuntime", "ACSStore", "ACSWorkloads", "AutoClusterSyncNode",
-                "CACSRawLimits", "CACSSQLite", "Transport", logging,
-            ], settings: unoptimized),
+            ["ACSReports", "ACSRuntime", "ACSWorkloads", "CACSRawLimits", "CACSSQLite", "Transport"],
+            settings: unoptimized),
         module(
             "ACSSimulation", in: "Harness/Simulation",
             [
@@ -255,7 +249,7 @@ let package = Package(
             [
                 "ACSAPIValues", "ACSBenchmarks", "ACSCluster", "ACSCommands", "ACSImport", "ACSMembership",
                 "ACSNodeConfiguration", "ACSOperations", "ACSREST", "ACSReplicatedData", "ACSRuntime", "ACSServer",
-                "ACSSimulationCommands", "ACSStore", "ACSWorkloads", "AutoClusterSyncNode", "CACSPages", "CACSSodium",
+                "ACSStore", "ACSWorkloads", "AutoClusterSyncNode", "CACSPages", "CACSSodium",
                 "Keys", "Transport", "TransportKit", argumentParser, deques, httpTypes, hummingbirdCore, lifecycle,
                 logging, nioCore, nioHTTP1, nioPosix, nioSSL, unixSignals,
             ], exclude: ["Serf/DESIGN.md"], settings: unoptimized),
@@ -263,6 +257,26 @@ let package = Package(
             name: "ACSExecutable",
             dependencies: ["AutoClusterSync", "TransportKit", "TransportUDP", "TransportZMQ"],
             path: "Sources/Executable", swiftSettings: strict, linkerSettings: selfContained),
+        // The laboratory, which `make run` does not build.
+        module(
+            "ACSLabWorkloads", in: "Harness/LabWorkloads",
+            [
+                "ACSReplicatedData", "ACSRuntime", "ACSStore", "ACSWorkloads", "AutoClusterSyncNode", "CACSRawLimits",
+                "CACSSQLite", "CACSSockets", "CACSSodium", "Transport", httpTypes, hummingbirdCore, lifecycle, logging,
+                nioCore, nioPosix,
+            ]),
+        module(
+            "ACSLab", in: "Harness/Lab",
+            [
+                "ACSBenchmarks", "ACSCommands", "ACSLabWorkloads", "ACSNodeConfiguration", "ACSReplicatedData",
+                "ACSReports", "ACSRuntime", "ACSSimulationCommands", "ACSStore", "ACSWorkloads", "AutoClusterSync",
+                "AutoClusterSyncNode", "CACSRawLimits", "CACSSQLite", "Keys", "Transport", "TransportKit",
+                argumentParser, logging,
+            ], settings: unoptimized),
+        .executableTarget(
+            name: "ACSLabExecutable",
+            dependencies: ["ACSLab", "AutoClusterSync", "TransportKit", "TransportUDP", "TransportZMQ"],
+            path: "Sources/Harness/LabExecutable", swiftSettings: strict, linkerSettings: selfContained),
         // Tests.
         .target(
             name: "ACSTestSupport", dependencies: ["ACSReplicatedData", "ACSRuntime", "Transport"],
@@ -279,10 +293,10 @@ let package = Package(
             name: "ACSReadmeExample", dependencies: ["AutoClusterSyncNode", "TransportUDP"], path: "Tests/ReadmeExample"
         ),
         tests(
-            "AppTests", ["ACSTestSupport", "AutoClusterSync", "TransportUDP", "TransportZMQ", nioLocks],
+            "AppTests", ["ACSLab", "ACSTestSupport", "AutoClusterSync", "TransportUDP", "TransportZMQ", nioLocks],
             exclude: ["client-test.mjs", "docs-test.js"]),
         tests("ArchitectureTests", []),
-        tests("BenchmarksTests", ["ACSBenchmarks", "TransportInMemory"]),
+        tests("BenchmarksTests", ["ACSLab", "TransportInMemory"]),
         tests("ClusterTests", ["ACSSimulationSupport"]),
         tests("FuzzTests", ["ACSSimulationSupport", "AutoClusterSync", "TransportUDP", "TransportZMQ"]),
         tests("HummingbirdSupportTests", ["ACSTestSupport", "AutoClusterSyncHummingbird", nioHTTP1, nioPosix]),

@@ -13,7 +13,7 @@ COPY Sources Sources
 # Package.swift names the tests, so they have to be here. They are not built.
 COPY Tests Tests
 COPY scripts/swift-build scripts/
-RUN scripts/swift-build --product auto-cluster-sync
+RUN scripts/swift-build --product auto-cluster-sync && scripts/swift-build --product auto-cluster-sync-lab
 COPY scripts/make-dist scripts/make-notices scripts/
 COPY deploy/licenses deploy/licenses
 RUN scripts/make-dist /dist && scripts/make-notices >/dist/NOTICES
@@ -25,7 +25,7 @@ RUN apt-get update \
     && groupadd --gid 10001 node \
     && useradd --uid 10001 --gid node --home-dir /data --no-create-home --no-log-init node \
     && install -d -m 700 -o node -g node /data
-COPY --from=build /dist/auto-cluster-sync /usr/local/bin/
+COPY --from=build /dist/auto-cluster-sync /dist/auto-cluster-sync-lab /usr/local/bin/
 COPY --from=build /dist/NOTICES /usr/local/share/doc/auto-cluster-sync/
 COPY LICENSE configs/reference.yaml /usr/local/share/doc/auto-cluster-sync/
 # Kubernetes needs a number to see that the user is not root.

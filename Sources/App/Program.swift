@@ -9,9 +9,16 @@ public import TransportKit
 ///
 /// - Parameter transports: at least one, the default first. Kinds and names of options must be unique.
 public func runProgram(transports: [TransportPlugin]) async -> Never {
+    do { try LabProgram.startIfNeeded() } catch { RootCommand.Exit(status: 1, text: "\(error)\n").end() }
+    await runProgram(transports: transports, lab: .placeholders)
+}
+
+package func runProgram(transports: [TransportPlugin], lab: LabProgram.Commands) async -> Never {
     // Only the owner may read the files that a command creates, above all databases and their copies.
     umask(0o077)
     Allocator.releaseLargeBuffers()
     SQLiteProcess.skipMemoryStatistics()
-    await TransportRegistry.with(transports) { await RootCommand.run(nil) }.end()
+    await LabProgram.$commands.withValue(lab) {
+        await TransportRegistry.with(transports) { await RootCommand.run(nil) }
+    }.end()
 }

@@ -5,7 +5,7 @@ internal import TransportZMQ
 
 @main
 struct Main {
-    /// All transports of this program, the default first. This is the only list of them.
+    /// All transports of this program, the default first. `LabExecutable` has the same list.
     static let transports: [TransportPlugin] = [.udp, .zmq]
 
     static func main() async { await runProgram(transports: transports) }

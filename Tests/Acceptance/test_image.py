@@ -142,6 +142,7 @@ def check_image(buildah: Buildah, notice: str) -> None:
         assert "Buy milk" in buildah("run", container, NAME, "export", "--from", "backup.db")
         modes = buildah("run", container, "stat", "--format=%u:%a", "/data", "/data/todos.db", "/data/backup.db")
         assert modes.split() == ["10001:700", "10001:600", "10001:600"]
+        assert "zmq" in buildah("run", container, NAME, "simulate", "transports")
         assert notice in buildah("run", container, "cat", f"/usr/local/share/doc/{NAME}/NOTICES")
         assert "cluster:" in buildah("run", container, "cat", f"/usr/local/share/doc/{NAME}/reference.yaml")
 
@@ -154,6 +155,7 @@ def test_the_runtime_stage_serves_saves_a_backup_and_keeps_its_data(tmp_path: pa
     dist = tmp_path / "build/dist"
     dist.mkdir(parents=True)
     shutil.copy(executable(), dist / NAME)
+    shutil.copy(pathlib.Path(executable()).resolve().with_name(f"{NAME}-lab"), dist)
     (dist / "NOTICES").write_text("The notices")
     buildah.build(f"--build-context=build={dist.parent}")
     check_image(buildah, "The notices")

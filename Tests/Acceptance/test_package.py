@@ -141,6 +141,7 @@ def check_installation(machine):
         pass
     machine.run(f"""cd /usr/share
         ls man/man1/{NAME}.1.gz man/man1/{NAME}-todos-add.1.gz doc/{NAME}/examples/reference.yaml
+        ls man/man1/{NAME}-bench-shop.1.gz && {NAME} simulate transports
         ls doc/{NAME}/docs/deploy.md doc/{NAME}/deploy/alerts.yml
         ls zsh/vendor-completions/_{NAME} fish/vendor_completions.d/{NAME}.fish
         bash -c '. bash-completion/completions/{NAME} && complete -p {NAME}'""")

@@ -56,6 +56,7 @@ def project(tmp_path):
     write(tmp_path / ".build/workspace-state.json", json.dumps({"object": {"dependencies": fetched}}))
     (tmp_path / ".build/release").symlink_to(build)
     run("clang", "-g", "-x", "c", "-", "-o", build / NAME, input=PROGRAM)
+    run("clang", "-g", "-x", "c", "-", "-o", build / f"{NAME}-lab", input="int main(void) {}")
     return tmp_path
 
 
@@ -74,7 +75,8 @@ def test_a_release_has_the_tested_program_and_is_reproducible(project):
     assert run("sha256sum", "--check", f"{name}.sha256", cwd=dist).count("\n") == 3
     with tarfile.open(dist / f"{name}.tar.gz") as archive:
         modes = {member.name.removeprefix(f"{name}/"): member.mode for member in archive}
-        assert modes == {name: 0o755, NAME: 0o755, "LICENSE": 0o644, "NOTICES": 0o644, "reference.yaml": 0o644}
+        documents = dict.fromkeys(["LICENSE", "NOTICES", "reference.yaml"], 0o644)
+        assert modes == dict.fromkeys([name, NAME, f"{NAME}-lab"], 0o755) | documents
         assert archive.extractfile(f"{name}/{NAME}").read() == (project / "tested").read_bytes()
         notices = archive.extractfile(f"{name}/NOTICES").read().decode()
     assert "  linked 4.5.6\n" in notices and "The terms of linked" in notices and "unused 4.5.6" not in notices

@@ -1,3 +1,4 @@
+import ACSLab
 import AutoClusterSyncNode
 import Foundation
 import TransportKit
@@ -45,7 +46,7 @@ extension Settings {
 
 extension RootCommand {
     static func runHere(_ arguments: [String]) async -> Exit {
-        await TransportRegistry.with(plugins) { await run(arguments) }
+        await LabProgram.$commands.withValue(.all) { await TransportRegistry.with(plugins) { await run(arguments) } }
     }
 }
 

@@ -40,7 +40,7 @@ struct DependencyTests {
         let products = try Self.text(of: "Examples/tcp-transport/Package.swift").matches(of: /product\(name: "(\w+)"/)
         let needed = try Self.closure(of: products.map { String($0.1) })
         let zeroMQ: Set = ["CACSLibZMQ", "CACSZMQGuard"]
-        #expect(needed.isSuperset(of: ["ACSSimulation", "CACSRawLimits", "CACSSQLite"]))
+        #expect(needed.isSuperset(of: ["ACSBenchmarks", "CACSRawLimits", "CACSSQLite"]))
         #expect(needed.intersection(zeroMQ.union(["zmq"])) == [])
         #expect(try Self.closure(of: ["ACSExecutable"]).isSuperset(of: zeroMQ))
     }
@@ -71,10 +71,12 @@ struct DependencyTests {
         #expect(needed.intersection(program) == [])
     }
 
-    @Test("Import compiles without waiting for the simulator")
-    func importer() throws {
-        let needed = try Self.closure(of: ["ACSImport"])
-        #expect(needed.contains("ACSCommands") && !needed.contains("ACSSimulation"))
+    @Test("Only the laboratory has the simulator and the benchmarks other than that of transports")
+    func laboratory() throws {
+        let own: Set = ["ACSLab", "ACSLabWorkloads", "ACSSimulation", "ACSSimulationCommands"]
+        let needed = try Self.closure(of: ["ACSExecutable"])
+        #expect(needed.contains("ACSImport") && needed.isDisjoint(with: own))
+        #expect(try Self.closure(of: ["ACSLabExecutable"]).isSuperset(of: own))
     }
 
     @Test("The store compiles without the protocol of replication")

@@ -17,7 +17,7 @@ struct ImportTests {
             "HTTPTypes", "HummingbirdCore", "Import", "Workloads", "Keys", "Logging", "Membership", "NIOCore", "NIOSSL",
             "Operations",
             "CPages", "CSodium", "NIOHTTP1", "NIOPosix",
-            "ReplicatedData", "Runtime", "ServiceLifecycle", "SimulationCommands", "Store", "Transport", "TransportKit",
+            "ReplicatedData", "Runtime", "ServiceLifecycle", "Store", "Transport", "TransportKit",
             "UnixSignals",
             "APIValues", "NodeConfiguration", "REST", "Server", "Yams",
         ],
@@ -106,16 +106,18 @@ struct ImportTests {
             "Reports",
             "Runtime", "Store", "Transport", "TransportKit", "TransportUDP", "ZMQWire",
         ],
-        "Benchmarks": [
-            "AutoClusterSyncNode", "CRawLimits", "CSQLite", "Foundation", "Glibc", "Logging", "ReplicatedData",
-            "Reports",
-            "Runtime", "Store", "Transport", "Workloads",
+        "Benchmarks": ["CRawLimits", "CSQLite", "Foundation", "Glibc", "Reports", "Runtime", "Transport", "Workloads"],
+        "Workloads": ["CRawLimits", "CSockets", "Foundation", "Glibc", "Runtime", "Transport"],
+        "LabExecutable": ["AutoClusterSync", "Lab", "TransportKit", "TransportUDP", "TransportZMQ"],
+        "Lab": [
+            "ArgumentParser", "AutoClusterSync", "AutoClusterSyncNode", "Benchmarks", "CRawLimits", "CSQLite",
+            "Commands", "Foundation", "Glibc", "Keys", "LabWorkloads", "Logging", "NodeConfiguration", "ReplicatedData",
+            "Reports", "Runtime", "SimulationCommands", "Store", "Transport", "TransportKit", "Workloads",
         ],
-        "Workloads": [
+        "LabWorkloads": [
             "AutoClusterSyncNode", "CRawLimits", "CSQLite", "CSockets", "CSodium", "Foundation", "Glibc", "HTTPTypes",
             "HummingbirdCore", "Logging", "NIOCore", "NIOPosix", "ReplicatedData", "Runtime", "ServiceLifecycle",
-            "Store",
-            "Transport",
+            "Store", "Transport", "Workloads",
         ],
         // Uses the C library's logarithm.
         "Reports": ["Glibc", "Runtime"],

@@ -14,7 +14,8 @@ struct WallClockTests {
 
     /// These measure or simulate, and are no part of a node.
     private static let tools: [String] = [
-        "Benchmarks", "Commands", "Reports", "Simulation", "SimulationCommands", "Simulator", "Workloads",
+        "Benchmarks", "Commands", "Lab", "LabWorkloads", "Reports", "Simulation", "SimulationCommands", "Simulator",
+        "Workloads",
     ]
 
     private static let readers: [String: String] = [

@@ -1,6 +1,6 @@
 import Testing
 
-@testable import ACSBenchmarks
+@testable import ACSLab
 
 @Suite("Paired samples")
 struct PairedSamplesTests {

@@ -1,6 +1,6 @@
 import Testing
 
-@testable import ACSWorkloads
+@testable import ACSLabWorkloads
 
 @Suite("The shop")
 struct ShopTests {

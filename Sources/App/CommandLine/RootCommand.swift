@@ -1,46 +1,49 @@
 internal import ACSCommands
 internal import ACSNodeConfiguration
 internal import ACSRuntime
-internal import ACSSimulationCommands
 internal import ArgumentParser
 internal import Glibc
 
 /// `auto-cluster-sync`. Without a subcommand it runs `ServeCommand`.
 struct RootCommand: AsyncParsableCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "auto-cluster-sync",
-        abstract: "A service whose instances keep the same records, each in its own SQLite file.",
-        version: BuildInfo.version,
-        subcommands: [ServeCommand.self],
-        groupedSubcommands: [
-            CommandGroup(
-                name: "Everyday",
-                subcommands: [
-                    StatusCommand.self, RecordsCommand.self, TodosCommand.self, CheckConfigCommand.self,
-                    TokenCommand.self,
-                ]),
-            CommandGroup(name: "Measuring", subcommands: [BenchCommand.self, SimulateCommand.self]),
-            CommandGroup(
-                name: "Data",
-                subcommands: [
-                    BackupCommand.self, VerifyCommand.self, RestoreCommand.self, ExportCommand.self, ImportCommand.self,
-                    DeclareCommand.self, ApplyCommand.self, MigrateCommand.self, UndoCommand.self,
-                ]),
-            CommandGroup(
-                name: "Cluster",
-                subcommands: [
-                    InitCommand.self, ProbeCommand.self, KeysCommand.self, LeaveCommand.self, EvictCommand.self,
-                ]),
-            CommandGroup(
-                name: "Repair",
-                subcommands: [
-                    CheckCommand.self, RescuedCommand.self, AdoptCommand.self, DetachCommand.self, ClockCommand.self,
-                    CompactCommand.self, DropCommand.self,
-                ]),
-            CommandGroup(name: "Shell", subcommands: [CompletionsCommand.self, ManualCommand.self]),
-        ],
-        defaultSubcommand: ServeCommand.self,
-        helpNames: CommandLineNames.help)
+    static var configuration: CommandConfiguration {
+        CommandConfiguration(
+            commandName: "auto-cluster-sync",
+            abstract: "A service whose instances keep the same records, each in its own SQLite file.",
+            version: BuildInfo.version,
+            subcommands: [ServeCommand.self],
+            groupedSubcommands: [
+                CommandGroup(
+                    name: "Everyday",
+                    subcommands: [
+                        StatusCommand.self, RecordsCommand.self, TodosCommand.self, CheckConfigCommand.self,
+                        TokenCommand.self,
+                    ]),
+                CommandGroup(name: "Measuring", subcommands: [BenchCommand.self, LabProgram.commands.simulate]),
+                CommandGroup(
+                    name: "Data",
+                    subcommands: [
+                        BackupCommand.self, VerifyCommand.self, RestoreCommand.self, ExportCommand.self,
+                        ImportCommand.self,
+                        DeclareCommand.self, ApplyCommand.self, MigrateCommand.self, UndoCommand.self,
+                    ]),
+                CommandGroup(
+                    name: "Cluster",
+                    subcommands: [
+                        InitCommand.self, ProbeCommand.self, KeysCommand.self, LeaveCommand.self, EvictCommand.self,
+                    ]),
+                CommandGroup(
+                    name: "Repair",
+                    subcommands: [
+                        CheckCommand.self, RescuedCommand.self, AdoptCommand.self, DetachCommand.self,
+                        ClockCommand.self,
+                        CompactCommand.self, DropCommand.self,
+                    ]),
+                CommandGroup(name: "Shell", subcommands: [CompletionsCommand.self, ManualCommand.self]),
+            ],
+            defaultSubcommand: ServeCommand.self,
+            helpNames: CommandLineNames.help)
+    }
 }
 
 extension RootCommand {

@@ -2,11 +2,13 @@ internal import ArgumentParser
 internal import Foundation
 
 /// The directory for the databases of benchmarks.
-struct BenchDirectory: ParsableArguments {
+package struct BenchDirectory: ParsableArguments {
     @Option(help: "Where the databases are put. (default: the directory for temporary files)") var directory: String?
 
+    package init() {}
+
     /// The absolute path. Throws if no file can be created there.
-    func checked() throws -> String {
+    package func checked() throws -> String {
         let directory = directory ?? FileManager.default.temporaryDirectory.path
         var isDirectory: ObjCBool = false
         guard FileManager.default.fileExists(atPath: directory, isDirectory: &isDirectory), isDirectory.boolValue,

@@ -1,11 +1,11 @@
-internal import ACSBenchmarks
+package import ACSBenchmarks
 internal import ACSCommands
 internal import ArgumentParser
 internal import Foundation
 internal import UnixSignals
 
 /// The files for the findings, which the terminal shows too.
-struct BenchOutput: ParsableArguments {
+package struct BenchOutput: ParsableArguments {
     @Option(help: ArgumentHelp("Writes all figures to this file as JSON.", valueName: "file")) var json: String?
     @Option(help: ArgumentHelp("Writes the plots to this file.", valueName: "file")) var svg: String?
     @Option(help: ArgumentHelp("Writes a page with figures and plots to this file.", valueName: "file"))
@@ -17,9 +17,11 @@ struct BenchOutput: ParsableArguments {
     @Option(help: ArgumentHelp("The share by which a figure's ratio to that run may be below 1.", valueName: "share"))
     var tolerance = 0.25
 
+    package init() {}
+
     /// Runs `body`, shows its progress, and writes its report. SIGINT, SIGTERM and SIGHUP cancel `body`, so it can
     /// remove its files and end its processes.
-    func report(
+    package func report(
         _ benchmark: String,
         _ body: @escaping @Sendable (_ progress: @escaping @Sendable (String) -> Void) async throws -> BenchmarkReport
     ) async throws {

@@ -1,12 +1,9 @@
 internal import ACSBenchmarks
 internal import ACSCommands
-internal import ACSMembership
 internal import ACSNodeConfiguration
 internal import ACSRuntime
 internal import ACSWorkloads
 internal import ArgumentParser
-internal import Keys
-internal import Transport
 internal import TransportKit
 
 /// Tells which transport is faster.
@@ -65,7 +62,7 @@ struct BenchTransportsCommand: AsyncParsableCommand {
         guard key == nil else { throw ValidationError("--key needs --to") }
         if let plan = try makeLinePlan() { return try await run(plan) }
         let plan = try makePlan()
-        let candidates = try Self.candidates(choice.plugins())
+        let candidates = try BenchTransportChoice.candidates(choice.plugins())
         let directory = try databases.checked()
         let machine = Machine(directory: directory, version: BuildInfo.version)
         let standard = TransportRegistry.current.standard.kind
@@ -139,19 +136,6 @@ struct BenchTransportsCommand: AsyncParsableCommand {
                         + "\(range.lowerBound) to \(range.upperBound); several are separated by commas")
             }
             return number
-        }
-    }
-
-    /// The transports on loopback. Those with a key share one key.
-    static func candidates(_ plugins: [TransportPlugin]) throws -> [TransportCandidate] {
-        let key = try ClusterKey.random()
-        return plugins.map { plugin in
-            TransportCandidate(kind: plugin.kind) { hasKey in
-                try plugin.make(
-                    TransportSettings(
-                        bindAddress: PeerAddress(host: .v4(0x7f00_0001), port: 0), key: hasKey ? key : nil,
-                        membershipStreamEnd: MemberlistCodec.streamEnd))
-            }
         }
     }
 }

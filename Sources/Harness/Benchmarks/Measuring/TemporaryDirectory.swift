@@ -2,10 +2,10 @@ internal import ACSWorkloads
 internal import Foundation
 
 /// A new directory for this benchmark alone.
-struct TemporaryDirectory: Sendable {
-    let path: String
+package struct TemporaryDirectory: Sendable {
+    package let path: String
 
-    init(in directory: String) throws {
+    package init(in directory: String) throws {
         var template = Array("\(directory)/auto-cluster-sync-bench-XXXXXX".utf8CString)
         let made = template.withUnsafeMutableBufferPointer { $0.baseAddress.flatMap { mkdtemp($0) } != nil }
         guard made else { throw BenchmarkError.system("no directory can be made in \(directory)") }
@@ -13,5 +13,5 @@ struct TemporaryDirectory: Sendable {
     }
 
     /// Removes the directory with its contents. Files that cannot be removed stay.
-    func remove() { try? FileManager.default.removeItem(atPath: path) }
+    package func remove() { try? FileManager.default.removeItem(atPath: path) }
 }

@@ -57,7 +57,7 @@ package struct BenchmarkReport: Encodable, Sendable {
         package var text: String { "\n**\(title)**\n\n\(markdown)" + noteText }
 
         /// `text` without marks around the title.
-        var plainText: String { "\n\(title)\n\n\(markdown)" + noteText }
+        package var plainText: String { "\n\(title)\n\n\(markdown)" + noteText }
 
         private var noteText: String { note.isEmpty ? "" : "\n" + note.wrapped() }
 

@@ -16,7 +16,7 @@ package final class HTTPConnection {
 
     private static let patienceSeconds = 30.0
 
-    let descriptor: Int32
+    package let descriptor: Int32
     private var bytes: [UInt8] = []
     private var count = 0
     /// Bytes of head and body; `nil` until the head has arrived.
@@ -47,14 +47,14 @@ package final class HTTPConnection {
     deinit { close(descriptor) }
 
     /// Sends one request. No answer may be outstanding.
-    func send(_ request: [UInt8]) throws(BenchmarkError) {
+    package func send(_ request: [UInt8]) throws(BenchmarkError) {
         guard Glibc.send(descriptor, request, request.count, Int32(MSG_NOSIGNAL)) == request.count else {
             throw .connectionLost
         }
     }
 
     /// Reads what has arrived. Returns the status once the answer is complete, otherwise `nil`.
-    func receive() throws(BenchmarkError) -> Int? {
+    package func receive() throws(BenchmarkError) -> Int? {
         if count == bytes.count { bytes += [UInt8](repeating: 0, count: bytes.count) }
         guard bytes.count <= 256 << 20 else { throw .unreadableAnswer }
         let got = bytes.withUnsafeMutableBytes { room in
@@ -73,7 +73,7 @@ package final class HTTPConnection {
     }
 
     /// The body of the last complete answer.
-    var body: [UInt8] { Array(bytes[headBytes..<bodyEnd]) }
+    package var body: [UInt8] { Array(bytes[headBytes..<bodyEnd]) }
     private var bodyEnd = 0
 
     /// A header field of the last complete answer. `name` is in lower case.
@@ -164,7 +164,7 @@ package enum HTTPRequestText {
         return Array("\(head)\(content)\r\n\(body)".utf8)
     }
 
-    static func create(_ externID: String, _ text: String = "Buy groceries and cook dinner") -> [UInt8] {
+    package static func create(_ externID: String, _ text: String = "Buy groceries and cook dinner") -> [UInt8] {
         write("POST", "/todos", "{\"extern_id\":\"\(externID)\",\"todo\":\"\(text)\"}")
     }
 

@@ -1,8 +1,10 @@
-/// The requests of a load, each made from its number. Only this module defines a series, so that no unoptimised closure
+/// The requests of a load, each made from its number. Only optimised modules define a series, so that no unoptimised closure
 /// runs for each request.
 package struct RequestSeries: Sendable {
     /// Numbers count from 0.
-    let text: @Sendable (_ number: Int) -> [UInt8]
+    package let text: @Sendable (_ number: Int) -> [UInt8]
+
+    package init(text: @escaping @Sendable (_ number: Int) -> [UInt8]) { self.text = text }
 
     /// The same bytes for every number.
     package static func repeating(_ request: [UInt8]) -> Self { Self { _ in request } }
@@ -73,24 +75,6 @@ package struct RequestSeries: Sendable {
             let sensor: Int = sensors.lowerBound + (number * writerCount + writer) % sensors.count
             let body: String = #"{"sensor":\#(sensor),"sent":\#(Int(clock.seconds * 1e6))}"#
             return HTTPRequestText.write("POST", "/api/readings", body)
-        }
-    }
-
-    /// Creates todos with the keys of `SampleRows`.
-    package static func sampleTodos(from first: Int) -> Self {
-        Self { HTTPRequestText.create(SampleRows.key(first + $0)) }
-    }
-
-    /// Reads of the first `count` `SampleRows`. Each path is `start` and a key. Each round begins at another row.
-    package static func sampleReads(_ start: String, count: Int, round: Int) -> Self {
-        Self { HTTPRequestText.get(start + SampleRows.key((round * 104_729 + $0) % count)) }
-    }
-
-    /// Pages of `SampleRows` in the collection `notes`, by their time. Their first rows are scattered over `starts`.
-    package static func samplePages(starts: Range<Int>, limit: Int, round: Int) -> Self {
-        Self { number in
-            let time: String = SampleRows.time(starts.lowerBound + (round * 104_729 + number * 7_919) % starts.count)
-            return HTTPRequestText.get("/api/notes?created_at:gte=\(time)&sort=created_at&limit=\(limit)")
         }
     }
 }
