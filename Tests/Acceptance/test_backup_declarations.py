@@ -9,7 +9,7 @@ import sqlite3
 import pytest
 from harness.clients import Client, same
 from harness.importing import command, has
-from harness.nodes import ROOT, Node, build_released, eventually, require, run
+from harness.nodes import ROOT, Node, eventually, require
 
 SECRET: str = "keep-this-to-yourself-0123456789abcdef"
 DECLARATIONS: str = r"""
@@ -142,19 +142,3 @@ def test_a_backup_of_0_6_0_has_its_declarations() -> None:
 
 def test_a_released_backup_of_todos_needs_no_declarations() -> None:
     same(command(None, "declare", ROOT / "Tests/Releases/0.2.0/backup.db")[0], "collections: {}\n", "the file")
-
-
-@pytest.mark.exhaustive
-def test_release_0_5_restores_a_backup_with_declarations(tmp_path: pathlib.Path) -> None:
-    released: str = build_released("0.5.0")
-    with Node(tmp_path, "new") as new, Node(tmp_path, "old") as old:
-        for node in [new, old]:
-            node.settings["collections"] = {"notes": {"fields": {"text": "string"}, "history": "1h"}}
-        new.start_ready()
-        new.ask("PUT", "/api/notes/a", {"text": "first"})
-        command(new, "backup", tmp_path / "backup.db")
-        run(released, "restore", tmp_path / "backup.db", old.database, "--new-cluster")
-        old.start(released)
-        old.await_synced()
-        old.ask("PUT", "/api/notes/a", {"text": "second"})
-        same(len(old.ask("GET", "/api/notes/a/history")), 2, "the versions")

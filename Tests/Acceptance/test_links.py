@@ -1,6 +1,5 @@
 """Links that work only in part: what the operator is told, and what clients still get."""
 
-import json
 import os
 import pathlib
 import re
@@ -11,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from harness.network import HostedNode, make_hosts
-from harness.nodes import Node, await_settled, build_released, eventually, executable, run, start_cluster, todo_path
+from harness.nodes import Node, await_settled, eventually, executable, run, start_cluster, todo_path
 
 isolated = pytest.mark.isolated("net")
 PROMISED_SECONDS: float = 30
@@ -241,19 +240,3 @@ def test_large_writes_cross_a_narrow_path_without_repair(
     await_settled(nodes)
     for node in nodes:
         assert re.findall(r"counter packets (\d+)", run(*node.machine.enter, "nft", "list", "ruleset")) == ["0", "0"]
-
-
-@isolated
-@pytest.mark.exhaustive
-def test_the_commands_of_0_5_0_and_of_this_version_read_each_others_nodes(tmp_path: pathlib.Path) -> None:
-    released = build_released("0.5.0")
-    a, b, c = nodes = make_nodes(tmp_path, "udp")
-    for node in nodes:
-        node.start(released if node is c else None)
-    await_settled(nodes)
-    c.machine.filter("meta l4proto udp drop")
-    eventually("the link to the old node is named", lambda: links(a).get("c") == "only_tcp")
-    for program, node in (released, a), (executable(), c):
-        assert re.search(rf"^b +{b.address} +(alive|suspect) ", run(program, "status", "--url", node.url), re.MULTILINE)
-        answer = run(program, "probe", "--synced", "--json", "--url", node.url)
-        assert json.loads(answer) == {"ready": True, "synced": True}

@@ -16,7 +16,6 @@ from harness.nodes import (
     Endpoint,
     Node,
     await_settled,
-    build_released,
     eventually,
     executable,
     run,
@@ -38,8 +37,8 @@ def stalls(node: Endpoint) -> str:
     return "\n".join(node.ask("GET", "/health/info").get("stalls", []))
 
 
-def status(node: Endpoint, program: str | None = None) -> str:
-    return run(program or executable(), "status", "--url", node.url)
+def status(node: Endpoint) -> str:
+    return run(executable(), "status", "--url", node.url)
 
 
 def troubles(node: Endpoint) -> list[str]:
@@ -201,21 +200,6 @@ def test_lines_have_priorities_only_in_the_journal(tmp_path: pathlib.Path, is_jo
         assert start(command).wait(PATIENCE_SECONDS) == 2
         expect(3, "first")
         expect(3, "second")
-
-
-@pytest.mark.exhaustive
-@pytest.mark.parametrize("version", ["0.5.0", "0.6.0"])
-def test_status_works_between_this_program_and_a_release(tmp_path: pathlib.Path, version: str) -> None:
-    released = build_released(version)
-    with alone(tmp_path) as node:
-        node.start(released)
-        node.await_synced()
-        assert "The warnings are unknown" in status(node)
-        node.stop()
-        node.start_ready()
-        misspell(node)
-        expect_trouble(node, "reload", "acess")
-        assert "acess" in status(node, released)
 
 
 def test_nobody_is_told_to_start_a_node_whose_name_a_new_disk_has_taken() -> None:

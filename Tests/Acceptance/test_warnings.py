@@ -14,7 +14,6 @@ from harness.nodes import (
     Endpoint,
     Node,
     await_settled,
-    build_released,
     eventually,
     executable,
     free_port,
@@ -219,23 +218,6 @@ def test_the_admin_token_reads_the_rates() -> None:
         node.start_ready()
         assert node.request("GET", "/health/rates")[0] == 401
         assert "requests" in Endpoint(node.port, "admin", tokens["admin_token"]).ask("GET", "/health/rates")
-
-
-@pytest.mark.exhaustive
-def test_a_node_of_the_release_before_the_list_is_unknown(tmp_path: pathlib.Path) -> None:
-    released = build_released("0.7.0")
-    with Node(tmp_path, "office") as office, Node(tmp_path, "till") as till:
-        for node, program in [(office, executable()), (till, released)]:
-            node.settings["cluster"]["seeds"] = [office.address, till.address]
-            node.start(program)
-        await_settled([office, till])
-        assert warnings(office, of=till) is None and metric_kinds(office, of=till) == {"unknown"}
-        assert member(office, "till")["version"] == "0.7.0"
-        assert "The warnings of till are unknown." in status(office)
-        assert "No warnings" not in status(office) + status(till)
-        reload(office, "a: fault")
-        eventually("the old program tells", lambda: "good reload" in run(released, "status", "--url", office.url))
-        await_settled([office, till])
 
 
 @pytest.mark.isolated("net")

@@ -40,17 +40,9 @@ struct StatusTextTests {
             Warnings:
               Changes of b are missing.
               The node b is \u{fffd}odd.
-            The warnings of c\u{fffd}, d are unknown. Only nodes in reach tell theirs, from 0.8.0 on.
+            The warnings of c\u{fffd}, d are unknown. Only nodes in reach tell theirs.
             """
         #expect(StatusText(info: info, terminal: Terminal()).lines.joined(separator: "\n") == expected)
-    }
-
-    @Test("A node without a list of warnings does not pass for well, and shows what it waits for")
-    func oldRelease() {
-        let fields: [(String, JSONValue)] = [("stalls", ["for more disk space"]), ("disk_fault", "the disk is full")]
-        let lines = StatusText(info: JSONObject(fields), terminal: Terminal()).lines
-        #expect(lines.suffix(2) == ["Waiting for more disk space", "Waiting for the disk: the disk is full"])
-        #expect(lines.contains { $0.hasPrefix("The warnings are unknown") })
     }
 
     @Test("The age of the last good backup is shown")

@@ -57,7 +57,7 @@ struct ImportRequestSizeTests {
         #expect(size.bytes == first / 2)
     }
 
-    @Test("a node without advice gets at most 1,000 rows, no node too many values, and one row always fits")
+    @Test("the first request has at most 1,000 rows, none too many values, and one row always fits")
     func rows() {
         var size = ImportRequestSize()
         #expect(
@@ -66,9 +66,6 @@ struct ImportRequestSizeTests {
         size.noteAnswer(toBytes: 8 << 20, after: .zero, advice: 8 << 20)
         #expect(size.allows(rowCount: 50_000, bytes: size.bytes, valueCount: 250_000))
         #expect(!size.allows(rowCount: 2, bytes: 1, valueCount: (8 << 20) / 32))
-        size.noteRefusal(ofBytes: 8 << 20)
-        size.noteAnswer(toBytes: 1 << 20, after: .zero, advice: 8 << 20)
-        #expect(!size.allows(rowCount: 1_001, bytes: 1, valueCount: 1))
         #expect(size.allows(rowCount: 1, bytes: .max, valueCount: .max))
     }
 }

@@ -9,12 +9,10 @@ struct ImportRequestSize: Sendable {
     /// Half of what any node accepts by default.
     private static let firstBytes: Int = HTTPLimits().maximumBodyBytes / 2
 
-    /// Release 0.3.0 takes so many records, and gives no advice for them.
-    static let oldRowCount: Int = 1_000
-
     /// The most bytes of rows in a request, unless it has only one.
     private(set) var bytes: Int
-    private var rowCount: Int = oldRowCount
+    /// Bounds the first request, which shows how quick the node is.
+    private var rowCount: Int = 1_000
     private var wasRefused: Bool = false
 
     /// Every node with records takes 8 MiB of them.
@@ -25,10 +23,10 @@ struct ImportRequestSize: Sendable {
         rowCount <= 1 || rowCount <= self.rowCount && bytes <= self.bytes && valueCount <= max(30_000, self.bytes / 32)
     }
 
-    /// `advice`: the `max_bytes` of the answer, which older nodes leave out.
+    /// `advice`: the `max_bytes` of the answer.
     mutating func noteAnswer(toBytes sent: Int, after time: Duration, advice: Int64?) {
         guard let advice else { return }
-        if !wasRefused { rowCount = .max }
+        rowCount = .max
         let growth: Int = wasRefused || time > .seconds(1) ? 0 : time > .milliseconds(250) ? 2 : 8
         let limit: Int = min(max(0, Int(clamping: advice)), Operation.maximumImportBytes)
         bytes = min(limit - Self.reservedBytes, max(bytes, sent * growth))
@@ -37,8 +35,9 @@ struct ImportRequestSize: Sendable {
         if time > .seconds(10) { bytes = min(bytes, sent / 2) }
     }
 
-    /// An older node, or a proxy, has a lower limit.
+    /// A proxy has a lower limit.
     mutating func noteRefusal(ofBytes sent: Int) {
-        (bytes, rowCount, wasRefused) = (min(bytes, sent / 2), Self.oldRowCount, true)
+        bytes = min(bytes, sent / 2)
+        wasRefused = true
     }
 }

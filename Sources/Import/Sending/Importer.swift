@@ -252,10 +252,8 @@ package final class Importer {
             }
             // A row at odds with a stored key keeps its whole request out.
             if let fault = listed.first?.fault { throw fault }
-            // The limit of a proxy, or of an older node behind a balancer, is lower.
-            let isTooLarge: Bool =
-                refusal.status == 413 || refusal.status == 422 && range.count > ImportRequestSize.oldRowCount
-            guard isTooLarge, range.count > 1 || !deletes && target.collection != nil else { throw refusal }
+            // A proxy may have a lower limit than the node.
+            guard refusal.status == 413, range.count > 1 || !deletes && target.collection != nil else { throw refusal }
             target.tally.update { $0.size.noteRefusal(ofBytes: body.readableBytes) }
             guard range.count == 1 else { return try await sendHalves() }
             throw RecordFault(

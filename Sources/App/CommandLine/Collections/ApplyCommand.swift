@@ -31,8 +31,6 @@ struct ApplyCommand: AsyncParsableCommand {
             do {
                 return try await client.call(
                     .applyDeclarations, ["yaml": .string(yaml), "dry_run": .boolean(!isConfirmed)])
-            } catch let refusal as NodeRefusal where refusal.status == 404 {
-                throw CommandFailure("\(refusal)\nA node takes declarations from release 0.7.0 on.")
             } catch let refusal as NodeRefusal where refusal.status == 422 {
                 throw CommandFailure("\(refusal)\nNothing is changed.")
             }

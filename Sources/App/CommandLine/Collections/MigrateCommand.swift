@@ -131,8 +131,6 @@ struct MigrateCommand: AsyncParsableCommand {
         ])
         do {
             return try await client.call(.migrate(of: collection), body)
-        } catch let refusal as NodeRefusal where refusal.status == 404 {
-            throw CommandFailure("\(refusal)\nmigrate needs a node of version 0.8.0 or later.")
         } catch  where isConfirmed && after != nil {
             throw CommandFailure("\(error)\nSome records may be migrated. To go on, repeat the command")
         }

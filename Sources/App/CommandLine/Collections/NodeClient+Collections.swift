@@ -14,13 +14,7 @@ extension NodeClient {
 
     /// The same for several, in their order.
     func declarations(of collections: [String]) async throws -> [CollectionDeclaration] {
-        let all: [JSONObject]
-        do {
-            all = try await declarations()
-        } catch let refusal as NodeRefusal where refusal.status == 404 {
-            throw CommandFailure(
-                "\(refusal)\nCollections need a node of version 0.3.0 or later. Is the URL that of one?")
-        }
+        let all: [JSONObject] = try await declarations()
         var found: [CollectionDeclaration] = []
         for collection in collections { found.append(try await declaration(of: collection, among: all)) }
         return found
@@ -59,25 +53,13 @@ extension NodeClient {
 
     /// The names and declarations of the node's collections.
     func declarations() async throws -> [JSONObject] {
-        do {
-            return try await page(.declarations, query: "").items
-        } catch let refusal as NodeRefusal where refusal.status == 404 {
-            // Release 0.3.0 has only this list.
-            return try await page(.listCollections, query: "").items
-        }
+        try await page(.declarations, query: "").items
     }
 
     /// Hands over the ids of a declared collection in their order, a page at a time.
     func eachPageOfIDs(of collection: String, _ take: ([String]) async throws -> Void) async throws {
-        var list: Operation = .recordIDs(of: collection)
-        var current: (items: [JSONObject], next: String?)
-        do {
-            current = try await page(list, query: "")
-        } catch let refusal as NodeRefusal where refusal.status == 404 {
-            // Release 0.3.0 has only this list.
-            list.path = "\(Operation.listCollections.path)/\(collection)"
-            current = try await page(list, query: "limit=\(Operation.maximumIDCount)&fields=id")
-        }
+        let list: Operation = .recordIDs(of: collection)
+        var current: (items: [JSONObject], next: String?) = try await page(list, query: "")
         while true {
             try await take(current.items.compactMap { $0.string("id") })
             guard let query = current.next else { return }

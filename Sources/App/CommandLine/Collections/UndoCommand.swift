@@ -45,11 +45,9 @@ struct UndoCommand: AsyncParsableCommand {
     func run() async throws {
         var outcome: Outcome = .init(time: self.time)
         var absent = AbsentReplicas()
-        var hasCounters: Bool = false
         try await NodeClient.with(node) { client in
             let declaration: CollectionDeclaration = try await client.declaration(of: collection)
             let declared: [String] = declaration.fields.map(\.name)
-            hasCounters = declaration.fields.contains { $0.typeName == "counter" }
             if let unknown = fields.first(where: { !declared.contains($0) }) {
                 throw CommandFailure(
                     "--field: \(collection) has no field \(RecordFault.quote(unknown)), only "
@@ -70,7 +68,7 @@ struct UndoCommand: AsyncParsableCommand {
             let named: String = ids.map(RecordFault.quote).joined(separator: ", ") + (count > ids.count ? ", …" : "")
             lines.append("  \(verb) \(count.counted("record"))\(count > 0 ? ": \(named)" : "")")
         }
-        lines += warnings(of: outcome, hasCounters: hasCounters).map { Terminal.output.paint($0, .warning) }
+        lines += warnings(of: outcome).map { Terminal.output.paint($0, .warning) }
         if outcome.shortenedCount > 0 {
             let text: String =
                 "This gives \(outcome.shortenedCount.counted("record")) an earlier end than the present ttl. "
@@ -94,17 +92,10 @@ struct UndoCommand: AsyncParsableCommand {
         var changes: [String: (count: Int, ids: [String])] = [:]
         /// By counter: the records whose increments are taken back, and the change of their sum.
         var increments: [String: (count: Int64, change: Int128)] = [:]
-        /// Releases up to 0.7.0 do not.
-        var countsIncrements: Bool = true
         var shortenedCount: Int64 = 0
     }
 
-    private func warnings(of outcome: Outcome, hasCounters: Bool) -> [String] {
-        if !outcome.countsIncrements, hasCounters, outcome.changes["updated"] != nil {
-            return [
-                "This takes back all increments since then. A node of version 0.8.0 counts them, and takes --field."
-            ]
-        }
+    private func warnings(of outcome: Outcome) -> [String] {
         guard !outcome.increments.isEmpty else { return [] }
         let counters: [String] = outcome.increments.sorted { $0.key < $1.key }.map { field, taken in
             "This takes back increments of \(field) in \(taken.count.counted("record")), which changes it by "
@@ -130,9 +121,6 @@ struct UndoCommand: AsyncParsableCommand {
             let answer: JSONObject
             do {
                 answer = try await client.call(.undo(of: collection), body)
-            } catch let refusal as NodeRefusal where refusal.description.contains("body.fields: unexpected") {
-                // An older node refuses a body with a member that it does not know.
-                throw CommandFailure("\(refusal)\n--field needs a node of version 0.8.0 or later.")
             } catch  where !isDryRun {
                 throw CommandFailure(
                     "\(error)\nSome records may be undone. To go on, repeat the command with --to \(outcome.time)")
@@ -142,7 +130,6 @@ struct UndoCommand: AsyncParsableCommand {
             absent.warn(
                 fields.isEmpty ? Self.loss : "Their changes of these fields can be lost. Their other writes stay.")
             outcome.shortenedCount += answer.integer("shortened") ?? 0
-            if answer["increments"] == nil { outcome.countsIncrements = false }
             for counter in answer.objects("increments") {
                 let field: String = counter.string("field") ?? ""
                 outcome.increments[field, default: (0, 0)].count += counter.integer("records") ?? 0

@@ -74,8 +74,6 @@ struct HostNode: Sendable {
             if http.tls == nil, Self.reachable(HostAndPort(host: http.host, port: http.port)).isLoopback { return nil }
             throw CommandFailure("\(url) is not this host's service, since another user listens there; see --url")
         }
-        // During an upgrade a node of 0.6.0 may run, which tells its health only to an API token.
-        if operation.reportsHealth, let token = Self.token(from: http.tokens) { return token }
         let takesAdmin: Bool = operation.isAdmin || operation.admitsAdmin || operation.path.hasPrefix("/api/")
         return (takesAdmin ? Self.token(from: http.adminTokens) : nil) ?? Self.token(from: http.tokens)
     }

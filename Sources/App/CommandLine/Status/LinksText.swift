@@ -1,7 +1,7 @@
 internal import ACSAPIValues
 internal import ACSOperations
 
-/// The `links` of `/health/info`, for people. Nodes up to 0.5.0 tell none.
+/// The `links` of `/health/info`, for people.
 struct LinksText {
     /// A blocked port of one node shows on all its links.
     private static let maxAdvice: Int = 5

@@ -94,7 +94,6 @@ struct ProbeCommand: AsyncParsableCommand {
         }
         guard isReady else { return "is not ready: \(info.string("activity") ?? "no reason is given")" }
         guard !isSynced else { return nil }
-        // A node of 0.2.0 does not tell what it waits for.
         let waits = info.strings("waits_for")
         return "is ready, but not synced" + (waits.isEmpty ? "" : ". It waits for \(waits.joined(separator: "; "))")
     }

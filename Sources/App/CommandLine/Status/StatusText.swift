@@ -92,25 +92,15 @@ struct StatusText {
 
     /// The node's own, and then those of the other members.
     private var warnings: [String] {
-        guard info["warnings"] != nil else { return warningsOfOldRelease }
         let others: [JSONObject] = members.filter { $0["name"] != info["node_name"] && state(of: $0) != "left" }
         let messages: [String] = ([info] + others).flatMap { $0.objects("warnings") }.compactMap {
             $0.string("message")
         }
         let unknown: String = others.filter { $0["warnings"] == nil }.map(Self.name).joined(separator: ", ")
-        let note: String = "The warnings of \(unknown) are unknown. Only nodes in reach tell theirs, from 0.8.0 on."
+        let note: String = "The warnings of \(unknown) are unknown. Only nodes in reach tell theirs."
         let last: [String] = unknown.isEmpty ? [] : [terminal.paint(note, .warning)]
         guard !messages.isEmpty else { return unknown.isEmpty ? ["No warnings."] : last }
         return [terminal.paint("Warnings:", .strong)] + messages.map { "  " + terminal.paint($0, .warning) } + last
-    }
-
-    /// A node up to 0.7.0 has no list, and tells only what it waits for.
-    private var warningsOfOldRelease: [String] {
-        let waits: [String] =
-            info.strings("waits_for").map { "for \($0)" } + info.strings("stalls")
-            + (info.string("disk_fault").map { ["for the disk: \($0)"] } ?? [])
-        let note: String = "The warnings are unknown: the node's release is before 0.8.0. Its own 'status' shows more."
-        return ([note] + links.advice + waits.map { "Waiting \($0)" }).map { terminal.paint($0, .warning) }
     }
 
     /// A timestamp of the API without its milliseconds.
