@@ -147,20 +147,8 @@ def settings_of_the_hub(folder: pathlib.Path) -> dict[str, list[str]]:
 def test_init_names_the_hub_and_the_sites(tmp_path: pathlib.Path) -> None:
     folder = tmp_path / "firm"
     run(executable(), "init", folder, "--hub", "office", "--hosts", "north+annex,south")
-    assert "cluster.hub" not in run(executable(), "init", folder, "--hosts", "annex+kiosk,east")
+    run(executable(), "init", folder, "--hosts", "annex+kiosk,east")
     assert settings_of_the_hub(folder) == {
         "office": ["office"], "south": ["south", "office"], "east": ["east", "office"],
         **{host: ["north", "office"] for host in ["north", "annex", "kiosk"]},
     }
-
-
-def test_init_tells_an_older_directory_which_settings_it_lacks(tmp_path: pathlib.Path) -> None:
-    folder = tmp_path / "firm"
-    run(executable(), "init", folder, "--hub", "office", "--hosts", "a+b,c")
-    for path in folder.glob("*/config.yaml"):
-        path.write_text(re.sub(r"^  (site|hub): .*\n", "", path.read_text(), flags=re.MULTILINE))
-    advice = re.findall(r"(\w+)/config.yaml: (.*)", run(executable(), "init", folder))
-    alone, together = "cluster.hub: office", "cluster.hub: office, node.site: a"
-    assert dict(advice) == {"office": alone, "a": together, "b": together, "c": alone}
-    assert not any(settings_of_the_hub(folder).values())
-    assert f"east/config.yaml: {alone}" in run(executable(), "init", folder, "--hosts", "east")

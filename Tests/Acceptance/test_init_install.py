@@ -156,7 +156,7 @@ def test_install_waits_for_each_lock_of_apt_and_dpkg(tmp_path: pathlib.Path) -> 
     assert "held by process 7" in output and "for 10 minutes" in output
 
 
-def test_a_restore_founds_a_cluster_only_on_request_or_as_its_very_first_install(tmp_path: pathlib.Path) -> None:
+def test_a_restore_founds_a_cluster_only_on_request(tmp_path: pathlib.Path) -> None:
     def restore(folder: str, options: str = "") -> str:
         desk.type(f"rm -rf /etc/{NAME} /var/lib/{NAME}; mkdir /etc/{NAME}")
         return install(desk, folder, f"--restore monday.db {options}")
@@ -165,11 +165,8 @@ def test_a_restore_founds_a_cluster_only_on_request_or_as_its_very_first_install
     desk.type("echo monday >monday.db; echo tuesday >tuesday.db")
     assert "needs --restore" in install(desk, "firm/a", "--new-cluster", status=1)
     assert "than first.db" in install(desk, "firm/a", "--restore monday.db --new-cluster", status=1)
-    # 0.7.0 wrote no mark.
-    desk.type(f"rm firm/*/first.db; cp -a firm old; rm old/a/.founder; {NAME} init old")
-    assert "--new-cluster" not in restore("old/a") + restore("firm/b")
-    assert "--new-cluster" in restore("firm/a")
-    assert "--new-cluster" not in restore("firm/a")
+    desk.type("rm firm/*/first.db")
+    assert "--new-cluster" not in restore("firm/a") + restore("firm/b")
     assert "--new-cluster" in restore("firm/b", "--new-cluster")
 
     assert "keeps its database" in install(desk, "firm/b", "--restore monday.db --new-cluster")

@@ -96,19 +96,6 @@ struct ClusterDirectory {
         }
     }
 
-    /// The lines that the configurations of a cluster with a hub lack, by host. Releases up to 0.7.0 wrote neither setting.
-    func missingHubSettings() throws -> [(host: String, lines: [String])] {
-        guard let tunnels = try readTunnels() else { return [] }
-        return tunnels.all.compactMap { tunnel in
-            let host: String = tunnel.host
-            let needsSite: Bool =
-                !tunnel.isHub && tunnels.site(of: host).count > 1 && value(of: "site", in: host) == nil
-            let site: [String] = needsSite ? ["node.site: \(siteName(of: host, tunnels))"] : []
-            let hub: [String] = value(of: "hub", in: host) == nil ? ["cluster.hub: \(tunnels.hub.host)"] : []
-            return (hub + site).isEmpty ? nil : (host, hub + site)
-        }
-    }
-
     /// The name that a host of this site has for it, or else the name of its first host.
     private func siteName(of host: String, _ tunnels: Tunnels) -> String {
         let site: [String] = tunnels.site(of: host)

@@ -54,7 +54,6 @@ struct ClusterFiles {
                 files[HostFolder.configuration] = configuration(host.map { placement(of: $0, tunnels) }, key: key)
                 files["collections.yaml"] = declaration ?? Self.noDeclaration
                 files[Tunnel.fileName] = host.flatMap { tunnels?[$0]?.text }
-                if !hosts.isLocal, host == hosts.all.first { files[InstallScript.markName] = "" }
                 for (name, text) in files.sorted(by: { $0.key < $1.key }) {
                     try changes.create(folder.path + name, text.utf8)
                 }

@@ -122,11 +122,8 @@ struct InitCommand: ParsableCommand {
         if hostList.all.isEmpty {
             let names: [String] = HostList(hub: nil, hosts: renewed).all
             return try cluster.steps(afterUpdate: cluster.update(renewing: names), renewing: names)
-                + cluster.hubAdvice()
         }
-        let steps: [String] = try cluster.steps(after: cluster.add(hostList), of: hostList)
-        // The new hosts have copied the settings of an old one, and so lack the same.
-        return try steps + (ClusterDirectory(directory)?.hubAdvice() ?? [])
+        return try cluster.steps(after: cluster.add(hostList), of: hostList)
     }
 
     /// Returns the steps that remain.

@@ -124,20 +124,6 @@ extension ClusterDirectory {
         return [Self.renewedScripts] + (isLocal ? [] : ["", rolloutScript.shellPath + " auto-cluster-sync_*.deb"])
     }
 
-    /// How a cluster from an earlier release gets the settings of its hub, as comments.
-    func hubAdvice() throws -> [String] {
-        let missing: [(host: String, lines: [String])] = try missingHubSettings()
-        guard !missing.isEmpty else { return [] }
-        return [
-            "",
-            "# The sites talk to each other directly, which costs each link more as the cluster grows. Once all hosts have",
-            "# this release, add these settings, and run \(rolloutScript.shellPath). Hosts may get them one by one.",
-        ]
-            + missing.map {
-                "#   \(HostFolder(of: $0.host, in: path).path + HostFolder.configuration): \($0.lines.joined(separator: ", "))"
-            }
-    }
-
     /// What remains after `add`, in the form of `InitSteps`.
     func steps(after addition: Addition, of list: HostList) -> [String] {
         let model: String = HostFolder(of: addition.model, in: path).path

@@ -4,8 +4,6 @@ internal import Foundation
 /// The script that gives a host's folder to the service of the Debian package.
 struct InstallScript {
     static let fileName: String = "install"
-    /// Lies in the first folder of a new cluster until its first install. It stands for `--new-cluster`, which 0.7.0 lacked.
-    static let markName: String = ".founder"
     /// That of ssh. Nothing has changed on the host.
     static let unreachedStatus: Int = 255
 
@@ -83,8 +81,6 @@ struct InstallScript {
         }
         version="dpkg-query --show --showformat='\${Status} \${Version}' $name"
         reach() { found=$(remote "cat $receipt 2>/dev/null; $version 2>/dev/null; true" </dev/null 2>>"$stage/.errors"); }
-        # From now on the host's cluster exists, so a later --restore must not found another.
-        note_success() { rm -f "$folder/\#(Self.markName)" 2>/dev/null || true; }
         note_pending() { echo "$1 $awaited" >$pending && sync $pending; }
         hooks() { grep -s '^Address\|^DNS\|^PreUp\|^PostUp' "$1" | grep -v '%i/forwarding$\|wg show %i &&' || true; }
         start_tunnel() {
@@ -167,7 +163,6 @@ struct InstallScript {
                 if echo "$found" | grep -qxF "$(sha256sum <"$stage/package.deb") $state"; then rm "$stage/package.deb"; fi
             fi
             stage_as files/install "$0"
-            [ ! -e "$folder/\#(Self.markName)" ] || stage_as files/\#(Self.markName) "$folder/\#(Self.markName)"
             [ -z "$founds" ] || touch "$stage/new-cluster"
             # The output waits in a file, so that a broken connection cannot end the work halfway.
             status=0
@@ -182,7 +177,6 @@ struct InstallScript {
                 cat output; cat errors >&2; exit $status' || status=$?
             [ $status != 255 ] || fail "the connection broke, and the host has not come back"
             [ $status = 0 ] || exit 1
-            note_success
             exit
         fi
 
@@ -242,11 +236,7 @@ struct InstallScript {
 
         note_pending "$must_restart"
         if [ -e ../backup.db ]; then
-            if has_first; then
-                $name init . --check-backup ../backup.db
-            elif [ -e "$folder/\#(Self.markName)" ] && [ ! -e "$record" ]; then
-                founds=--new-cluster
-            fi
+            if has_first; then $name init . --check-backup ../backup.db; fi
             install -d -m 700 -o $name -g $name $data
             rm -f $data/restored.db
             $name restore ../backup.db $data/restored.db $founds >/dev/null || [ $? = 3 ]
@@ -321,7 +311,6 @@ struct InstallScript {
         ready) $name probe --wait 5m >/dev/null || fail "the node is not ready again" ;;
         esac
         rm $pending
-        note_success
         echo "$host: the node runs. '$name status' there tells what it waits for."
 
         """#
