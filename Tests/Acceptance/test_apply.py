@@ -82,8 +82,8 @@ def in_force(node):
     return operate(node, "declare")[0]
 
 
-def stalls(node):
-    return "\n".join(node.info().get("stalls", []))
+def warnings(node):
+    return "\n".join(each["message"] for each in node.info()["warnings"])
 
 
 def await_followed(nodes, text):
@@ -92,7 +92,7 @@ def await_followed(nodes, text):
     for node in nodes:
         eventually(
             f"{node.name} waits for nobody",
-            lambda node=node: "to confirm" not in stalls(node),
+            lambda node=node: "to confirm" not in warnings(node),
         )
 
 
@@ -163,8 +163,8 @@ def test_a_restart_keeps_the_tables_and_the_history(nodes):
     node.start_ready()
     Client(node).expect(200, f"GET {TEA}")
     has(
-        stalls(node),
-        "for office to confirm the shared declarations: cluster.declarations is local",
+        warnings(node),
+        "has not followed the shared declarations: cluster.declarations is local",
     )
     # The node's own file would take the history from all nodes that follow.
     has(operate(node, "apply", "-", text=in_force(node))[0], "The whole history goes for good")
@@ -260,13 +260,13 @@ def test_the_later_of_two_concurrent_files_wins_whole(nodes):
         await_followed([office, north], sign)
         assert in_force(office) == in_force(north) == expected
         for node in [office, north]:
-            eventually("the loss shows", lambda node=node: "applied on office" in stalls(node))
+            eventually("the loss shows", lambda node=node: "applied on office" in warnings(node))
             assert re.search(
                 "applied on office at .* have lost against those applied on north",
-                stalls(node),
+                warnings(node),
             )
         apply(office, later, "--yes")
-        eventually("the loss is settled", lambda: "lost" not in stalls(office) + stalls(north))
+        eventually("the loss is settled", lambda: "lost" not in warnings(office) + warnings(north))
 
 
 def test_a_backup_and_a_merged_cluster_bring_their_declarations(nodes):
@@ -282,7 +282,7 @@ def test_a_backup_and_a_merged_cluster_bring_their_declarations(nodes):
     north.start()
     await_settled([office, north])
     await_followed([office, north], "unit")
-    has(stalls(office), "applied on office")
+    has(warnings(office), "applied on office")
 
     Client(office, CLERK).expect(201, f"PUT {TEA}", {"unit": "kg"})
     backup = office.log.with_name("backup.db")
@@ -330,7 +330,7 @@ def test_an_apply_replaces_that_of_a_clock_that_is_ahead(tmp_path, library):  # 
         await_followed([office, north], "products")
         apply(office, SECOND, "--yes")
         await_followed([office, north], "unit")
-        assert "lost" not in stalls(office)
+        assert "lost" not in warnings(office)
 
 
 @pytest.mark.isolated
@@ -353,7 +353,7 @@ def test_a_node_without_room_for_the_table_obeys_the_new_rights(nodes, free_kilo
         apply(office, SECOND, "--yes")
         eventually(
             "the office knows why",
-            lambda: "for north to confirm the shared declarations: no disk" in stalls(office),
+            lambda: "for north to confirm the shared declarations: no disk" in warnings(office),
         )
         for _ in range(2):
             Client(north, BUYER).expect(403, "GET /api/products/p1")

@@ -24,7 +24,7 @@ from test_apply import (
     configure,
     nodes,  # noqa: F401
     operate,
-    stalls,
+    warnings,
 )
 from test_init import new_desk
 from test_init_clusters import NORTH, OFFICE, SOUTH, Firm
@@ -147,7 +147,7 @@ def test_an_ignored_edit_is_a_failed_reload_until_it_is_applied_or_taken_back(no
         hang_up(node)
         eventually("the node tells its verdict", verdict.read_text)
         is_good = verdict.read_text() == "reloaded\n"
-        assert is_good == ("for a good reload" not in stalls(node))
+        assert is_good == ("for a good reload" not in warnings(node))
         assert is_good or "'auto-cluster-sync apply'" in verdict.read_text()
         return is_good
 
@@ -159,7 +159,7 @@ def test_an_ignored_edit_is_a_failed_reload_until_it_is_applied_or_taken_back(no
     assert not reload(SECOND)
     Client(node, BUYER).expect(404, f"GET {TEA}")
     apply(node, SECOND, "--yes")
-    eventually("the fault has ended", lambda: "for a good reload" not in stalls(node))
+    eventually("the fault has ended", lambda: "for a good reload" not in warnings(node))
     apply(node, FIRST, "--yes")
     assert reload(SECOND)
     assert not reload(FIRST | OWN | {"other": {"fields": {}}})

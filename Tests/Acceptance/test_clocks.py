@@ -103,7 +103,8 @@ class Machine(Node):
         assert "clock" not in self.info() and self.total("acs_trouble|acs_replication_clock_error_seconds") == 0
 
     def stalls(self) -> str:
-        return "\n".join(self.info().get("stalls", []))
+        kinds = ["clock", "unconfirmed_time", "member_clock", "sweep", "no_majority"]
+        return "\n".join(each["message"] for each in self.info()["warnings"] if each["kind"] in kinds)
 
     def rows(self, collection: str) -> int:
         return query(self.database, f"SELECT count(*) FROM {collection}")[0]

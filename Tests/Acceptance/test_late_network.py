@@ -128,13 +128,13 @@ def test_a_member_serves_alone_says_what_it_lacks_and_joins_later(
         has(run(*till.machine.command(executable(), "status"), statuses=(0, 1)), f"for {lack} in {key}")
         if key.endswith("bind_addr"):
             probe = till.machine.command(executable(), "probe", "--synced")
-            has(subprocess.run(probe, capture_output=True, text=True).stderr, f"Waiting for {lack} in {key}")
+            has(subprocess.run(probe, capture_output=True, text=True).stderr, f"waits for {lack} in {key}")
         require(till.request("GET", "/metrics")[0] == 200, "the node has no metrics")
 
         till.machine.set_names(True)
         till.machine.set_number(1)
         eventually("both have all sales", lambda: are_equal(till, office) and office.info()["record_count"] == 3)
-        eventually("nothing is missing", lambda: lack not in str(till.info().get("stalls")))
+        eventually("nothing is missing", lambda: lack not in str(till.info()["warnings"]))
         till.stop()
 
 
@@ -190,7 +190,7 @@ def test_an_empty_node_waits_for_its_name_and_says_so(tmp_path: pathlib.Path) ->
             command = till.machine.command(executable(), "probe", "--wait", "1s")
             result = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_SECONDS)
             require(result.returncode == 1, f"the probe has ended with {result.returncode}")
-            return "an address of its own" in result.stderr and f"Waiting for {NAME} in" in result.stderr
+            return "an address of its own" in result.stderr and f"waits for {NAME} in" in result.stderr
 
         eventually("the probe names what the node waits for", names_the_cause)
         till.machine.set_names(True)

@@ -33,8 +33,8 @@ def alone(folder: pathlib.Path) -> Node:
     return node
 
 
-def stalls(node: Endpoint) -> str:
-    return "\n".join(node.ask("GET", "/health/info").get("stalls", []))
+def warnings(node: Endpoint) -> str:
+    return "\n".join(each["message"] for each in node.ask("GET", "/health/info")["warnings"])
 
 
 def status(node: Endpoint) -> str:
@@ -48,7 +48,7 @@ def troubles(node: Endpoint) -> list[str]:
 
 
 def expect_trouble(node: Endpoint, cause: str, words: str) -> None:
-    eventually(f"the node tells of {words!r}", lambda: troubles(node) == [cause] and words in stalls(node))
+    eventually(f"the node tells of {words!r}", lambda: troubles(node) == [cause] and words in warnings(node))
     text = status(node)
     assert words in text and ": ready, synced" in text and "No warnings" not in text
 
@@ -101,7 +101,7 @@ def test_only_operators_see_why_a_reload_has_failed(tmp_path: pathlib.Path, toke
     with node.running():
         misspell(node)
         eventually("the reload fails", lambda: troubles(node) == ["reload"])
-        assert ("acess" if token else "the log has the cause") in stalls(node)
+        assert ("acess" if token else "the log has the cause") in warnings(node)
         for other in [None, jwt.encode({"sub": "ann"}, SECRET)]:
             for path in ["/", "/health/info", "/metrics"]:
                 assert b"acess" not in Endpoint(node.port, "stranger", other).request("GET", path)[1]
@@ -116,7 +116,7 @@ def test_probes_beyond_loopback_do_not_see_why_a_reload_has_failed(tmp_path: pat
         node.settings["node"]["http"]["roles"] = {"office": {"tokens_file": TOKEN}}
         reload(node, node.configuration, json.dumps(node.settings))
         eventually("the reload fails", lambda: troubles(probes) == ["reload"])
-        assert TOKEN not in stalls(probes) and "the log has the cause" in stalls(probes)
+        assert TOKEN not in warnings(probes) and "the log has the cause" in warnings(probes)
 
 
 def test_three_kills_show_and_planned_restarts_do_not(tmp_path: pathlib.Path) -> None:
@@ -215,6 +215,6 @@ def test_nobody_is_told_to_start_a_node_whose_name_a_new_disk_has_taken() -> Non
             node.start_ready()
         eventually("two of three replicas are a majority", lambda: first.request(
             "PUT", "/api/notes/a?w=majority", {"text": "milk"})[0] in [200, 201])
-        waits = json.dumps(first.info()["waits_for"]) + stalls(first)
+        waits = json.dumps(first.info()["waits_for"]) + warnings(first)
         assert f"the member {down.name}" in waits and f"the member {renewed.name}" not in waits
         assert "old database" not in waits

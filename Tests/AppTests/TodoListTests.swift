@@ -56,7 +56,7 @@ struct TodoListTests {
     func cursorTexts(number: Int64) throws {
         let cursor = TodoCursor(createdAtMilliseconds: number, id: number &+ 1)
         let text = TodoScope.node(1).text(of: cursor)
-        // The first 32 digits are a cursor of release 0.2.0.
+        // The first 32 digits name no node.
         for form in [text, String(text.prefix(32))] { #expect(try TodoScope.node(1).cursor(form) == cursor) }
         for other in [TodoScope.node(2), .cluster] { #expect(throws: Problem.self) { try other.cursor(text) } }
         let shared = TodoCursor(createdAtMilliseconds: number, id: 0, externID: "a-\u{e9}")

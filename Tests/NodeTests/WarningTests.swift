@@ -102,17 +102,18 @@ struct WarningTests {
 
     @Test("A member's clock is named if it is ahead, or further behind than a full link explains")
     func memberClocks() {
-        func stall(_ lead: Int64) -> String? { ClockStatus.warning(ofMember: "till", lead: lead)?.stall }
-        #expect(stall(3_000) == "for the clock of till, which is 3 seconds ahead of this node's time")
-        #expect(stall(-50_400_000) == "for the clock of till, which is 14 hours behind this node's time")
-        #expect(stall(2_000) == nil && stall(-30_000) == nil)
+        func message(_ lead: Int64) -> String? { ClockStatus.warning(ofMember: "till", lead: lead)?.message }
+        let waits = "This node waits for the clock of till, which is"
+        #expect(message(3_000) == "\(waits) 3 seconds ahead of this node's time.")
+        #expect(message(-50_400_000) == "\(waits) 14 hours behind this node's time.")
+        #expect(message(2_000) == nil && message(-30_000) == nil)
     }
 
     @Test("A round trip that the profile lan takes for a failure brings the advice of wan")
     func longLink() {
         let found = PeerWarnings.warnings(ofLongLinks: ["till": .milliseconds(600), "shop": .milliseconds(550)])
-        let stall = "for the answers of till, which take 600 ms: set cluster.profile: wan on all nodes"
-        #expect(found == [Warning(kind: "long_link", message: "This node waits \(stall).", stall: stall)])
+        let need = "for the answers of till, which take 600 ms: set cluster.profile: wan on all nodes"
+        #expect(found == [Warning(kind: "long_link", message: "This node waits \(need).")])
         #expect(PeerWarnings.warnings(ofLongLinks: [:]) == [])
     }
 

@@ -57,7 +57,7 @@ package struct ClockStatus: Sendable, Equatable {
             "the removal of expired records, old history and old backups, since the time has leapt "
             + "\((leap / 1_000).ageText) ahead, to \(date). If that is wrong, set the clock. "
             + "If it is right, a peer or a day of running confirms it"
-        return Warning(.unconfirmedTime, "This node puts off \(work)", stall: work)
+        return Warning(.unconfirmedTime, "This node puts off \(work)")
     }
 
     /// The day of the node's time.

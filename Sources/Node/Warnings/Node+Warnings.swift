@@ -83,8 +83,7 @@ extension Node {
         let recent: ClosedRange<Int64> = (now - Self.hourMilliseconds)...(now + Self.hourMilliseconds)
         let count: Int = (store?.crashTimes ?? []).count { recent.contains($0) }
         guard count >= Self.notableCrashCount else { return nil }
-        let fact: String = "keeps restarting, after \(count) crashes or kills within an hour"
-        return Warning(.restarts, "This node \(fact)", stall: "for an operator: the node \(fact)")
+        return Warning(.restarts, "This node keeps restarting, after \(count) crashes or kills within an hour")
     }
 
     private static func reloadWarning(_ faults: [String], showsFaults: Bool) -> Warning? {
@@ -93,7 +92,7 @@ extension Node {
         let short: String = whole.count > maxFaultLength ? "\(whole.prefix(maxFaultLength))…" : whole
         let reason: String = showsFaults ? short : "the log has the cause"
         let need: String = "for a good reload, since the last one failed: \(reason)"
-        return Warning(.reload, "This node keeps what it could not reload as it was, and waits \(need)", stall: need)
+        return Warning(.reload, "This node keeps what it could not reload as it was, and waits \(need)")
     }
 
     private func roleWarning(having roles: Set<String>, showsNames: Bool) -> Warning? {
@@ -158,9 +157,7 @@ extension Node {
     }
 
     private static func warning(ofOwn laggard: Laggard) -> Warning {
-        Warning(
-            .declarations, "This node has not followed the shared declarations: \(laggard.reason)",
-            stall: "for \(confirmation(by: [laggard], reason: laggard.reason))")
+        Warning(.declarations, "This node has not followed the shared declarations: \(laggard.reason)")
     }
 
     private static func confirmation(by laggards: [Laggard], reason: String) -> String {

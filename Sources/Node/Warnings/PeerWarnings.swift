@@ -82,10 +82,7 @@ struct PeerWarnings: Sendable {
         if let names = Warning.list(refusing.map(\.name)) {
             let cause: String =
                 "another one answers for \(names). If it has changed, set the new one as cluster.encrypt_key, remove any keyring file, and restart"
-            all.append(
-                Warning(
-                    .otherKey, "This node may have an old cluster key: \(cause)",
-                    stall: "for the present cluster key: \(cause)"))
+            all.append(Warning(.otherKey, "This node may have an old cluster key: \(cause)"))
         }
         all += faults.filter { !refusing.contains($0) }.compactMap { $0.advice(for: membership.local) }.map {
             Warning(.link, $0)
@@ -137,8 +134,8 @@ struct PeerWarnings: Sendable {
         all += stalls.map { stall in
             switch stall.work {
             case .majority:
-                Warning(.noMajority, "This node cannot confirm \(stall.description)", stall: stall.description)
-            case .sweep: Warning(.sweep, "This node puts off \(stall.description)", stall: stall.description)
+                Warning(.noMajority, "This node cannot confirm \(stall.description)")
+            case .sweep: Warning(.sweep, "This node puts off \(stall.description)")
             }
         }
     }

@@ -4,18 +4,16 @@ package struct Warning: Sendable, Equatable {
     package let kind: String
     /// One or more whole sentences for people.
     package let message: String
-    /// The same as an entry of `stalls` in `/health/info`, which follows the word "Waiting"; `nil`: it has none.
-    package var stall: String?
 }
 
 extension Warning {
     /// `sentence` lacks its full stop.
-    init(_ kind: WarningKind, _ sentence: String, stall: String? = nil) {
-        self.init(kind: kind.rawValue, message: sentence + ".", stall: stall)
+    init(_ kind: WarningKind, _ sentence: String) {
+        self.init(kind: kind.rawValue, message: sentence + ".")
     }
 
     init(_ kind: WarningKind, waitingFor need: String) {
-        self.init(kind, "This node waits for \(need)", stall: "for \(need)")
+        self.init(kind, "This node waits for \(need)")
     }
 
     /// The most names in one message, and the most warnings of one kind.

@@ -110,15 +110,6 @@ extension Schema {
                     array(of: string().example("the seed 10.0.0.2:7946, which does not answer"))
                         .noted("What the node needs to become synced.")),
                 .optional(
-                    "stalls",
-                    array(
-                        of: string().example(
-                            "the removal of expired records and of old entries in sets and counters: start node-3")
-                    )
-                    .noted(
-                        "A part of `warnings`, as clauses: a failed reload, little disk space, a missing address, repeated crashes, a wrong clock, an unconfirmed time, an unreachable majority or a late removal of expired records."
-                    )),
-                .optional(
                     "clock",
                     ClockStatus.schema.noted("Present while the machine's clock is off, or the time is unconfirmed.")),
                 .optional("cut_off", cutOff.noted("Present while the node reaches no other replica.")),

@@ -94,7 +94,6 @@ extension NodeStatus {
         let linked: JSONValue? = links.isEmpty ? nil : .array(links.map(\.json))
         let waitingEdits: JSONValue? = waitingEditCount > 0 ? .integer(waitingEditCount) : nil
         let settled: JSONValue? = isSettled.map { JSONValue.boolean($0) }
-        let stalls: [String] = warnings.compactMap(\.stall)
         return .object(ifAny: [
             "node_name": .string(nodeName),
             "version": .string(BuildInfo.version),
@@ -105,7 +104,6 @@ extension NodeStatus {
             "synced": .boolean(isSynced),
             "settled": settled,
             "waits_for": syncWaits.isEmpty ? nil : .array(syncWaits.map(JSONValue.string)),
-            "stalls": stalls.isEmpty ? nil : .array(stalls.map(JSONValue.string)),
             "clock": clock?.json,
             "cut_off": isolation.isCutOff ? cutOff : nil,
             "dial_out_only": isolation.dialOutOnly.isEmpty ? nil : .array(isolation.dialOutOnly.map(JSONValue.string)),

@@ -29,10 +29,6 @@ enum NodeMetrics {
             "acs_trouble", by: "cause",
             "The same as acs_warning, for the kinds reload, disk_space, restarts, clock and unconfirmed_time."
         ) { [WarningKind.reload, .diskSpace, .restarts, .clock, .unconfirmedTime].map($0.flag) },
-        .counters(
-            "prometheus_refused_series_total", by: "cause",
-            "Series that are left out of this page. Always 0: every metric is declared, and has a bounded number of series."
-        ) { _ in [("undeclared", 0), ("limit", 0)] },
     ]
 
     private static let http: [Metric<NodeFigures>] = [

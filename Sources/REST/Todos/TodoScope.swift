@@ -11,7 +11,7 @@ enum TodoScope: Equatable, Sendable {
     /// They are made of `extern_id`, for a node behind a balancer.
     case cluster
 
-    /// Release 0.2.0 gave out cursors of 32 digits, which name no node.
+    /// A cursor of 32 digits names no node, so that `bench compare` can send the same one to any.
     static let cursorPattern: Schema.Pattern = Schema.Pattern(
         expression: "^[0-9a-f]{16}(([0-9a-f]{16}){1,2}|-([0-9a-f]{2})+)$"
     ) { text in

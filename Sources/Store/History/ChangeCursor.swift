@@ -4,7 +4,7 @@ internal import Transport
 /// How far a reader has followed the changes of one collection on one node. See DESIGN.md, "The change feed".
 ///
 /// Its text is hexadecimal numbers between hyphens: the properties in their order, the bytes of `listedUpTo` if there is
-/// one, and a checksum.
+/// one, and a checksum. The fifth number is unused, and keeps the layout of the cursors that clients hold.
 package struct ChangeCursor: Sendable {
     private static let numberCount: Int = 11
 
@@ -12,8 +12,6 @@ package struct ChangeCursor: Sendable {
     let generation: Int64
     /// The newest row when the cursor was made. The reader may have seen records as that row has left them.
     var head: ChangeFeed.Mark
-    /// The value of `ChangeFeed.shiftedMilliseconds` at that moment.
-    var shiftedMilliseconds: Int64
     /// The reader has the changes up to this place of the history.
     var place: Int64
     /// The digest of the columns with which the reader has got its records.
@@ -28,7 +26,7 @@ package struct ChangeCursor: Sendable {
     /// Safe in a URL.
     package var text: String {
         let numbers: [Int64] =
-            [Int64(bitPattern: node.rawValue), generation, head.place, head.arrival, shiftedMilliseconds]
+            [Int64(bitPattern: node.rawValue), generation, head.place, head.arrival, 0]
             + [place, columns] + Self.numbers(of: goneUpTo) + Self.numbers(of: aliveAfter)
         var parts: [String] = numbers.map { String(UInt64(bitPattern: $0), radix: 16) }
         if let listedUpTo {
@@ -73,7 +71,7 @@ extension ChangeCursor {
         guard parts.count == Self.numberCount, numbers.count == Self.numberCount else { return nil }
         self.init(
             node: NodeID(UInt64(bitPattern: numbers[0])), generation: numbers[1],
-            head: ChangeFeed.Mark(place: numbers[2], arrival: numbers[3]), shiftedMilliseconds: numbers[4],
+            head: ChangeFeed.Mark(place: numbers[2], arrival: numbers[3]),
             place: numbers[5], columns: numbers[6], goneUpTo: Self.place(numbers[7], numbers[8]),
             aliveAfter: Self.place(numbers[9], numbers[10]), listedUpTo: id)
     }

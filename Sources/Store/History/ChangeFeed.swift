@@ -11,29 +11,27 @@ struct ChangeFeed {
     let generation: Int64
     /// The last row that was trimmed. Later rows have greater places, also if the history has been empty.
     let trimmed: Mark
-    /// The sum of all steps by which release 0.7.0 has dated rows anew. It kept no first times.
-    let shiftedMilliseconds: Int64
 
     /// `nil`: the collection has no history in this file.
     static func read(of collection: String, _ connection: borrowing Connection) throws(StoreError) -> ChangeFeed? {
         guard try connection.kind(of: "acs_feeds") == "table" else { return nil }
         let row = try Statement(
             """
-            SELECT generation, trimmed_place, trimmed_at, shifted_by, feed.complete_since = history.complete_since
+            SELECT generation, trimmed_place, trimmed_at, feed.complete_since = history.complete_since
               FROM acs_feeds AS feed JOIN acs_histories AS history USING (name) WHERE name = ?1
             """, on: connection)
         try row.bind(collection, at: 1)
         guard try row.step() else { return nil }
         // An open gap counts as a generation of its own, until `reconcile` begins the next.
-        let generation: Int64 = row.isTrue(4) ? row.integer(0) : ~row.integer(0)
+        let generation: Int64 = row.isTrue(3) ? row.integer(0) : ~row.integer(0)
         return ChangeFeed(
-            generation: generation, trimmed: Mark(place: row.integer(1), arrival: row.integer(2)),
-            shiftedMilliseconds: row.integer(3))
+            generation: generation, trimmed: Mark(place: row.integer(1), arrival: row.integer(2)))
     }
 }
 
 /// The writer's part. `collection` is a valid name.
 extension ChangeFeed {
+    /// Nothing reads `shifted_by`. The tables of existing files have it.
     static let install: String = """
         CREATE TABLE IF NOT EXISTS acs_feeds (name TEXT PRIMARY KEY, generation INTEGER NOT NULL,
           trimmed_place INTEGER NOT NULL, trimmed_at INTEGER NOT NULL, shifted_by INTEGER NOT NULL,

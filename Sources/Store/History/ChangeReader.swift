@@ -35,10 +35,9 @@ final class ChangeReader {
         var cursor: ChangeCursor =
             given
             ?? ChangeCursor(
-                node: node, generation: feed.generation, head: head, shiftedMilliseconds: 0, place: head.place,
+                node: node, generation: feed.generation, head: head, place: head.place,
                 columns: columns, goneUpTo: present, aliveAfter: present, listedUpTo: "")
         cursor.head = head
-        cursor.shiftedMilliseconds = feed.shiftedMilliseconds
         // Other fields change how every record shows.
         if cursor.columns != columns { cursor.listedUpTo = "" }
         cursor.columns = columns
@@ -55,9 +54,7 @@ final class ChangeReader {
         guard cursor.node == node else { return .otherNode }
         guard cursor.generation == feed.generation, cursor.place >= feed.trimmed.place else { return .beyondHistory }
         let found: ChangeFeed.Mark = try lastMark(upTo: cursor.head.place, in: feed)
-        var shifted: ChangeFeed.Mark = cursor.head
-        shifted.arrival &+= feed.shiftedMilliseconds &- cursor.shiftedMilliseconds
-        return found == cursor.head || found == shifted ? nil : .earlierFile
+        return found == cursor.head ? nil : .earlierFile
     }
 
     private func lastMark(upTo place: Int64, in feed: ChangeFeed) throws(StoreError) -> ChangeFeed.Mark {

@@ -58,8 +58,7 @@ struct ProbeCommand: AsyncParsableCommand {
         let advice: [String] = links.advice.map { Terminal.output.paint($0) }
         if let fault = Self.fault(in: info) {
             let cause: String = "\(node.url) \(Terminal.output.paint(fault))"
-            let stalls: [String] = info.strings("stalls").map { Terminal.output.paint("Waiting \($0)") }
-            throw CommandFailure(([cause] + advice + stalls).joined(separator: "\n"))
+            throw CommandFailure(([cause] + Self.warnings(in: info)).joined(separator: "\n"))
         }
         let faults: JSONValue? = advice.isEmpty ? nil : .array(links.faults.map { JSONValue.object($0) })
         let value: JSONValue = .object(ifAny: ["ready": .boolean(true), "synced": .boolean(true), "links": faults])
@@ -79,12 +78,17 @@ struct ProbeCommand: AsyncParsableCommand {
                 }
                 let info: JSONObject? =
                     error is NodeRefusal ? try? await hasty.call(.healthInfo(transport: nil), nil) : nil
-                let waits: [String] =
-                    (info?.strings("waits_for") ?? []).map { "for \($0)" } + (info?.strings("stalls") ?? [])
-                let lines: [String] = ["\(error)"] + waits.map { Terminal.output.paint("Waiting \($0)") }
+                let waits: [String] = (info?.strings("waits_for") ?? []).map {
+                    Terminal.output.paint("Waiting for \($0)")
+                }
+                let lines: [String] = ["\(error)"] + waits + (info.map(Self.warnings(in:)) ?? [])
                 throw CommandFailure(lines.joined(separator: "\n"))
             }
         }
+    }
+
+    private static func warnings(in info: JSONObject) -> [String] {
+        info.objects("warnings").compactMap { $0.string("message") }.map { Terminal.output.paint($0) }
     }
 
     /// What keeps the node of this `/health/info` from being ready and synced; `nil`: nothing.
