@@ -148,8 +148,8 @@ node:
     synchronous: full
     # Seconds between garbage collections of tombstones, the marks that deletes leave. Give all nodes the same value.
     collection_interval: 10
-    # How long a node remembers a delete. Within that time, restored and evicted nodes merge like members. If only
-    # collection_interval is set, it is that interval. Give all nodes the same value: the shortest one counts.
+    # How long a node remembers a delete. Within that time, restored and evicted nodes merge like members. Give all
+    # nodes the same value: the shortest one counts.
     tombstone_retention: 7d
     # Seconds that a query may work for one page or one count. A query that takes longer gets 503.
     query_timeout: 2

@@ -495,7 +495,7 @@ def test_a_spare_card_in_1970_keeps_its_sales_and_brings_no_delete_back(shop: Sh
     office, till = nodes = shop(2, transport)
     for node in nodes:
         node.stop()
-        node.settings["node"]["database"]["collection_interval"] = 1
+        node.settings["node"]["database"] |= {"collection_interval": 1, "tombstone_retention": 1}
     # The image is from within an outage, and its original delivers that sale.
     till.boot(0)
     till.ask("PUT", "/api/products/delivered", {})

@@ -19,7 +19,7 @@ def nodes(tmp_path: pathlib.Path) -> Iterator[list[Node]]:
         for node in nodes:
             fields = {"name": "string", "views": "counter", "tags": "set"}
             node.settings["collections"] = {"pages": {"fields": fields, "ttl": "never"}}
-            node.settings["node"]["database"]["collection_interval"] = 1
+            node.settings["node"]["database"] |= {"collection_interval": 1, "tombstone_retention": 1}
             node.settings["cluster"]["join_timeout"] = 1
         yield nodes
 

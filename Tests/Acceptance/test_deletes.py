@@ -11,9 +11,9 @@ from harness.nodes import Node, await_settled, eventually, executable, run, star
 
 ORDER = "/api/orders/1"
 FIELDS = {"customer": "string", "memo": "string", "paid": {"type": "boolean", "default": False}, "items": "counter"}
-# The interval alone sets the retention too.
-SHORT = {"collection_interval": 0.2}
-LONG = SHORT | {"tombstone_retention": "7d"}
+# The interval does not shorten the retention.
+LONG = {"collection_interval": 0.2}
+SHORT = LONG | {"tombstone_retention": 0.2}
 
 
 @contextlib.contextmanager
@@ -94,14 +94,3 @@ def test_a_drop_frees_disk_space_while_its_tombstones_stay(tmp_path: pathlib.Pat
         run(executable(), "drop", "--collection", "drafts", "--yes", "--url", node.url)
         eventually("the file shrinks", lambda: size(node) < 1_000_000)
         assert node.info()["collection"]["tombstones"] >= 1_500
-
-
-@pytest.mark.parametrize("database", [SHORT, LONG, {}], ids=["short", "long", "default"])
-def test_an_interval_that_shortens_the_retention_is_named(tmp_path: pathlib.Path, database: dict) -> None:
-    with shops(tmp_path, 1, database) as [node]:
-        texts = [
-            node.log.read_text(),
-            run(executable(), "status", "--url", node.url),
-            run("sh", "-c", '"$0" check-config "$1" 2>&1', executable(), node.configuration),
-        ]
-        assert ["add tombstone_retention: 7d" in text for text in texts] == [database is SHORT] * 3

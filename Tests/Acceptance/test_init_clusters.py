@@ -25,7 +25,8 @@ class Firm:
         self.desk = desk
         desk.type(f"auto-cluster-sync init firm --hosts {','.join(hosts)} --transport {transport}")
         desk.type("sed -i 's/^cluster:/&\\n  join_timeout: 1/' firm/*/config.yaml")
-        desk.type("sed -i 's/^  database:/&\\n    collection_interval: 0.5/' firm/*/config.yaml")
+        for setting in ["collection_interval", "tombstone_retention"]:
+            desk.type(f"sed -i 's/^  database:/&\\n    {setting}: 0.5/' firm/*/config.yaml")
         self.token = desk.type(f"cat firm/{OFFICE}/tokens").strip()
 
     def command(self, words: str, host: str = OFFICE, tokens: str = "admin-tokens") -> str:

@@ -72,7 +72,7 @@ def lone(new_node):
 def pair(new_node):
     nodes = [new_node("node-1"), new_node("node-3")]
     for node in nodes:
-        node.settings["node"]["database"]["collection_interval"] = 1
+        node.settings["node"]["database"] |= {"collection_interval": 1, "tombstone_retention": 1}
     start_cluster(nodes, executable())
     assert nodes[0].request("PUT", PRODUCTS + "/tea?w=2", {"name": "Tea"})[0] == 201
     return nodes

@@ -22,7 +22,7 @@ def boot_image(nodes: list[Machine], deleted: str, in_1970: bool) -> None:
     settle(nodes)
     for node in nodes:
         node.stop()
-        node.settings["node"]["database"]["collection_interval"] = 1
+        node.settings["node"]["database"] |= {"collection_interval": 1, "tombstone_retention": 1}
     image, stopped = till.database.read_bytes(), time.time()
     for node in nodes:
         node.boot(DAY)

@@ -35,7 +35,7 @@ def test_the_advice_for_a_full_roster_keeps_all_data():
             node.stop()
         for node in nodes:
             run(executable(), command, node.database)
-            node.settings["node"]["database"]["collection_interval"] = 1
+            node.settings["node"]["database"] |= {"collection_interval": 1, "tombstone_retention": 1}
         start_cluster(nodes, executable())
         for node in nodes:
             assert node.ask("GET", "/api/products") == products

@@ -271,7 +271,7 @@ def test_dismissed_conflicts_stay_away_when_a_node_with_the_lost_values_returns(
 def test_a_node_from_an_older_backup_forgets_the_history_of_a_dropped_collection(tmp_path):
     with products(2) as [a, b]:
         a.stop()
-        a.settings["node"]["database"]["collection_interval"] = 1
+        a.settings["node"]["database"] |= {"collection_interval": 1, "tombstone_retention": 1}
         bring_back([a, b], a)
         a.ask("PUT", "/api/products/gone?w=all", {"name": "Secret"})
         a.ask("PUT", "/api/products/again?w=all", {"name": "Secret"})

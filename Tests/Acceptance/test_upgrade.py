@@ -73,7 +73,7 @@ class Upgrade:
 
     def make_node(self, name: str) -> Node:
         node = self.ends.enter_context(Node(self.directory, name, self.transport, self.key))
-        node.settings["node"]["database"]["collection_interval"] = 1
+        node.settings["node"]["database"] |= {"collection_interval": 1, "tombstone_retention": 1}
         node.settings["collections"] = COLLECTIONS | PAGES | SHOP
         return node
 

@@ -44,7 +44,7 @@ struct ConfigurationTests {
             "node: { database: { collection_interval: 10 } }\ncluster: { join_timeout: 10, seeds: [a:1], profile: wan }"
         )
         #expect(plain.database.tombstoneRetention == .seconds(7 * 86_400))
-        #expect(set.database.tombstoneRetention == .seconds(10))
+        #expect(set.database.tombstoneRetention == .seconds(7 * 86_400))
         #expect(set.database.gcInterval == .seconds(10) && set.cluster?.restartTimeout == nil)
     }
 

@@ -110,7 +110,8 @@ struct GarbageCollectionTests {
     func alone() async throws {
         let single = try SingleNode()
         let node = try await single.run(
-            single.http().replacing("database: {", with: "database: { collection_interval: 0.2,"))
+            single.http().replacing(
+                "database: {", with: "database: { collection_interval: 0.2, tombstone_retention: 0.2,"))
         let rest = REST(client: single.client)
         try await rest.create("a", "x")
         try await rest.delete("a")
@@ -125,7 +126,9 @@ extension TestCluster {
     {
         let cluster = try TestCluster(3, transport: transport)
         for index in 0..<3 {
-            try cluster.configure(index, replacing: "database: {", with: "database: { collection_interval: 0.3,")
+            try cluster.configure(
+                index, replacing: "database: {", with: "database: { collection_interval: 0.3, tombstone_retention: 0.3,"
+            )
             try cluster.configure(index, replacing: "cluster:", with: "cluster:\n  member_retention: \(retention)")
         }
         try await cluster.startAll()

@@ -118,7 +118,9 @@ struct SyncedTests {
     func snapshot(transport: String) async throws {
         let cluster = try TestCluster(3, transport: transport, joinTimeout: 1)
         for index in 0..<3 {
-            try cluster.configure(index, replacing: "database: {", with: "database: { collection_interval: 0.3,")
+            try cluster.configure(
+                index, replacing: "database: {", with: "database: { collection_interval: 0.3, tombstone_retention: 0.3,"
+            )
         }
         try await cluster.startAll()
         try await cluster.founded(0..<3)

@@ -63,7 +63,6 @@ extension Node {
             program.flatMap { roleWarning(having: $0.rolesWithTokens, showsNames: showsFaults) },
             backupStatus?.fault.map { Warning(.backup, "Backups are held up: \($0)") },
             program.flatMap { Self.reloadWarning($0.reloadFaults, showsFaults: showsFaults) },
-            configuration.retentionWarning.map { Warning(.retention, "Check the configuration: \($0)") },
             program?.certificateWarning(at: clock.milliseconds), program?.loginKeysWarning,
         ]
         let addresses: [Warning] = addressWaits.missing.map { Warning(.address, waitingFor: "\($0)") }

@@ -22,7 +22,6 @@ package enum WarningKind: String, Sendable, CaseIterable {
     case dropped
     case waitingEdits = "waiting_edits"
     case historyCutShort = "history_cut_short"
-    case retention
 
     // How the node reaches others, and what it sees of them. One fault shows on many nodes at once.
     case cutOff = "cut_off"
@@ -70,7 +69,6 @@ package enum WarningKind: String, Sendable, CaseIterable {
         case .dropped: "has dropped an index, trigger or column of another program"
         case .waitingEdits: "has yet to take over and replicate writes by SQL"
         case .historyCutShort: "keeps less history than declared, because of history_size"
-        case .retention: "makes the cluster forget deletes earlier than by default"
         case .cutOff, .otherKey, .unreachable, .dialOutOnly, .link, .longLink, .hub, .memberDown, .memberClock, .lag,
             .noMajority, .sweep, .tombstones, .otherDeclarations, .lostDeclarations, .mistyped, .undeclared, .crowded:
             nil

@@ -62,18 +62,6 @@ struct SettingRelations {
         }
     }
 
-    /// Up to 0.5.0 the interval was also the retention, and the reference files of those releases set it.
-    func checkRetention(_ draft: inout SettingsDraft) {
-        guard draft.tombstoneRetention == nil, let interval = draft.gcInterval,
-            interval < NodeSettings.Database().tombstoneRetention
-        else { return }
-        let key: String = Settings.gcIntervalSetting
-        let message: String =
-            "without tombstone_retention, all nodes forget a delete after this interval instead of a week; "
-            + "add tombstone_retention: 7d"
-        draft.settings.warnings.append(ConfigurationFault(location: key, line: lines[key], message: message))
-    }
-
     private func fault(_ option: TransportOption, _ message: String) -> ConfigurationFault {
         guard flags[option.flag] == nil else {
             return ConfigurationFault(location: "-\(option.flag)", message: message)

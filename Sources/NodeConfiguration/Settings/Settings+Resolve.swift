@@ -78,7 +78,6 @@ extension SettingsDraft {
         relations.checkFlags(self)
         bindAddress = bindAddress ?? olderBindAddress ?? bindAddressOfFile
         relations.checkTransport(&self)
-        relations.checkRetention(&self)
 
         let relationFaults = relations.faults
         let faultsOfFile = (reader.faults + relationFaults.filter { $0.line != nil }).enumerated()

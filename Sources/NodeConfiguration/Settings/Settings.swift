@@ -99,11 +99,6 @@ package struct Settings: Sendable, Equatable {
     /// The warning of a second file by the name of `collections_file`.
     package var collectionsFileWarning: ConfigurationFault? { warnings.last { $0.location == "collections_file" } }
 
-    static let gcIntervalSetting: String = "node.database.collection_interval"
-
-    /// The warning that `collection_interval` shortens the retention of deletes.
-    package var retentionWarning: ConfigurationFault? { warnings.last { $0.location == Self.gcIntervalSetting } }
-
     /// The part that concerns the store and the cluster.
     package var node: NodeSettings {
         var database = database

@@ -34,8 +34,6 @@ package struct SettingsDraft: Sendable, Equatable {
     var joinTimeout: Duration?
     var syncTimeout: Duration?
     var gcInterval: Duration?
-    /// Its default depends on `gcInterval`.
-    var tombstoneRetention: Duration?
     /// The file with the cluster key. `readKeyFile` puts the key into `cluster`.
     var keyFile: String?
     /// The file with the declarations. `readCollectionsFile` puts them into `settings`.
@@ -58,7 +56,6 @@ package struct SettingsDraft: Sendable, Equatable {
         settings.http.tokens = token.map { .token($0) } ?? tokensFile.map { .file($0) }
         settings.http.jwt = jwt.keys == nil ? nil : jwt
         settings.database.gcInterval = gcInterval ?? ReplicationConfiguration(cluster.profile).gcInterval
-        if let retention = tombstoneRetention ?? gcInterval { settings.database.tombstoneRetention = retention }
         guard bindAddress != nil || seeds != nil else { return settings }
         var cluster = cluster
         cluster.transport = transport ?? cluster.transport

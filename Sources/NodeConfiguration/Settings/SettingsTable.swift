@@ -117,14 +117,14 @@ package struct SettingsTable: Sendable {
                 + "nodes still have them, unless the cut took theirs too."
         ) { $0.settings.database.synchronous = $1 },
         Setting(
-            Settings.gcIntervalSetting, .longSeconds, default: "10",
+            "node.database.collection_interval", .longSeconds, default: "10",
             "Seconds between garbage collections of tombstones, the marks that deletes leave. Give all nodes the same value."
         ) { $0.gcInterval = $1 },
         Setting(
             "node.database.tombstone_retention", .longSeconds, default: "7d",
-            "How long a node remembers a delete. Within that time, restored and evicted nodes merge like members. If only "
-                + "collection_interval is set, it is that interval. Give all nodes the same value: the shortest one counts."
-        ) { $0.tombstoneRetention = $1 },
+            "How long a node remembers a delete. Within that time, restored and evicted nodes merge like members. "
+                + "Give all nodes the same value: the shortest one counts."
+        ) { $0.settings.database.tombstoneRetention = $1 },
         Setting(
             "node.database.query_timeout", .seconds, default: "2",
             "Seconds that a query may work for one page or one count. A query that takes longer gets 503."

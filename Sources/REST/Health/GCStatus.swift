@@ -19,7 +19,6 @@ struct GCStatus: Sendable, Equatable {
             .required("held_up_by", Schema.array(of: holdup).noted("Those that garbage collection has to wait for.")),
             .required(
                 "rescued", count.noted("Todos and records that this node has set aside: see `GET /admin/rescued`.")),
-            .optional("warning", Schema.string().noted("Why the cluster forgets deletes earlier than by default.")),
         ])
 
     private static let count = Schema.integer(0...Int64.max).example(0)
@@ -38,7 +37,7 @@ struct GCStatus: Sendable, Equatable {
 
     let json: JSONValue
 
-    init(_ figures: StoreFigures, holdups: [Holdup], warning: String?) {
+    init(_ figures: StoreFigures, holdups: [Holdup]) {
         let (state, tombstoneCount) = figures.gc
         let holdups = holdups.map { holdup -> JSONValue in
             [
@@ -52,7 +51,6 @@ struct GCStatus: Sendable, Equatable {
             "floor": state.watermark.isEmpty ? nil : .string(Timestamp.format(state.watermark.time.milliseconds)),
             "roster": .array(state.roster.replicas.map(\.name).sorted().map { .string($0) }),
             "held_up_by": .array(holdups), "rescued": .integer(figures.rescuedCount),
-            "warning": warning.map { .string($0) },
         ])
     }
 }

@@ -44,7 +44,6 @@ struct StatusReporter: Sendable {
         let links: [LinkStatus] = view?.links ?? []
         let waitsAlone = settings.cluster == nil ? figures?.syncWaitsAlone : nil
         let warnings: [Warning] = await node.warnings(showsFaults: showsFaults, collections: collections.map(\.figures))
-        let retentionWarning: String? = settings.retentionWarning?.description
         let fingerprint = (view?.summary ?? figures?.summary)?.fingerprint
         let clock: ClockStatus? = ClockStatus(of: node).flatMap { $0.warnings.isEmpty ? nil : $0 }
         var members: [NodeStatus.Member] = view?.members ?? [alone(fingerprint)]
@@ -59,7 +58,7 @@ struct StatusReporter: Sendable {
             isSynced: view?.isSynced ?? (waitsAlone == []),
             isClusterMode: settings.cluster != nil, transport: settings.cluster?.transport.kind,
             members: members, todoCount: figures?.todoCount, fingerprint: fingerprint,
-            gc: figures.map { GCStatus($0, holdups: view?.holdups ?? $0.holdupsAlone, warning: retentionWarning) },
+            gc: figures.map { GCStatus($0, holdups: view?.holdups ?? $0.holdupsAlone) },
             heldBackCount: figures?.spoiltCount, syncWaits: view?.syncWaits ?? waitsAlone ?? [],
             warnings: warnings,
             diskFault: figures?.diskFault?.description, recordCount: figures?.recordCount ?? 0,

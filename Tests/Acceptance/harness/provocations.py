@@ -20,7 +20,7 @@ COLLECTIONS: dict[str, Any] = {
     "carts": {"fields": {"item": "string"}, "ttl": "30m"},
 }
 DISK_MEGABYTES: int = 128
-SHORT_RETENTION: dict[str, Any] = {"collection_interval": 1}
+SHORT_RETENTION: dict[str, Any] = {"collection_interval": 1, "tombstone_retention": 1}
 
 
 @dataclasses.dataclass
@@ -352,7 +352,7 @@ def third_site_down(sites: Sites) -> Iterator[None]:
         sites.settle()
 
 
-@provokes("rescued retention")
+@provokes("rescued")
 def old_backup(sites: Sites) -> Iterator[None]:
     office, till = sites.office, sites.till
     with restarted([office, till], "node.database", SHORT_RETENTION):

@@ -12,7 +12,9 @@ extension TestCluster {
         let cluster = try TestCluster(
             count, transport: transport, seeds: { _ in [0, 1] }, keys: { _ in key }, joinTimeout: 1)
         for index in 0..<count {
-            try cluster.configure(index, replacing: "database: {", with: "database: { collection_interval: 0.2,")
+            try cluster.configure(
+                index, replacing: "database: {", with: "database: { collection_interval: 0.2, tombstone_retention: 0.2,"
+            )
         }
         for index in first { try cluster.configure(index, replacing: "bootstrap: false", with: "bootstrap: true") }
         try await cluster.start(first)
