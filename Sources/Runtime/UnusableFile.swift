@@ -3,8 +3,8 @@
 package struct UnusableFile: Error, Equatable, CustomStringConvertible {
     /// The setting that names the file, such as `node.http.tls.cert`.
     var key: String
-    var path: String
-    var reason: String
+    package var path: String
+    package var reason: String
 
     /// Names the setting, the path and the reason.
     package var description: String { "\(key): cannot use \(path): \(reason)" }

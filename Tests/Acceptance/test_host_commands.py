@@ -155,7 +155,10 @@ def test_check_config_sees_what_the_service_sees():
     assert f"{ETC}/config.yaml is valid" in command("check-config")
     shutil.copyfile(ETC / "tokens", DATA / "tokens")
     os.chown(DATA / "tokens", SERVICE, SERVICE)
-    assert f"takes {DATA}/tokens and ignores {ETC}/tokens" in command(f"check-config etc/{NAME}/config.yaml")
+    command("check-config")
+    (DATA / "tokens").write_text("another-token-0123456789")
+    assert f"{DATA}/tokens is another file" in command(f"check-config etc/{NAME}/config.yaml", status=1)
+    (DATA / "tokens").unlink()
     os.chown(ETC / "node.key", 0, 0)
     refusal = command("check-config", status=1)
     assert f"{ETC}/node.key: cannot open the file: Permission denied" in refusal and f"user {NAME}" in refusal

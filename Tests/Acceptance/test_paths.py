@@ -20,7 +20,7 @@ def check_config(path: pathlib.Path, status: int = 0, is_reload: bool = False) -
     return result.stderr
 
 
-def test_each_file_is_found_at_both_places_and_a_second_one_is_named(tmp_path, monkeypatch):
+def test_each_file_is_found_at_both_places_and_a_different_second_one_is_a_fault(tmp_path, monkeypatch):
     beside, working = tmp_path / "etc", tmp_path / "data"
     beside.mkdir()
     monkeypatch.chdir(beside)
@@ -33,101 +33,54 @@ def test_each_file_is_found_at_both_places_and_a_second_one_is_named(tmp_path, m
     http = {"tokens_file": "${TOKENS}", "admin_tokens_file": "admin", "roles": {"till": {"tokens_file": "till"}}}
     http["tls"] = {"cert": "node.pem", "key": "node.key", "client_ca": "clients.pem"}
 
-    def check_all() -> str:
-        output = ""
-        for jwt in [{"secret_file": "secret"}, {"jwks_url": "https://127.0.0.1:1/keys", "jwks_ca": "login.pem"}]:
-            settings = {"node": {"http": {**http, "jwt": jwt}}, "cluster": {"seeds": [], "encrypt_key_file": "key"}}
-            (beside / "config.yaml").write_text(json.dumps({**settings, "collections_file": "shop.yaml"}))
-            output += check_config(beside / "config.yaml")
-        return output
+    def check(name: str, status: int = 0) -> str:
+        """With a configuration that names this file."""
+        login = {"jwks_url": "https://127.0.0.1:1/keys", "jwks_ca": "login.pem"}
+        jwt = login if name == "login.pem" else {"secret_file": "secret"}
+        settings = {"node": {"http": {**http, "jwt": jwt}}, "cluster": {"seeds": [], "encrypt_key_file": "key"}}
+        (beside / "config.yaml").write_text(json.dumps({**settings, "collections_file": "shop.yaml"}))
+        return check_config(beside / "config.yaml", status)
 
-    assert "ignores" not in check_all()
+    check("secret")
     monkeypatch.chdir(tmp_path)
-    assert "ignores" not in check_all()
+    check("secret")
+    check("login.pem")
 
     shutil.copytree(beside, working)
     monkeypatch.chdir(working)
-    secrets = [*texts, "node.pem", "node.key"]
-    for ignored in [working / "shop.yaml", *(beside / name for name in secrets)]:
-        ignored.write_text("[")
-    output = check_all()
-    assert f"takes {beside}/shop.yaml and ignores {working}/shop.yaml" in output
-    for name in secrets:
-        assert f"takes {working / name} and ignores {beside / name}" in output
+    check("secret")
+    for name in [*texts, "shop.yaml", "node.pem", "node.key"]:
+        content = (working / name).read_text()
+        (working / name).write_text(content + "\n")
+        output = check(name, 2 if name in ["key", "shop.yaml"] else 1)
+        assert f"{beside / name}: {working / name} is another file" in output
+        (beside / name).unlink()
+        (working / name).write_text(content)
+        check(name)
 
-    shutil.move(beside / "shop.yaml", working / "shop.yaml")
-    assert "shop.yaml" not in check_all()
 
-
-def test_a_reload_chooses_anew_and_fails_while_an_old_file_hides_a_new_token(tmp_path, monkeypatch):
+def test_a_reload_with_two_files_fails_and_keeps_only_the_tokens_of_both(tmp_path, monkeypatch):
     working = tmp_path / "data"
     working.mkdir()
     monkeypatch.chdir(working)
-    (working / "tokens").write_text(OLD)
-    (working / "shop.yaml").write_text("collections:")
+    kept = "kept-token-0123456789"
+    (working / "tokens").write_text(f"{OLD}\n{kept}\n")
     node = Node(tmp_path, "a")
-    node.settings["collections_file"] = "shop.yaml"
+    node.token = kept
     node.settings["node"]["http"]["tokens_file"] = "tokens"
 
-    def reload_until(token: str, has_failed: bool) -> None:
-        def holds() -> bool:
-            status, info = Endpoint(node.port, "a", token).request("GET", "/health/info")
-            return status == 200 and (f"ignores {tmp_path}/tokens" in str(json.loads(info))) == has_failed
-
-        node.process.send_signal(signal.SIGHUP)
-        eventually(f"{token} is valid, and the reload has failed: {has_failed}", holds)
-        assert Endpoint(node.port, "a", OLD if token == NEW else NEW).request("GET", "/todos")[0] == 401
+    def statuses() -> list[int]:
+        return [Endpoint(node.port, "a", token).request("GET", "/todos")[0] for token in [OLD, kept, NEW]]
 
     with node.running():
-        (tmp_path / "tokens").write_text(NEW)
-        shutil.copy(working / "shop.yaml", tmp_path)
-        reload_until(OLD, has_failed=True)
-        eventually("the log names both declarations", lambda: f"ignores {working}/shop.yaml" in node.log.read_text())
-        (tmp_path / "tokens").write_text(OLD)
-        reload_until(OLD, has_failed=False)
-        (tmp_path / "tokens").write_text(NEW)
-        (working / "tokens").unlink()
-        reload_until(NEW, has_failed=False)
-
-        (working / "tokens").write_text(OLD)
-        node.kill()
-        node.log.write_text("")
-        node.start_ready()
-        eventually("the start warns", lambda: f"takes {working}/tokens and ignores" in node.log.read_text())
-
-
-@pytest.fixture
-def two_places(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> Node:
-    """A node with OLD in its working directory, and a later file with NEW beside its configuration."""
-    (tmp_path / "data").mkdir()
-    monkeypatch.chdir(tmp_path / "data")
-    pathlib.Path("tokens").write_text(OLD)
-    (tmp_path / "tokens").write_text(NEW)
-    node = Node(tmp_path, "a")
-    node.token = OLD
-    node.settings["node"]["http"]["tokens_file"] = "tokens"
-    node.configuration.write_text(json.dumps(node.settings))
-    return node
-
-
-def test_a_hidden_change_fails_only_the_check_of_a_reload(two_places):
-    check_config(two_places.configuration)
-    assert "an older one hides it" in check_config(two_places.configuration, 3, is_reload=True)
-    pathlib.Path("tokens").write_text(NEW)
-    check_config(two_places.configuration, is_reload=True)
-
-
-def test_a_hidden_change_shows_from_the_start(two_places, tmp_path):
-    with two_places.running() as node:
-        eventually("the status names the hidden file", lambda: f"ignores {tmp_path}/tokens" in str(node.info()))
-
-
-def test_a_reload_warns_of_a_file_that_a_removal_uncovers(two_places, tmp_path):
-    with two_places.running() as node:
-        os.remove("tokens")
+        (tmp_path / "tokens").write_text(f"{kept}\n{NEW}\n")
         node.process.send_signal(signal.SIGHUP)
-        eventually("the node has reloaded", lambda: "Reloaded" in node.log.read_text())
-        assert f"takes {tmp_path}/tokens instead of tokens" in node.log.read_text()
+        eventually("the reload has failed", lambda: f"{working}/tokens is another file" in str(node.info()))
+        assert statuses() == [401, 200, 401]
+        (working / "tokens").unlink()
+        node.process.send_signal(signal.SIGHUP)
+        eventually("the fault has ended", lambda: "is another file" not in str(node.info()))
+        assert statuses() == [401, 200, 200]
 
 
 @pytest.mark.parametrize("name", ["config.yaml", "shop.yaml"])

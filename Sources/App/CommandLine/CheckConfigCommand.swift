@@ -25,8 +25,7 @@ struct CheckConfigCommand: AsyncParsableCommand {
             which includes cluster.encrypt_key_file.
 
             During a reload by systemd, which sets MAINPID, it reads no named pipe and refuses empty YAML files. It also \
-            waits for the node's own result. The status is then 3 if the node could start with the files, but does not use them: \
-            it has refused the reload, or an older file hides changed tokens, certificates or keys.
+            waits for the node's own result. The status is then 3 if the node could start with the files, but has refused the reload.
             """, helpNames: CommandLineNames.help)
 
     /// The package's postinst lets an upgrade go on after this status.
@@ -103,12 +102,11 @@ struct CheckConfigCommand: AsyncParsableCommand {
         else { return logger.log(.warning, "The configuration is a pipe: nothing was checked", [.path: path]) }
         logger.noteWarnings(of: settings)
         logger.noteMissingDirectory(of: settings)
-        let credentials: HTTPCredentials = try await Blocking.run {
+        try await Blocking.run {
             if hasKey { try settings.node.checkKeys(logger: logger) }
-            return try HTTPCredentials(
+            _ = try HTTPCredentials(
                 settings.http, database: settings.database.path, locator: settings.locator, logger: logger)
         }
-        guard credentials.noteHiddenChanges().isEmpty else { throw Self.notInUse }
         if let faults = try await ReloadVerdict()?.faults() {
             logger.log(.error, "The files are valid, but the node has not reloaded them", [.reason: faults])
             throw Self.notInUse

@@ -122,9 +122,6 @@ final class DeclarationReload: Sendable {
             }
         }
         guard !isShared && own != node.declarations || settings.http.roles != roles.value else {
-            if let warning = settings.collectionsFileWarning {
-                node.logger.log(.warning, "Check the configuration", [.reason: warning])
-            }
             return nil
         }
         return (settings, try tokens.prepare(roles: settings.http.roles))

@@ -64,7 +64,6 @@ struct HTTPCredentials: Sendable {
     /// that cannot be read is withdrawn. Blocks. Returns the faults, which it has logged.
     @discardableResult
     func reload() -> [String] {
-        _ = files.takeHiddenChanges()
         var reloaded: [String] = []
         var faults: [String] = []
         if let tls, let paths = settings.tls {
@@ -98,20 +97,9 @@ struct HTTPCredentials: Sendable {
                     [.reason: "\(error)"])
             }
         }
-        faults += noteHiddenChanges()
         guard faults.isEmpty || !reloaded.isEmpty else { return faults }
         logger.log(.info, "Reloaded", [.reloaded: reloaded.isEmpty ? "nothing" : reloaded.joined(separator: ", ")])
         return faults
-    }
-
-    /// Logs and returns the changes that the last reading has missed, since an older file hides them. The operator may
-    /// believe that a token is withdrawn.
-    func noteHiddenChanges() -> [String] {
-        let warnings: [String] = files.takeHiddenChanges()
-        for warning in warnings {
-            logger.log(.error, "Could not reload a changed file: an older one hides it", [.reason: warning])
-        }
-        return warnings
     }
 
     /// Logs that credentials were not reloaded and stay as they were.

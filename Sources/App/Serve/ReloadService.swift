@@ -34,8 +34,6 @@ struct ReloadService: Service {
 
     /// Runs until told to stop.
     func run() async {
-        // A restart does not mend this fault.
-        parts.noteReload(of: .credentials, faults: credentials.noteHiddenChanges())
         await verdict?.write([])
         await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask {

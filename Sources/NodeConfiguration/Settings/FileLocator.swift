@@ -1,41 +1,11 @@
-internal import ACSRuntime
+package import ACSRuntime
 internal import Foundation
 internal import Glibc
 
 /// Finds the files that a node reads. A relative path leads from the working directory or from the folder of the
-/// configuration, whichever has the file. Ask before each read, since files come and go.
+/// configuration, whichever has the file. Two different files are a fault, since the operator may have edited
+/// either. Ask before each read, since files come and go.
 package struct FileLocator: Sendable, Equatable {
-    /// The file that a path means now.
-    package struct Choice: Sendable {
-        /// That in the working directory if neither place has the file.
-        package let path: String
-        /// Another file, at the place that lost.
-        fileprivate var ignored: String?
-
-        /// Names both files, if there are two. `key` is the setting.
-        package func warning(for key: String) -> ConfigurationFault? {
-            guard let ignored else { return nil }
-            let paths: [String] = [path, ignored].map { URL(fileURLWithPath: $0).path }
-            return ConfigurationFault(
-                location: key, message: "takes \(paths[0]) and ignores \(paths[1]); remove one of them")
-        }
-
-        /// Whether a reader would wait for a writer, and take the content away. Blocks.
-        var isNamedPipe: Bool { (status(of: path)?.st_mode ?? 0) & S_IFMT == S_IFIFO }
-
-        /// Whether the operator has probably edited the wrong file: the ignored one differs, and is not older. Blocks.
-        package var hidesChange: Bool {
-            guard let ignored, ![path, ignored].contains(where: ConfigurationFile.isPipe),
-                let taken = status(of: path)?.st_ctim, let other = status(of: ignored)?.st_ctim,
-                (other.tv_sec, other.tv_nsec) >= (taken.tv_sec, taken.tv_nsec)
-            else { return false }
-            let contents: [[UInt8]?] = [path, ignored].map {
-                try? SmallFile($0, maximumBytes: ConfigurationFile.maximumBytes).bytes
-            }
-            return contents[0] != contents[1]
-        }
-    }
-
     /// Each is empty, or ends with a slash.
     private let configurationFolder: String
     private let workingFolder: String
@@ -47,15 +17,38 @@ package struct FileLocator: Sendable, Equatable {
         workingFolder = workingDirectory.map { $0 + "/" } ?? ""
     }
 
-    /// If both places have a file, the working directory wins, unless `prefersConfiguration`. Opens nothing. Blocks.
-    package func locate(_ path: String, prefersConfiguration: Bool = false) -> Choice {
-        guard !path.hasPrefix("/"), path != "-" else { return Choice(path: path) }
+    /// The file that the setting `key` means. That in the working directory if neither place has the file. Blocks.
+    package func locate(_ path: String, key: String) throws(UnusableFile) -> String {
+        let found: [String] = places(of: path)
+        guard found.count == 2 else { return found[0] }
+        let both: [[UInt8]?] = contents(of: path)
+        if both[0] != nil, both[0] == both[1] { return found[0] }
+        let whole: [String] = found.map { URL(fileURLWithPath: $0).path }
+        throw UnusableFile(
+            key: key, path: whole[0], reason: "\(whole[1]) is another file of that name; remove one of them")
+    }
+
+    /// One path, or two if each place has a file of its own. The one beside the configuration is first. Opens nothing. Blocks.
+    package func places(of path: String) -> [String] {
+        guard !path.hasPrefix("/"), path != "-" else { return [path] }
         let working: String = workingFolder + path
         let beside: String = configurationFolder + path
-        let found: [String] = (prefersConfiguration ? [beside, working] : [working, beside])
-            .filter { status(of: $0) != nil }
-        let areTwo: Bool = found.count == 2 && !Self.isSameFile(working, beside)
-        return Choice(path: found.first ?? working, ignored: areTwo ? found[1] : nil)
+        guard status(of: beside) != nil, !Self.isSameFile(working, beside) else { return [working] }
+        return status(of: working) == nil ? [beside] : [beside, working]
+    }
+
+    /// What each of the `places` holds; `nil` for a pipe or an unreadable file. Blocks.
+    package func contents(of path: String) -> [[UInt8]?] {
+        places(of: path).map { place -> [UInt8]? in
+            guard !ConfigurationFile.isPipe(place) else { return nil }
+            return try? SmallFile(place, maximumBytes: ConfigurationFile.maximumBytes).bytes
+        }
+    }
+
+    /// Whether a reader would wait for a writer, and take the content away. Blocks.
+    func isNamedPipe(_ path: String?) -> Bool {
+        guard let path else { return false }
+        return (status(of: places(of: path)[0])?.st_mode ?? 0) & S_IFMT == S_IFIFO
     }
 
     /// Whether both paths lead to one existing file or directory. Blocks.

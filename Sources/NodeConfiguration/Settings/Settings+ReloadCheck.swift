@@ -7,7 +7,7 @@ extension Settings {
     package static func resolveWithoutPipes(_ path: String, flags: [String: String], transports: TransportRegistry)
         throws(ConfigurationError) -> (settings: Settings, hasKey: Bool)?
     {
-        guard !FileLocator().locate(path).isNamedPipe else { return nil }
+        guard !FileLocator().isNamedPipe(path) else { return nil }
         let flags: [String: String] = flags.merging(["config": path]) { $1 }
         let text: String = try ConfigurationFile.read(path).text
         let draft: SettingsDraft
@@ -15,10 +15,7 @@ extension Settings {
             draft = try SettingsDraft(yaml: text, flags: flags, transports: transports)
         } catch { throw ConfigurationError(path: path, faults: error.faults) }
         let locator: FileLocator = draft.settings.locator
-        let collections: FileLocator.Choice? = draft.collectionsFile.map {
-            locator.locate($0, prefersConfiguration: true)
-        }
-        let hasCollections: Bool = collections?.isNamedPipe != true
+        let hasCollections: Bool = !locator.isNamedPipe(draft.collectionsFile)
         let hasKey: Bool = hasCollections && !locator.isNamedPipe(draft.keyFile)
 
         var settings: Settings = draft.finished(hostName: ConfigurationFile.hostName())
@@ -47,8 +44,4 @@ extension Settings.HTTP {
             }
         if locator.isNamedPipe(jwtFile) { jwt = nil }
     }
-}
-
-extension FileLocator {
-    fileprivate func isNamedPipe(_ path: String?) -> Bool { path.map { locate($0).isNamedPipe } ?? false }
 }

@@ -86,17 +86,20 @@ extension SettingsDraft {
         guard faults.isEmpty else { throw ConfigurationError(faults: faults) }
     }
 
-    /// The file that the setting `key` means. Adds a warning if there are two.
-    mutating func locate(_ path: String, key: String, prefersConfiguration: Bool = false) -> String {
-        let choice: FileLocator.Choice = settings.locator.locate(path, prefersConfiguration: prefersConfiguration)
-        if let warning = choice.warning(for: key) { settings.warnings.append(warning) }
-        return choice.path
+    /// The file that the setting `key` means.
+    func locate(_ path: String, key: String) throws(ConfigurationFault) -> String {
+        do { return try settings.locator.locate(path, key: key) } catch {
+            throw ConfigurationFault(location: key, message: "\(error.path): \(error.reason)")
+        }
     }
 
     /// Returns the path of the file, which the errors have too.
     fileprivate mutating func readCollectionsFile(mayBeEmpty: Bool) throws(ConfigurationError) -> String? {
         guard let collectionsFile else { return nil }
-        let path: String = locate(collectionsFile, key: "collections_file", prefersConfiguration: true)
+        let path: String
+        do { path = try locate(collectionsFile, key: "collections_file") } catch {
+            throw ConfigurationError(faults: [error])
+        }
         let text = try ConfigurationFile.read(path).text
         var reader = DeclarationReader()
         do throws(ConfigurationFault) {

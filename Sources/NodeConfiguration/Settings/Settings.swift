@@ -96,9 +96,6 @@ package struct Settings: Sendable, Equatable {
     /// Finds the files that `http` names.
     package var locator = FileLocator()
 
-    /// The warning of a second file by the name of `collections_file`.
-    package var collectionsFileWarning: ConfigurationFault? { warnings.last { $0.location == "collections_file" } }
-
     /// The part that concerns the store and the cluster.
     package var node: NodeSettings {
         var database = database

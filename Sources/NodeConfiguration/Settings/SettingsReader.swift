@@ -227,7 +227,7 @@ struct SettingsReader {
                     : "expected \(rule.expectation(for: item)), found \(origin), which is not shown"
                 fault(node, path, value.hasOtherSyntax ? "\(refusal); \(hint)" : refusal)
             } else if rule.isSecretsPath, !value.names.isEmpty,
-                SmallFile.isMissing(draft.settings.locator.locate(item.trimmed(of: \.isLineEnd)).path)
+                SmallFile.isMissing(draft.settings.locator.places(of: item.trimmed(of: \.isLineEnd))[0])
             {
                 // The variable may hold the secret itself, and the message for a missing file would show it.
                 fault(node, path, "expected the path of a file, found \(origin), which names none and is not shown")

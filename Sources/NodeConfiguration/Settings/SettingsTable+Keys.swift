@@ -38,7 +38,7 @@ extension SettingsDraft {
     /// Takes the cluster key from `keyFile`. Returns the path if every user of the machine may read the file. Blocks.
     mutating func readKeyFile() throws(ConfigurationFault) -> String? {
         guard let keyFile else { return nil }
-        let path: String = locate(keyFile, key: Self.keyFileSetting)
+        let path: String = try locate(keyFile, key: Self.keyFileSetting)
         func fault(_ message: String) -> ConfigurationFault {
             ConfigurationFault(location: Self.keyFileSetting, message: "\(path): \(message)")
         }

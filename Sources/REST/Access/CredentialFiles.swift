@@ -12,38 +12,13 @@ package struct CredentialFiles: Sendable {
     static let rereadTimeout: Duration = .seconds(1)
 
     private let pipes = LockedBox<[String: SmallFile]>([:])
-    private let hiddenChanges = LockedBox<Set<String>>([])
-    /// The file that each setting has meant last.
-    private let places = LockedBox<[String: String]>([:])
-    private let locator: FileLocator
+    package let locator: FileLocator
     private let logger: Logger?
 
-    /// `logger` learns of pipes without new content, and of paths that could mean two files.
+    /// `logger` learns of pipes without new content.
     package init(locator: FileLocator = FileLocator(), logger: Logger? = nil) {
         self.locator = locator
         self.logger = logger
-    }
-
-    /// The file that the setting `key` means now. Blocks.
-    package func locate(_ path: String, key: String) -> String {
-        let choice: FileLocator.Choice = locator.locate(path)
-        if let warning = choice.warning(for: key)?.description {
-            logger?.log(.warning, "Check the configuration", [.reason: warning])
-            if choice.hidesChange { hiddenChanges.update { _ = $0.insert(warning) } }
-        }
-        // A removed file uncovers the one that it has hidden, which may have withdrawn tokens.
-        if let former = places.value[key], former != choice.path, !SmallFile.isMissing(choice.path) {
-            let change: String = "\(key): takes \(choice.path) instead of \(former)"
-            logger?.log(.warning, "Another file is in use now: check its content", [.reason: change])
-        }
-        places.update { $0[key] = choice.path }
-        return choice.path
-    }
-
-    /// The warnings of `locate` since the last call for which `FileLocator.Choice.hidesChange` holds.
-    package func takeHiddenChanges() -> [String] {
-        defer { hiddenChanges.value = [] }
-        return hiddenChanges.value.sorted()
     }
 
     /// Reads the file that the setting or option `key` names. Blocks. Calls must not overlap.

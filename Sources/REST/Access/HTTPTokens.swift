@@ -85,7 +85,7 @@ package struct HTTPTokens: Sendable {
     private func loadKeys() throws {
         func read(_ path: String, _ name: String, _ parse: (SmallFile, String) throws -> [SigningKey]) throws {
             let key: String = "node.http.jwt.\(name)"
-            let path: String = files.locate(path, key: key)
+            let path: String = try files.locator.locate(path, key: key)
             let file: SmallFile = try files.read(path, key: key, maximumBytes: SigningKey.maximumSetBytes)
             do { verifier?.keys = try parse(file, path) } catch {
                 throw UnusableFile(key: key, path: path, reason: "\(error)")
@@ -124,11 +124,19 @@ package struct HTTPTokens: Sendable {
 
     /// A fault must neither keep a withdrawn token alive, nor lock out the clients of the file's other lines.
     private static func fill(
-        _ tokens: AccessTokens, from path: String, _ name: String, mayBeEmpty: Bool, _ files: CredentialFiles,
+        _ tokens: AccessTokens, from given: String, _ name: String, mayBeEmpty: Bool, _ files: CredentialFiles,
         _ logger: Logger
     ) throws {
         let key: String = "node.http.\(name)_file"
-        let path: String = files.locate(path, key: key)
+        let path: String
+        do { path = try files.locator.locate(given, key: key) } catch {
+            // The operator may have withdrawn a token in either file.
+            let lists: [[AccessToken]] = files.locator.contents(of: given).map {
+                AccessTokenFile.validTokens(in: $0 ?? [])
+            }
+            try tokens.replace(with: lists[0].filter { token in lists.allSatisfy { $0.contains(token) } })
+            throw error
+        }
         let file: SmallFile
         do { file = try files.read(path, key: key, maximumBytes: AccessTokenFile.maximumBytes) } catch {
             try tokens.replace(with: [])

@@ -13,8 +13,8 @@ package struct JWTIssuer: Sendable {
     /// `nil` if the settings have no secret. Blocks. Throws `UnusableFile`.
     package init?(_ settings: Settings.JWT?, locator: FileLocator) throws {
         guard let settings, case .secretFile(let given)? = settings.keys else { return nil }
-        let path: String = locator.locate(given).path
         let name: String = "node.http.jwt.secret_file"
+        let path: String = try locator.locate(given, key: name)
         let file: SmallFile = try CredentialFiles().read(path, key: name, maximumBytes: SigningKey.maximumSetBytes)
         self.settings = settings
         do throws(SigningKey.Fault) {

@@ -94,7 +94,7 @@ struct HostNode: Sendable {
 
     /// The content of a pipe is meant for the node.
     private static func readableFile(_ path: String) -> String? {
-        let found: String = locator.locate(path).path
+        let found: String = locator.places(of: path)[0]
         return ConfigurationFile.isPipe(found) || access(found, R_OK) != 0 ? nil : found
     }
 

@@ -195,7 +195,7 @@ struct InstallScript {
             wg0.conf) target=$tunnel ;;
             *.yaml) grep -q '[^[:space:]]' "./$file" || fail "$file is empty" ;;
             esac
-            [ ! -e "$data/$file" ] || fail "$data/$file would hide the new file: move it away"
+            [ ! -e "$data/$file" ] || fail "$data/$file would clash with the new file: move it away"
             [ ! -e "$target" ] || cmp -s "./$file" "$target" || is_recorded "$target" || is_shipped "$target" ||
                 fail "$target exists, and is not from this folder: copy it into the folder, or remove it"
             case $file in wg0.conf | tunnel) continue ;; esac

@@ -1,3 +1,4 @@
+internal import ACSNodeConfiguration
 internal import ACSCommands
 internal import ACSREST
 internal import ACSRuntime
@@ -19,7 +20,8 @@ struct LoginTrust: Sendable {
     /// Those in `caFile` alone, or else those of the system and of `SSL_CERT_FILE`. Blocks.
     init(caFile: String?, _ files: CredentialFiles, _ logger: Logger) throws(UnusableFile) {
         if let caFile {
-            roots = try TLSContext.certificates(files.locate(caFile, key: Self.setting), key: Self.setting, files)
+            let path: String = try files.locator.locate(caFile, key: Self.setting)
+            roots = try TLSContext.certificates(path, key: Self.setting, files)
             includesSystem = false
         } else if let path = Environment[Self.variable] {
             // The variable may be meant for other programs, so it stops no start.

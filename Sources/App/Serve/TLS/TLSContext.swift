@@ -34,9 +34,11 @@ enum TLSContext {
         -> Loaded
     {
         var files: Settings.TLSFiles = files
-        files.certificate = reader.locate(files.certificate, key: "node.http.tls.cert")
-        files.key = reader.locate(files.key, key: "node.http.tls.key")
-        files.clientCA = files.clientCA.map { reader.locate($0, key: "node.http.tls.client_ca") }
+        files.certificate = try reader.locator.locate(files.certificate, key: "node.http.tls.cert")
+        files.key = try reader.locator.locate(files.key, key: "node.http.tls.key")
+        if let path = files.clientCA {
+            files.clientCA = try reader.locator.locate(path, key: "node.http.tls.client_ca")
+        }
         let chain = try certificates(files.certificate, key: "node.http.tls.cert", reader)
         let (key, isReadableByAll) = try privateKey(files.key, reader)
         var configuration = TLSConfiguration.makeServerConfiguration(
