@@ -64,19 +64,13 @@ extension RecordCollection {
 
     /// Makes the record what it was at that time, by an ordinary write. Returns `nil` if there was none then.
     ///
-    /// Throws ``NodeError/Code/beyondHistory`` if the history of this node cannot tell.
-    @discardableResult
-    public func undo(_ id: String, to time: Date, concern: Node.WriteConcern? = nil) async throws(NodeError) -> Record?
-    {
-        try await undo(id, Self.target(at: time), nil, concern)
-    }
-
-    /// Gives only these fields the values that they had at that time. It neither deletes the record nor brings it back, and
+    /// With `fields`, only these get the values that they had. That neither deletes the record nor brings it back, and
     /// returns `nil` if there is none now.
     ///
-    /// Throws ``NodeError/Code/invalid`` unless `fields` has declared names, and at least one.
+    /// Throws ``NodeError/Code/beyondHistory`` if the history of this node cannot tell, and ``NodeError/Code/invalid`` if
+    /// `fields` is empty or has an undeclared name.
     @discardableResult
-    public func undo(_ id: String, to time: Date, fields: [String], concern: Node.WriteConcern? = nil)
+    public func undo(_ id: String, to time: Date, fields: [String]? = nil, concern: Node.WriteConcern? = nil)
         async throws(NodeError) -> Record?
     {
         try await undo(id, Self.target(at: time), fields, concern)
@@ -90,16 +84,11 @@ extension RecordCollection {
     /// Restores a version that any node has listed, by an ordinary write. Returns `nil` if that is a delete.
     ///
     /// Throws ``NodeError/Code/beyondHistory`` if this node lacks the version, or if the record has expired with it.
+    /// `fields` is as for ``undo(_:to:fields:concern:)``.
     @discardableResult
-    public func undo(_ id: String, toVersion version: String, concern: Node.WriteConcern? = nil) async throws(NodeError)
-        -> Record?
-    {
-        try await undo(id, .version(version), nil, concern)
-    }
-
-    /// Gives only these fields the values of a version, as ``undo(_:to:fields:concern:)`` does for a time.
-    @discardableResult
-    public func undo(_ id: String, toVersion version: String, fields: [String], concern: Node.WriteConcern? = nil)
+    public func undo(
+        _ id: String, toVersion version: String, fields: [String]? = nil, concern: Node.WriteConcern? = nil
+    )
         async throws(NodeError) -> Record?
     {
         try await undo(id, .version(version), fields, concern)
