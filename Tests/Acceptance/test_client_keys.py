@@ -74,7 +74,7 @@ def test_a_write_whose_answer_is_lost_succeeds_and_counts_once(scene: Scene) -> 
         check(f"{write} counts once", seen == ("done", stock, [False, True]), seen)
 
 
-def test_a_node_that_ignores_keys_takes_writes_and_gets_no_repeat(scene: Scene) -> None:
+def test_a_proxy_that_drops_keys_takes_writes_and_gets_no_repeat(scene: Scene) -> None:
     scene.balancer.hides_keys = True
     assert (scene.outcome(SALE), scene.stock()) == ("done", [("Tea", 9)])
     assert scene.outcome("products.create({}, { idempotencyKey: 'own' })") == [False, None]
@@ -100,7 +100,7 @@ def test_a_form_that_is_saved_again_counts_once(
         page = LivePage(stage, node)
         page.run("""window.realFetch = fetch, window.lossCount = 0, window.fetch = async (url, options) => {
             const answer = await realFetch(url, options);
-            if (options.method === "GET" || options.body.includes("[]")) return answer;
+            if (options.method === "GET") return answer;
             lossCount++;
             throw new TypeError();
         }""")

@@ -21,9 +21,9 @@ def switch(name: str) -> str:
 
 
 def before_each_write(page: LivePage, script: str) -> None:
-    """Awaits a script before the page sends a write. `original` is the browser's `fetch`. A probe is no write."""
+    """Awaits a script before the page sends a write. `original` is the browser's `fetch`."""
     page.run(f"""window.original = fetch, window.fetch = async (url, options) => {{
-        if (options.method !== "GET" && options.body !== '{{"requests":[]}}') await ({script});
+        if (options.method !== "GET") await ({script});
         return original(url, options);
     }}""")
 

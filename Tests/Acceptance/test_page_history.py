@@ -69,12 +69,15 @@ def counters_and_sets(page: Any, node: Any) -> None:
     seen = values(node, TEA, "stock", "tags")
     check("two presses save once, and the changes of others stay", seen == [50, [MARKUP, "green", "new"]], seen)
 
-    # The answer is lost, and the next node behind this URL ignores keys.
-    page.run("""window.realFetch = fetch, window.fetch = (url, options) => realFetch(url, options).then((answer) => {
-        if (!options.body?.includes("$add")) return answer;
-        window.fetch = (url, options) => (options.headers.delete("Idempotency-Key"), realFetch(url, options));
+    # The caller has too many keys, so the write goes without one. Its answer is lost.
+    page.run("""window.realFetch = fetch, window.fetch = async (url, options) => {
+        if (!options.body?.includes("$add")) return realFetch(url, options);
+        const detail = "too many requests with an Idempotency-Key";
+        if (options.headers.has("Idempotency-Key")) return Response.json({ detail }, { status: 429 });
+        window.fetch = realFetch;
+        await realFetch(url, options);
         throw new TypeError();
-    })""")
+    }""")
     page.click(IDS)
     page.fill("#page-field-stock", "55")
     page.press("Enter")

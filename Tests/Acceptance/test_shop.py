@@ -76,7 +76,7 @@ def lose_answers(page: Any, path: str, count: int) -> None:
     """The next POSTs to this path arrive, but their answers do not. The client's probes pass."""
     page.run(f"""window.realFetch = fetch, window.losses = {count}, window.fetch = async (url, options) => {{
         const answer = await realFetch(url, options);
-        if (options.method !== "POST" || !url.endsWith("{path}") || options.body.includes("[]")) return answer;
+        if (options.method !== "POST" || !url.endsWith("{path}")) return answer;
         if (--losses === 0) window.fetch = realFetch;
         throw new TypeError();
     }}""")

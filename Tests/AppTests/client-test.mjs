@@ -28,25 +28,19 @@ const declarations = json(200, [
     { name: "notes", owner: "by", access: { read: ["owner"] } }, { name: "cards", team: {}, access: { read: ["team"] } },
     { name: "posts", owner: "by", access: { read: ["public"] } },
 ]);
-const emptyBatch = json(200, { responses: [] }, { "Sync-Token": "of-a-probe" });
 
 /**
- * A node of 0.7.0 that passes every probe, and has the `declarations`. It gives the `answers` in turn, and repeats the
- * last. `takesKeys` and `answerProbe` change its ways.
+ * A node that is ready, and has the `declarations`. It gives the `answers` in turn, and repeats the last. Unless
+ * `takesKeys` says so, it echoes no key, as behind a proxy that drops the header.
  */
 async function node(context, ...answers) {
-    const one = { requests: [], probeCount: 0, takesKeys: () => false, answerProbe: emptyBatch };
+    const one = { requests: [], takesKeys: () => false };
     const server = createServer((request, response) => {
         if (request.url === "/health/ready") return ok(response);
         if (request.url === "/api") return declarations(response);
-        let body = "";
-        request.on("data", (piece) => (body += piece)).on("end", () => {
+        request.resume().on("end", () => {
             const key = request.headers["idempotency-key"];
             if (key && one.takesKeys()) response.setHeader("Idempotency-Key", key);
-            if (body === '{"requests":[]}') {
-                one.probeCount++;
-                return one.answerProbe(response);
-            }
             one.requests.push({ line: `${request.method} ${request.url}`, ...request.headers, response });
             answers[Math.min(one.requests.length, answers.length) - 1](response);
         });
@@ -60,6 +54,12 @@ async function node(context, ...answers) {
 const keyedNode = async (context, ...answers) => Object.assign(await node(context, ...answers), { takesKeys: () => true });
 const stream = (text) => (response) => response.writeHead(200, { "Content-Type": "text/event-stream" }).write(text);
 const clientOf = (nodes, options) => new Client(nodes.map(({ url }) => url), options);
+/** A client that has seen the first node lose a key. That node's first answer must be a success. */
+async function warnedClientOf(nodes) {
+    const client = clientOf(nodes);
+    await client.batch([]);
+    return client;
+}
 const sent = ({ requests }, header) => requests.map((request) => request[header]);
 
 async function until(holds) {
@@ -118,20 +118,21 @@ test("without keys, a write that may have arrived is repeated only if that chang
     ];
     for (const failure of [broken, badGateway, json(503, { detail: "the node cannot read or write its disk" })]) {
         for (const [repeats, write] of writes) {
-            const nodes = [await node(context, failure), await node(context, ok)];
-            if (repeats) await write(clientOf(nodes));
-            else await assert.rejects(write(clientOf(nodes)), { isUnconfirmed: true });
-            assert.deepEqual(nodes.map(({ requests }) => requests.length), [1, repeats], String(write));
+            const nodes = [await node(context, ok, failure), await node(context, ok)];
+            const client = await warnedClientOf(nodes);
+            if (repeats) await write(client);
+            else await assert.rejects(write(client), { isUnconfirmed: true, idempotencyKey: undefined });
+            assert.deepEqual(nodes.map(({ requests }) => requests.length), [2, repeats], String(write));
         }
     }
 });
 
-test("an increment goes around a dead node, and the next one around a full disk", async (context) => {
+test("a new todo goes around a dead node, and the next one around a full disk", async (context) => {
     const nodes = [await node(context, ok), await node(context, json(507, {})), await node(context, ok)];
     nodes[0].kill();
-    const records = clientOf(nodes).collection("c");
-    await assert.rejects(records.patch("a", { stock: { $add: 1 } }), { status: 507 });
-    await records.patch("a", { stock: { $add: 1 } });
+    const client = clientOf(nodes);
+    await assert.rejects(client.request("POST", "/todos"), { status: 507 });
+    await client.request("POST", "/todos");
     assert.deepEqual(nodes.map(({ requests }) => requests.length), [0, 1, 1]);
 });
 
@@ -378,7 +379,8 @@ test("a failed login does not hide that a write may have arrived", async (contex
 test("a create with a unique key is repeated, and takes a 409 as its own only for the same values", async (context) => {
     const like = { article: "a", stars: 5 };
     const record = { id: "k", ...like };
-    const create = async (...answers) => clientOf([await node(context, ...answers)]).collection("likes").create(like);
+    const create = async (...answers) =>
+        (await warnedClientOf([await node(context, ok, ...answers)])).collection("likes").create(like);
     assert.deepEqual(await create(broken, json(201, record)), record);
     assert.deepEqual(await create(badGateway, json(409, { record })), record);
     await assert.rejects(create(json(409, { record })), { status: 409, isUnconfirmed: false });
@@ -436,7 +438,7 @@ test("a write that is unsafe to repeat fails over with one key", async (context)
     assert.deepEqual([keys.size, keys.has(undefined)], [writes.length, false]);
 });
 
-test("other requests get no key and no probe", async (context) => {
+test("other requests get no key", async (context) => {
     const one = await keyedNode(context, ok, ok, ok, broken);
     const client = clientOf([one]);
     await client.collection("c").get("a");
@@ -446,27 +448,19 @@ test("other requests get no key and no probe", async (context) => {
         await assert.rejects(client.request("POST", path), { isUnconfirmed: true, idempotencyKey: undefined });
         await assert.rejects(client.request("POST", path, { idempotencyKey: "k" }), TypeError);
     }
-    assert.deepEqual([keysOf(one), one.probeCount], [Array(5).fill(undefined), 0]);
+    assert.deepEqual(keysOf(one), Array(5).fill(undefined));
 });
 
-test("a write is repeated neither after a node that ignores keys, nor onto one", async (context) => {
-    const after = [await node(context, broken), await keyedNode(context, ok)];
-    await assert.rejects(sell(clientOf(after)), { isUnconfirmed: true, idempotencyKey: undefined });
-    assert.deepEqual(counts(after), [1, 0]);
-    const onto = [await keyedNode(context, broken), await node(context, ok), await keyedNode(context, ok)];
-    await sell(clientOf(onto));
-    assert.deepEqual(counts(onto), [1, 0, 1]);
-});
-
-test("a node that has gone back to an old release is noticed before the next write", async (context) => {
-    const nodes = [await keyedNode(context, ok, broken), await keyedNode(context, ok)];
-    const client = clientOf(nodes);
-    await sell(client);
-    nodes[0].takesKeys = () => false;
-    const later = performance.now() + 2000;
+test("a write is not repeated onto a URL that has lost a key within a minute", async (context) => {
+    const nodes = [await node(context, ok, broken, ok), await keyedNode(context, ok, broken)];
+    const client = await warnedClientOf(nodes);
+    await client.collection("c").get("a");
+    await assert.rejects(sell(client), { isUnconfirmed: true });
+    assert.equal(nodes[0].requests.length, 2);
+    const later = performance.now() + 60_000;
     context.mock.method(performance, "now", () => later);
-    await assert.rejects(sell(client), { isUnconfirmed: true, idempotencyKey: undefined });
-    assert.deepEqual(counts(nodes), [2, 0]);
+    await sell(client);
+    assert.equal(nodes[0].requests.length, 3);
 });
 
 test("one URL gets three attempts, and the error tells the key for more", async (context) => {
@@ -478,27 +472,16 @@ test("one URL gets three attempts, and the error tells the key for more", async 
     assert.deepEqual(keysOf(one), Array(4).fill(idempotencyKey));
 });
 
-test("a balancer with a node that ignores keys gets no repeat", async (context) => {
-    for (const nodeCount of [2, 3]) {
-        for (let old = 0; old < nodeCount; old++) {
-            let turn = 0;
-            const balancer = Object.assign(await node(context, broken, ok), { takesKeys: () => turn++ % nodeCount !== old });
-            await assert.rejects(sell(clientOf([balancer])), { isUnconfirmed: true, idempotencyKey: undefined });
-            assert.deepEqual(counts([balancer]), [1]);
-        }
-    }
-});
-
-test("a key of the caller goes only to nodes that take keys, unless it is a plain header", async (context) => {
+test("a key of the caller goes to no URL that loses keys, unless it is a plain header", async (context) => {
     const nodes = [await node(context, ok), await keyedNode(context, ok)];
-    await clientOf(nodes).collection("c").put("a", {}, { idempotencyKey: "own" });
-    await assert.rejects(sell(clientOf([nodes[0]]), { idempotencyKey: "own" }),
-        { message: /not known to take idempotency keys/, isUnconfirmed: false });
-    await sell(clientOf(nodes), { headers: { "idempotency-key": "header" } });
+    await (await warnedClientOf(nodes)).collection("c").put("a", {}, { idempotencyKey: "own" });
+    const client = await warnedClientOf([nodes[0]]);
+    await assert.rejects(sell(client, { idempotencyKey: "own" }), { message: /does not pass/, isUnconfirmed: false });
+    await sell(client, { headers: { "idempotency-key": "header" } });
     for (const idempotencyKey of ["", " ", "日", "x".repeat(256), 7, null]) {
         await assert.rejects(sell(clientOf(nodes), { idempotencyKey }), TypeError);
     }
-    assert.deepEqual(nodes.map(keysOf), [["header"], ["own"]]);
+    assert.deepEqual([keysOf(nodes[0]).slice(2), keysOf(nodes[1])], [["header"], ["own"]]);
 });
 
 test("a refusal of a repeat does not hide the first attempt", async (context) => {
@@ -520,28 +503,6 @@ test("a write goes without the client's key if the caller has too many, and is t
     await assert.rejects(sell(client, { idempotencyKey: "own" }), { status: 429 });
     await assert.rejects(sell(client), { status: 429 });
     assert.deepEqual(keysOf(one).map(Boolean), [true, false, true, false, true, true]);
-});
-
-test("writes share a probe, which leaves the sync token alone", async (context) => {
-    const one = await keyedNode(context, ok);
-    const client = Object.assign(clientOf([one]), { syncToken: "t" });
-    await Promise.all([sell(client), sell(client)]);
-    await sell(client);
-    assert.deepEqual([one.probeCount, sent(one, "sync-token")], [1, ["t", "t", "t"]]);
-});
-
-test("a write that no probe has let through is not unconfirmed", async (context) => {
-    const one = Object.assign(await keyedNode(context, ok), { answerProbe: badGateway });
-    await assert.rejects(sell(clientOf([one])), { status: 502, isUnconfirmed: false, idempotencyKey: undefined });
-    assert.deepEqual(counts([one]), [0]);
-});
-
-test("a write goes once if its probe is refused, or if it has to outlive its page", async (context) => {
-    const guarded = Object.assign(await keyedNode(context, broken, ok), { answerProbe: json(403, {}) });
-    await assert.rejects(sell(clientOf([guarded])), { isUnconfirmed: true, idempotencyKey: undefined });
-    const one = await keyedNode(context, ok);
-    await sell(clientOf([one]), { keepalive: true });
-    assert.deepEqual([counts([guarded, one]), one.probeCount], [[1, 1], 0]);
 });
 
 test("a read of the latest data names the missing replicas, and never settles for less", async (context) => {

@@ -27,7 +27,7 @@
  * @property {AbortSignal} [signal]
  * @property {RequestCache} [cache] As in `fetch`. `no-store` keeps the answer out of the browser's cache.
  * @property {boolean} [keepalive] Lets the request outlive its page.
- * @property {string} [idempotencyKey] Writes with the same key count once. They go only to nodes that take keys.
+ * @property {string} [idempotencyKey] Writes with the same key count once.
  * @property {boolean} [latest] Lets the node fetch what the other replicas have, before it answers a read.
  */
 
@@ -44,8 +44,8 @@ const reconnectMilliseconds = { first: 200, longest: 5000, longestAsked: 60_000 
 const trustMilliseconds = 1000;
 /** A write with a key goes around the URLs until it has had so many attempts, since one URL may be a balancer. */
 const keyedAttempts = 3;
-/** A balancer may lead each request to another node, so a single probe proves little. */
-const thoroughProbeCount = 3;
+/** For so long, a URL whose answer has lacked the echo of a key gets no write that depends on its key. */
+const keyLossMilliseconds = 60_000;
 /** This module's own option for a stream that gives its connection to any other. */
 const spareStream = Symbol("spareStream");
 
@@ -101,8 +101,11 @@ export class Client {
     #acceptToken;
     /** @type {Set<Connection>} */
     #streams = new Set();
-    /** @type {Record<string, KeySupport>} */
-    #keySupport;
+    /**
+     * By URL, when a success has last come without the echo of its key. A proxy there drops the header.
+     * @type {Map<string, number>}
+     */
+    #keyLostAt = new Map();
 
     /**
      * @param {string | string[]} urls The nodes of one cluster, in the order in which they are tried.
@@ -113,7 +116,6 @@ export class Client {
         this.#urls = [urls].flat().map((url) => url.replace(/\/+$/, ""));
         if (this.#urls.length === 0) throw new TypeError("a client needs the URL of a node");
         this.#url = this.#urls[0];
-        this.#keySupport = Object.fromEntries(this.#urls.map((url) => [url, new KeySupport()]));
         this.#timeout = timeout;
         this.#login = async () => (typeof token === "function" ? tokenOfLogin(token) : token);
     }
@@ -153,8 +155,8 @@ export class Client {
         const request = new PreparedRequest(method, path, options);
         // `fetch` does not tell a refused connection from a lost answer. So a read first finds a node that runs.
         const isInDoubt = performance.now() - this.#answeredAt > trustMilliseconds;
-        const getsKeyProbe = request.key && !options.keepalive && !this.#keySupport[this.#url].isIgnoring;
-        if (isInDoubt && !request.isRepeatable && !getsKeyProbe && this.#urls.length > 1) {
+        const isCovered = request.key && !this.#losesKeys(this.#url);
+        if (isInDoubt && !request.isRepeatable && !isCovered && this.#urls.length > 1) {
             await this.request("GET", "/health/ready", { signal: options.signal }).catch(() => {});
         }
         const { status, headers, text } = await this.#send(request, (connection, response) =>
@@ -175,7 +177,7 @@ export class Client {
         if (!request.isRead && isDiverted(response, text)) {
             throw new ClientError(status, { detail: `expected a node's answer to the write, found that of ${url}` });
         }
-        if (request.sendsKey) this.#keySupport[connection.url].note(headers.has("Idempotency-Key"));
+        if (request.key && !headers.has("Idempotency-Key")) this.#keyLostAt.set(connection.url, performance.now());
         return { status, headers, text };
     }
 
@@ -283,16 +285,8 @@ export class Client {
      * @returns {Promise<R | ClientError>}
      */
     async #attempt(url, request, syncToken, read) {
-        let [isSent, takesKey] = [false, false];
+        if (request.key && request.needsKey && this.#losesKeys(url)) return keysIgnored(url);
         try {
-            if (request.key) {
-                const doubt = await this.#doubtAboutKeys(url, request);
-                if (doubt && request.needsKey) return doubt;
-                takesKey = !doubt;
-                // The preflight of 0.7.0 refuses the header. A probe with any status has passed a preflight.
-                request.sendsKey = takesKey || !isCrossOrigin(url) || doubt?.status !== undefined;
-            }
-            isSent = true;
             const result = await this.#ask(url, request, syncToken, read);
             this.#stayAt(url);
             return result;
@@ -308,8 +302,8 @@ export class Client {
             }
             if (isAboutSyncToken(error)) return error;
             // A key that the caller has not asked for must not cost it the write.
-            if (isAboutKeyLimit(error) && request.isKeyAdded && request.sendsKey && !request.isUnconfirmed) {
-                [request.key, request.sendsKey] = [undefined, false];
+            if (isAboutKeyLimit(error) && request.isKeyAdded && request.key && !request.isUnconfirmed) {
+                request.key = undefined;
                 return this.#attempt(url, request, syncToken, read);
             }
             if (isRefusal(error)) {
@@ -317,9 +311,8 @@ export class Client {
                 throw request.failure(error);
             }
             this.#answeredAt = -Infinity;
-            this.#keySupport[url].forgetEcho();
-            if (isSent) request.noteUnconfirmed(takesKey ? this.#keySupport[url] : undefined);
-            if (!isSent || request.isRepeatable) return error;
+            request.noteUnconfirmed(this.#losesKeys(url));
+            if (request.isRepeatable) return error;
             // A node with a full disk would pass the probe of the next write.
             if (error.status) this.#moveTo(this.#urls[(this.#urls.indexOf(url) + 1) % this.#urls.length]);
             if (request.isCoveredByKey) return error;
@@ -327,56 +320,9 @@ export class Client {
         }
     }
 
-    /**
-     * The reason why a key may not protect a write to this URL, if there is one. Throws if no node answers there.
-     * The client has to know before the write, since a node that dies with the write cannot be asked.
-     * @param {string} url
-     * @param {PreparedRequest} request
-     * @returns {Promise<ClientError | undefined>}
-     */
-    async #doubtAboutKeys(url, request) {
-        const support = this.#keySupport[url];
-        if (support.isIgnoring) return keysIgnored(url);
-        // With one URL, the probes before a repeat reach the node of the first attempt, or its successor.
-        const trust = this.#urls.length > 1 ? trustMilliseconds : KeySupport.memoryMilliseconds;
-        if (!request.isUnconfirmed && support.hasEchoedWithin(trust)) return undefined;
-        // The page may be gone before a probe has its answer.
-        if (request.options.keepalive && !request.needsKey) return keysIgnored(url);
-        const probing = request.isUnconfirmed ? this.#probe(url, request, thoroughProbeCount)
-            : support.probing ??= this.#probe(url, request, 1).finally(() => (support.probing = undefined));
-        // Each write that shares a probe gets an error of its own.
-        const copy = (/** @type {any} */ error) => (error instanceof ClientError
-            ? Object.assign(new ClientError(error.status, error.problem, error.cause), error) : error);
-        const refusal = await unlessAborted(probing, request.options.signal).catch((error) => Promise.reject(copy(error)));
-        return support.isIgnoring ? keysIgnored(url) : copy(refusal);
-    }
-
-    /**
-     * Sends empty batches with a key, whose answers `KeySupport` notes. If none succeeds, it returns a refusal, or throws.
-     * @param {string} url
-     * @param {PreparedRequest} request
-     * @param {number} count
-     */
-    async #probe(url, request, count) {
-        /** @type {(method: "GET" | "POST", sendsKey: boolean, count: number) => Promise<any[]>} */
-        const errorsOf = (method, sendsKey, count) => Promise.all(Array.from({ length: count }, () => {
-            const probe = request.probe(method, sendsKey);
-            /** @type {(connection: Connection, response: Response) => Promise<unknown>} */
-            const read = (connection, response) =>
-                (probe.isRead ? connection.text() : this.#readAnswer(probe, connection, response));
-            return this.#ask(url, probe, undefined, read).then(() => undefined, (error) => error);
-        }));
-        const errors = await errorsOf("POST", true, count);
-        if (errors.includes(undefined)) return undefined;
-        const [error] = errors;
-        if (error instanceof ClientError && isRefusal(error)) return error;
-        if (!mayBeRefusedByCORS(url, error)) throw error;
-        // A refused header looks like a lost answer. So reads at one time must all fail with it, and none without.
-        const [keyed, plain] = await Promise.all([true, false].map((sendsKey) =>
-            errorsOf("GET", sendsKey, thoroughProbeCount)));
-        if (!keyed.every((one) => mayBeRefusedByCORS(url, one)) || plain.some((one) => one && !one.status)) throw error;
-        this.#keySupport[url].note(false);
-        return undefined;
+    /** @param {string} url */
+    #losesKeys(url) {
+        return performance.now() - (this.#keyLostAt.get(url) ?? -Infinity) < keyLossMilliseconds;
     }
 
     /**
@@ -394,8 +340,7 @@ export class Client {
             const login = this.#currentToken();
             const connection = new Connection(url, await unlessAborted(login, signal), signal, this.#timeout);
             const response = await connection.open(request, syncToken);
-            // The sync token of a probe would not cover the earlier writes.
-            if (!request.isProbe) this.syncToken = response.headers.get("Sync-Token") ?? this.syncToken;
+            this.syncToken = response.headers.get("Sync-Token") ?? this.syncToken;
             this.#hasHadAnswer = true;
             // An earlier attempt may have deleted the todo. For a record, a 404 may be a refusal.
             const isDeleted = response.status === 404 && request.method === "DELETE" && request.isUnconfirmed
@@ -516,7 +461,7 @@ export class Collection {
     }
 
     /**
-     * If the collection has a unique `key`, the create is also repeated on a node that ignores idempotency keys.
+     * If the collection has a unique `key`, the create is also repeated behind a proxy that drops idempotency keys.
      * @param {Partial<T> & { id?: string }} body
      * @param {RequestOptions} [options]
      * @returns {Promise<Stored<T>>}
@@ -1204,44 +1149,9 @@ class StreamSeats {
 
 const streamSeats = new StreamSeats();
 
-/**
- * Whether the nodes at one URL take idempotency keys. Such a node echoes the key in each success, and 0.7.0 does not.
- * A balancer may have both kinds behind it, so one answer without the echo outweighs all others for a while.
- */
-class KeySupport {
-    static memoryMilliseconds = 60_000;
-    /**
-     * The probes that are under way. Concurrent writes share them.
-     * @type {Promise<ClientError | undefined> | undefined}
-     */
-    probing;
-    #echoedAt = -Infinity;
-    #ignoredAt = -Infinity;
-
-    get isIgnoring() {
-        return performance.now() - this.#ignoredAt < KeySupport.memoryMilliseconds;
-    }
-
-    /** @param {number} milliseconds */
-    hasEchoedWithin(milliseconds) {
-        return performance.now() - this.#echoedAt < milliseconds;
-    }
-
-    /** @param {boolean} hasEcho */
-    note(hasEcho) {
-        if (hasEcho) this.#echoedAt = performance.now();
-        else this.#ignoredAt = performance.now();
-    }
-
-    /** A node that has failed may come back as another release. */
-    forgetEcho() {
-        this.#echoedAt = -Infinity;
-    }
-}
-
 /** @param {string} url */
 function keysIgnored(url) {
-    return Object.assign(new ClientError(), { message: `${url} is not known to take idempotency keys` });
+    return Object.assign(new ClientError(), { message: `${url} does not pass the header Idempotency-Key` });
 }
 
 /** What all attempts of a request share. */
@@ -1250,14 +1160,8 @@ class PreparedRequest {
     static #pathsWithKeys = /^\/api\/([a-z]|_batch\/?(\?|$))/;
     /** An attempt of this write may have taken place. */
     isUnconfirmed = false;
-    /** The present attempt has the header with the `key`. */
-    sendsKey = false;
-    isProbe = false;
-    /**
-     * For each attempt that may have taken place: its URL's `KeySupport`, if that has vouched for the key.
-     * @type {(KeySupport | undefined)[]}
-     */
-    #unconfirmedAt = [];
+    /** An attempt may have written at a URL that loses keys. */
+    #mayHaveLostKey = false;
     /**
      * The last event of a stream, and the token that it was read with.
      * @type {{ id: string, token?: string } | undefined}
@@ -1298,22 +1202,6 @@ class PreparedRequest {
         this.key = this.isKeyAdded ? newIdempotencyKey() : givenKey ?? undefined;
     }
 
-    /**
-     * A request with this one's headers for logins and proxies, which writes nothing.
-     * @param {"GET" | "POST"} method A POST is an empty batch.
-     * @param {boolean} sendsKey
-     */
-    probe(method, sendsKey) {
-        /** @type {Record<string, string>} */
-        const headers = {};
-        this.headers.forEach((value, name) => {
-            if (!/^(if|content|sync)-/.test(name)) headers[name] = value;
-        });
-        const probe = method === "GET" ? new PreparedRequest(method, "/health/ready", { headers })
-            : new PreparedRequest(method, "/api/_batch", { headers, body: { requests: [] } });
-        return Object.assign(probe, { key: newIdempotencyKey(), sendsKey, isProbe: true });
-    }
-
     /** The next attempt may be a repeat that only the key makes safe. So is each write with a key of the caller. */
     get needsKey() {
         return this.options.idempotencyKey !== undefined || (this.isUnconfirmed && !this.isRepeatable);
@@ -1321,13 +1209,13 @@ class PreparedRequest {
 
     /** No attempt may have written without the key. */
     get isCoveredByKey() {
-        return Boolean(this.key) && this.#unconfirmedAt.every((support) => support && !support.isIgnoring);
+        return Boolean(this.key) && !this.#mayHaveLostKey;
     }
 
-    /** @param {KeySupport | undefined} support */
-    noteUnconfirmed(support) {
+    /** @param {boolean} losesKeys */
+    noteUnconfirmed(losesKeys) {
         this.isUnconfirmed = !this.isRead;
-        if (this.key) this.#unconfirmedAt.push(support);
+        this.#mayHaveLostKey ||= losesKeys;
     }
 
     /**
@@ -1373,9 +1261,9 @@ class Connection {
      * @param {PreparedRequest} request
      * @param {string | undefined} syncToken
      */
-    async open({ method, target, body, options, resumption, key, sendsKey, headers: own }, syncToken) {
+    async open({ method, target, body, options, resumption, key, headers: own }, syncToken) {
         const headers = new Headers(own);
-        if (key && sendsKey) headers.set("Idempotency-Key", key);
+        if (key) headers.set("Idempotency-Key", key);
         if (this.token && !headers.has("Authorization")) headers.set("Authorization", `Bearer ${this.token}`);
         if (syncToken) headers.set("Sync-Token", syncToken);
         // Another token may open other records, so its stream begins anew.

@@ -11,7 +11,6 @@ from .nodes import NO_ANSWER, PATIENCE_SECONDS, Node
 
 # The balancer itself has an empty page here.
 PAGE: str = "/empty.html"
-PROBE: bytes = b'{"requests":[]}'
 KEY: str = "Idempotency-Key"
 
 
@@ -36,10 +35,9 @@ class Balancer(http.server.ThreadingHTTPServer):
         # What health checks would have found.
         self.avoided: set[Node] = set()
         self.writes: list[Write] = []
-        # Neither is called for the probes of the JavaScript client.
         self.before_write: Callable[[Node], None] = lambda _: None
         self.loses: Callable[[Write], bool] = lambda _: False
-        # The nodes look like those of 0.7.0, whose CORS does not allow the header either.
+        # Drops the header Idempotency-Key from requests.
         self.hides_keys: bool = False
 
     @contextlib.contextmanager
@@ -73,7 +71,7 @@ class Relay(http.server.BaseHTTPRequestHandler):
             return self.answer(200, [("Content-Type", "text/html")], b"<!doctype html><title>Empty</title>")
         balancer, node = self.server, self.server.current
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        is_write = self.command not in ("GET", "OPTIONS") and body != PROBE
+        is_write = self.command not in ("GET", "OPTIONS")
         if is_write:
             balancer.before_write(node)
         try:
@@ -85,10 +83,7 @@ class Relay(http.server.BaseHTTPRequestHandler):
             balancer.writes.append(write)
             if balancer.loses(write):
                 return self.hang_up(node)
-        headers = answer.getheaders()
-        if balancer.hides_keys:
-            headers = [(name, value.replace(KEY, "Other")) for name, value in headers]
-        self.answer(answer.status, headers, content)
+        self.answer(answer.status, answer.getheaders(), content)
 
     do_GET = do_POST = do_PUT = do_PATCH = do_DELETE = do_OPTIONS = relay
 
