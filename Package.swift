@@ -299,7 +299,9 @@ let package = Package(
         tests("BenchmarksTests", ["ACSLab", "TransportInMemory"]),
         tests("ClusterTests", ["ACSSimulationSupport"]),
         tests("FuzzTests", ["ACSSimulationSupport", "AutoClusterSync", "TransportUDP", "TransportZMQ"]),
-        tests("HummingbirdSupportTests", ["ACSTestSupport", "AutoClusterSyncHummingbird", nioHTTP1, nioPosix]),
+        tests(
+            "HummingbirdSupportTests",
+            ["ACSTestSupport", "AutoClusterSyncHummingbird", "TransportUDP", nioHTTP1, nioPosix]),
         tests("ImportTests", ["ACSImport"]),
         tests("MembershipTests", ["ACSMembership", "ACSTestSupport"], resources: [.copy("Fixtures")]),
         tests("NodeTests", ["ACSTestSupport", "AutoClusterSyncNode", "TransportInMemory", "TransportUDP"]),

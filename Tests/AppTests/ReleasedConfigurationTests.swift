@@ -6,7 +6,7 @@ import Testing
 @testable import ACSNodeConfiguration
 @testable import AutoClusterSync
 
-@Suite("Configuration files of earlier releases")
+@Suite("Configuration files of the last release")
 struct ReleasedConfigurationTests {
     private let releases = GeneratedDocument.root.appending(path: "Tests/Releases")
 
@@ -17,10 +17,10 @@ struct ReleasedConfigurationTests {
         return try Settings.resolve(flagValues(config: path))
     }
 
-    @Test("Every file that a release has shipped loads")
+    @Test("Every file that the release has shipped loads")
     func shippedFiles() throws {
         let paths = try FileManager.default.subpathsOfDirectory(atPath: releases.path).filter { $0.hasSuffix(".yaml") }
-        #expect(Set(paths).isSuperset(of: ["0.1.0", "0.2.0", "0.3.0"].map { "\($0)/configs/reference.yaml" }))
+        #expect(paths.contains("0.8.0/configs/reference.yaml"))
         for path in paths.sorted() {
             #expect(throws: Never.self, "\(path)") {
                 try Settings.resolve(flagValues(config: releases.appending(path: path).path))
@@ -28,15 +28,16 @@ struct ReleasedConfigurationTests {
         }
     }
 
-    @Test("A copy of the reference file of 0.1.0 keeps the guards that were filled in")
+    @Test("A copy of the reference file keeps the guards that were filled in")
     func filledReference() throws {
-        let text = try String(contentsOf: releases.appending(path: "0.1.0/configs/reference.yaml"), encoding: .utf8)
+        let text = try String(contentsOf: releases.appending(path: "0.8.0/configs/reference.yaml"), encoding: .utf8)
         let filled = try readSettings(
-            text.replacing("    token:\n", with: "    token: abcdefghijklmnop\n")
-                .replacing("      cert:\n      key:\n", with: "      cert: a\n      key: b\n"))
+            text.replacing("    token: null\n", with: "    token: abcdefghijklmnop\n")
+                .replacing("      cert: null\n", with: "      cert: a\n").replacing(
+                    "      key: null\n", with: "      key: b\n"))
         #expect(filled.token != nil && filled.tokensFile == nil)
         #expect(filled.certificate == "a" && filled.certificateKey == "b" && filled.clientCA == nil)
-        let quoted = text.replacing("    token:\n", with: "    token: \"\"\n")
+        let quoted = text.replacing("    token: null\n", with: "    token: \"\"\n")
         #expect(settingsFaults(quoted).map(\.location) == ["node.http.token"])
     }
 

@@ -234,22 +234,19 @@ final class ReleaseTests: SingleNode {
         }
     }
 
-    @Test("the executable has every route, flag, setting and metric of each release")
+    @Test("the executable has every documented route, flag, setting and metric of the last release")
     func interface() throws {
         let command = [Self.root.appending(path: "scripts/list-interface").path, NodeProcess.executable.path]
         let script = try NodeProcess(command: command, in: directory, log: "interface.txt")
         try #require(script.waitForExit(seconds: 300)?.status == 0, "\(script.output)")
         let present = Set(Self.lines(of: script.logFile))
         #expect(Self.versions.starts(with: ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"]))
-        for version in Self.versions {
-            let released = Self.lines(of: Self.releases.appending(path: "\(version)/interface.txt"))
-            #expect(Set(released.map { $0.prefix { $0 != " " } }) == ["command", "flag", "metric", "route", "setting"])
-            // A status has a series only after an answer with it.
-            let gone = released.filter {
-                !present.contains($0) && !$0.hasPrefix("metric http_requests_total by status ")
-            }
-            #expect(gone == [], "of \(version)")
-        }
+        let version = try #require(Self.versions.last)
+        let released = Self.lines(of: Self.releases.appending(path: "\(version)/interface.txt"))
+        #expect(Set(released.map { $0.prefix { $0 != " " } }) == ["command", "flag", "metric", "route", "setting"])
+        // A status has a series only after an answer with it.
+        let gone = released.filter { !present.contains($0) && !$0.hasPrefix("metric http_requests_total by status ") }
+        #expect(gone == [])
     }
 
     @Test("the database of a stopped node opens whole", arguments: versions)

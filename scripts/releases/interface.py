@@ -2,7 +2,7 @@
 import json, pathlib, re, subprocess, tempfile
 from typing import Any, Iterator
 
-from harness.nodes import PATIENCE_SECONDS, Node, eventually, require, run, start_cluster
+from harness.nodes import PATIENCE_SECONDS, ROOT, Node, eventually, require, run, start_cluster
 
 METHODS: list[str] = ["get", "head", "post", "put", "patch", "delete", "options"]
 # Not every release has these in its OpenAPI document.
@@ -14,6 +14,20 @@ NAMED_SECTIONS: dict[str, str] = {"collections": "things", "collections.things.f
     "views": "report"}
 # Its routes stand for those of any collection.
 COLLECTIONS: dict[str, Any] = {"things": {"fields": {"label": "string"}, "ttl": "1h"}}
+# The user docs, and the files that they tell users to copy.
+USER_DOCS: list[str] = ["README.md", ":(glob)docs/*.md", "configs", "deploy/alerts.yml", "deploy/grafana.json"]
+# The words that lines have of their own.
+OWN_WORDS: set[str] = {"command", "flag", "metric", "route", "setting", "by", "takes", "answers", "field", "query", "path",
+    "header", "counter", "gauge", "histogram", *NAMED_SECTIONS.values()}
+
+
+def documented(lines: list[str], commit: str) -> list[str]:
+    """The lines whose words all occur in the user docs of a commit. In doubt a line stays."""
+    def words(text: str) -> set[str]:
+        return set(re.findall(r"[\w-]+", text))
+
+    known = words(run("git", "-C", ROOT, "grep", "-h", "", commit, "--", *USER_DOCS)) | OWN_WORDS
+    return [line for line in lines if words(re.sub(r"{\w+}", "", line)) <= known]
 
 
 def interface(executable: str) -> list[str]:

@@ -1,5 +1,6 @@
 """The bytes of each kind of message between nodes: the samples of `Tests/FuzzTests/Wire`, encoded by a release."""
 
+import json
 import os
 import pathlib
 import re
@@ -7,8 +8,6 @@ import subprocess
 import tempfile
 
 from harness.nodes import ROOT, require, run
-
-from .symbols import compiler_options, plan_of
 
 SAMPLES: pathlib.Path = ROOT / "Tests/FuzzTests/Wire"
 MAIN: str = "for sample in try WireSample.all() { print(try sample.line()) }\n"
@@ -32,6 +31,20 @@ MODULES: list[str] = [
     "TransportUDP",
     "TransportZMQ",
 ]
+
+
+def plan_of(build: pathlib.Path) -> str:
+    """The commands that have made a directory such as .build/debug."""
+    plan = build.resolve().parents[1] / f"{build.resolve().name}.yaml"
+    require(plan.exists() and (build / "Modules").is_dir(), f"{build} is no directory that `swift build` has made")
+    return plan.read_text()
+
+
+def compiler_options(build: pathlib.Path) -> list[str]:
+    """The target, and the modules in C as the build has given them to the compiler."""
+    command = "".join(re.findall(r'"-module-name","(?:ACSExecutable|AutoClusterSyncHummingbird)".*', plan_of(build)))
+    options = [word for option in re.findall(r'"-Xcc","([^"]*)"', command) for word in ["-Xcc", option]]
+    return [*options, "-target", json.loads(run("swift", "-print-target-info"))["target"]["triple"]]
 
 
 def messages(build: pathlib.Path) -> str:

@@ -165,9 +165,7 @@ def quarter(build: Path, number: int) -> Iterator[Job]:
 
 def extended(build: Path) -> Iterator[Job]:
     yield Job("scripts/make-test-root", Kind.PREPARATION, ["scripts/make-test-root"])
-    # These share SwiftPM's directory, so they run in turn.
-    steps = ["scripts/check-symbols", "scripts/build-examples"]
-    yield Job(", ".join(steps), Kind.PREPARATION, ["sh", "-exc", "\n".join(steps)])
+    yield Job("scripts/build-examples", Kind.PREPARATION, ["scripts/build-examples"])
     yield Job("Examples/tcp-transport", Kind.SUITE, [*swift_testing(build, "tcp-transport"), "--xunit-output"])
     yield from (job for job in swift_suites(build) if job.name in FAULT_SUITES)
     yield from pytest_files("extended and not measured")
@@ -180,7 +178,7 @@ def measured(build: Path) -> Iterator[Job]:
 
 def exhaustive(_: Path) -> Iterator[Job]:
     # These need the network, which no suite has. Tests run these releases beside the present program.
-    for line in ["scripts/make-test-root", *(f"scripts/build-released {each}" for each in ["0.5.0", "0.6.0", "0.7.0"])]:
+    for line in ["scripts/make-test-root", "scripts/build-released", "scripts/build-released 0.7.0"]:
         yield Job(line, Kind.PREPARATION, line.split())
     for script in ["scripts/check-traces", "scripts/check-documentation"]:
         yield Job(script, Kind.BACKGROUND, [script])

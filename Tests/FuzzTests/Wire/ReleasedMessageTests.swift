@@ -12,7 +12,7 @@ struct ReleasedMessageTests {
 
     /// Earlier releases have no recording.
     static let versions = ((try? lines(of: "Tests/Releases/releases.txt")) ?? []).filter { !$0.hasPrefix("#") }
-        .map { String($0.prefix { $0 != " " }) }.drop { $0 != "0.7.0" }.map { $0 }
+        .map { String($0.prefix { $0 != " " }) }.drop { $0 != "0.8.0" }.map { $0 }
 
     /// The enums whose cases are kinds of messages, with the starts of their declarations.
     static let enums: [(name: String, file: String, declaration: String)] = [
@@ -48,7 +48,7 @@ struct ReleasedMessageTests {
     }
 
     @Test("the last release has a recording")
-    func lastRelease() { #expect(Self.versions.first == "0.7.0") }
+    func lastRelease() { #expect(Self.versions.first == "0.8.0") }
 
     @Test("each message of a release decodes to what it meant", arguments: versions)
     func decoding(version: String) throws {

@@ -1,9 +1,0 @@
-# The collections of the local clusters. After a change, restart the nodes. docs/collections.md has all types and rules.
-
-collections:
-  products:
-    fields:
-      name: {type: string, required: true}
-      price: {type: integer, minimum: 0}
-      status: {type: string, enum: [draft, live], default: live}
-    indexes: [[status, price]]
