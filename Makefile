@@ -6,7 +6,7 @@
 # make test-exhaustive  adds all seeds, the random model, the drill, the image, bounds on time and memory, DocC, traces,
 #                       and the sanitizers, which make test-sanitizers runs alone
 # make quick    runs the fast Swift tests in a debug build, which compiles an edit sooner
-# make test-upgrade   upgrades real nodes from the last release, or from FROM=0.5.0, which it builds once
+# make test-upgrade   upgrades real nodes from the last release, or from FROM=VERSION, which it builds once
 # make test-install   builds a package that depends on a clone, and runs it as a cluster
 # make soak     runs chaos in virtual time until stopped
 # make fuzz     tries every decoder with a million inputs

@@ -29,7 +29,7 @@ NAME: str = "auto-cluster-sync"
 ETC: str = f"/etc/{NAME}"
 DATA: str = f"/var/lib/{NAME}"
 PACKAGE: pathlib.Path = SHARED / f"{NAME}_new.deb"
-RELEASE: str = "0.5.0"
+RELEASE: str = "0.8.0"
 SHOP: str = "CREATE TABLE customers (id INTEGER PRIMARY KEY, name TEXT); INSERT INTO customers VALUES (1, 'Ann');"
 OFFICE_TOKEN: str = "the-token-of-the-office"
 COLLECTIONS: str = """
@@ -332,24 +332,18 @@ def make_released_package(program: str, version: str) -> pathlib.Path:
     return SHARED / "old.deb"
 
 
-def set_up_release(program: str, hosts: list[Machine], transport: str) -> Desk:
+def set_up_release(program: str, transport: str) -> Desk:
     """With the release's own package, `init` and manual."""
     make_released_package(program, RELEASE)
     desk = Desk("desk", program)
-    init, _, install = blocks(f"{WORK}/old/docs/deploy.md", "A new cluster")
-    commands = desk.init_shop(init, transport)
-    # Its manual asks for these behind a balancer.
-    desk.add_http_setting("drain: 10")
-    for host in hosts:
-        on(host, "apt-get install ./old.deb")
-        on(host, install.replace("admin-tokens", "admin-tokens node.pem node.key"), f"/mnt/desk/shop/{host.name}")
-    desk.follow(commands[len(hosts) :])
+    init, _ = blocks(f"{WORK}/old/docs/deploy.md", "A new cluster")
+    desk.follow([command.replace(f"{NAME}_*.deb", "../old.deb") for command in desk.init_shop(init, transport)])
     return desk
 
 
 def test_hosts_of_a_release_are_upgraded_under_load(released: str, control_group: object, transport: str) -> None:
     with three_hosts(released) as hosts:
-        desk = set_up_release(released, hosts, transport)
+        desk = set_up_release(released, transport)
         desk.fill()
         [upgrade] = blocks("deploy.md", "A new package")
         processes = [process_of(host) for host in hosts]
@@ -361,18 +355,12 @@ def test_hosts_of_a_release_are_upgraded_under_load(released: str, control_group
             on(hosts[0], f"{MEND}; dpkg --configure {NAME}\n{upgrade.splitlines()[-1]}")
             for host in hosts[1:]:
                 on(host, upgrade)
-        [move] = blocks("internals/old-releases.md", "Hosts with the package")
-        on(hosts[0], f"echo a-token-that-was-withdrawn >{ETC}/tokens")
-        with pytest.raises(Failure, match="tokens differ"):
-            on(hosts[0], move)
-        on(hosts[0], f"test -s {DATA}/tokens; rm {ETC}/tokens")
         for host in hosts:
             host.run(f"cmp /proc/{process_of(host)}/exe /usr/bin/{NAME}")
-            on(host, move.replace("admin-tokens", "admin-tokens node.pem node.key"))
         change_token(desk, hosts)
 
-        backups = eventually("a backup exists", lambda: hosts[2].run(f"ls {DATA}/backups/*.db"))
+        backups = eventually("a backup exists", lambda: hosts[2].run(f"ls /var/backups/{NAME}/*.db"))
         on(hosts[2], f"{NAME} leave && apt-get purge -y {NAME}")
-        assert hosts[2].run(f"ls {DATA}/backups/*.db") == backups
-        assert hosts[2].run(f"ls -A {DATA}") == "backups"
+        assert hosts[2].run(f"ls /var/backups/{NAME}/*.db") == backups
+        hosts[2].run(f"test ! -e {DATA}")
         lose_all_and_restore(desk, hosts, transport)

@@ -21,7 +21,7 @@ from trial.filler import Filler
 
 pytestmark = [pytest.mark.exhaustive, pytest.mark.isolated("net", "cgroup")]
 
-RELEASE: str = "0.7.0"
+RELEASE: str = "0.8.0"
 FULL: str = "cannot_store"
 # For a command that visits all hosts.
 ROLLOUT_SECONDS: int = 900

@@ -1,26 +1,25 @@
 """Upgrades three real nodes with a key from a release, one by one under writes, over each transport.
 The clients write todos, and records with tokens and write concern.
-After 0.4.0 and 0.5.0, a client also changes the counter and the set of a large record, and one node goes back for a while.
-Deltas and compaction begin with the last upgrade, and the old release then refuses the files.
-After 0.6.0 the same client writes. Both releases send deltas and compact throughout, and a node can always go back.
-A till sends each sale with an `Idempotency-Key`, and repeats it on the upgraded nodes. Stock and books stay exact.
+A client also changes the counter and the set of a large record. Both releases send deltas and compact throughout,
+and a node can always go back.
+A till sends each sale with an `Idempotency-Key`, and repeats it on all nodes. Stock and books stay exact.
 
-    --release=VERSION            a release from 0.4.0 on; default: the last one
+    --release=VERSION            a release from 0.8.0 on; default: the last one
     AUTO_CLUSTER_SYNC            the new executable; default: that of `make build`
     AUTO_CLUSTER_SYNC_RELEASED   the old executable; default: the one that scripts/build-released makes of VERSION
 
 After a failure the nodes' logs and databases stay in the directory that the output names.
 """
-import base64, contextlib, json, os, pathlib, shutil, sqlite3, subprocess, tempfile, time
+import base64, contextlib, json, os, pathlib, shutil, sqlite3, tempfile, time
 
 import pytest
 from harness.writers import Clients
 from harness.record_client import COLLECTIONS
 from harness.returns import BACKFILL_LINE, return_far_behind
 from harness.tally_client import TallyClient
-from harness.upgrade_till import SHOP, STOCK, TEA, UpgradeTill, knows_keys
+from harness.upgrade_till import SHOP, UpgradeTill
 from harness.nodes import (
-    PATIENCE_SECONDS, Node, await_equal, await_whole, build_released, eventually, executable, require, run, start_cluster)
+    Node, await_equal, await_whole, build_released, eventually, executable, require, run, start_cluster)
 
 pytestmark = pytest.mark.on_demand
 
@@ -39,15 +38,10 @@ def stored_records(path: pathlib.Path) -> list[bytes]:
         return [record for record, in database.execute("SELECT bytes FROM acs_records")]
 
 
-def stored_receipts(path: pathlib.Path) -> int:
-    return sum(b"acs_receipts/" in record[:20] for record in stored_records(path))
-
-
-def check_receipts_hidden(node: Node, program: str) -> None:
-    """`program` is the node's own executable."""
+def check_receipts_hidden(node: Node) -> None:
     texts = {path: node.request("GET", path) for path in ["/api", "/api/_conflicts", "/health/info", "/openapi.json"]}
     texts |= {path: node.request("GET", path) for path in ["/admin/collections", "/admin/export", "/admin/rescued"]}
-    texts["status"] = 200, run(program, "status", "--url", node.url, statuses=(0, 3)).encode()
+    texts["status"] = 200, run(executable(), "status", "--url", node.url, statuses=(0, 3)).encode()
     for source, (_, text) in texts.items():
         require(b"acs_receipts" not in text, f"{node.name} shows receipts in {source}: {text[:2_000]!r}")
     require(node.request("GET", "/api/acs_receipts")[0] == 404, f"{node.name} lists receipts")
@@ -61,9 +55,6 @@ class Upgrade:
     def __init__(self, directory: pathlib.Path, transport: str, old: str, new: str) -> None:
         self.directory, self.transport, self.old, self.new = directory, transport, old, new
         self.key = base64.b64encode(os.urandom(32)).decode()
-        version = run(old, "--version").strip()
-        # Whether the old release speaks wire version 5, and opens files of format 9.
-        self.has_deltas = version not in ["0.4.0", "0.5.0"]
         self.ends = contextlib.ExitStack()
         self.nodes = [self.make_node(f"node-{number}") for number in range(1, 4)]
         self.tally = TallyClient(self.nodes)
@@ -87,37 +78,24 @@ class Upgrade:
             self.till.create()
             self.pass_elements(self.tally)
             self.prove("three old nodes")
-            if self.has_deltas:
-                self.check_new_form(self.tally)
+            self.check_new_form(self.tally)
             self.visit("new", self.new)
             for count, node in enumerate(self.nodes, 1):
                 if count == 3:
-                    # After the last upgrade the writes may take a form that no old node can read.
                     self.visit("old", self.old)
-                    if self.has_deltas:
-                        self.check_mixed_deltas(self.tally)
-                    else:
-                        self.check_old_form(self.tally)
+                    self.check_mixed_deltas(self.tally)
                     self.go_back(self.nodes[0])
                     self.upgrade(self.nodes[0])
                 self.upgrade(node)
                 self.prove(f"{count} of 3 nodes are new")
-            if self.has_deltas:
-                self.pass_elements(self.tally)
+            self.pass_elements(self.tally)
             self.check_new_form(self.tally)
-            if self.has_deltas:
-                self.visit("old", self.old)
+            self.visit("old", self.old)
             self.count_visits()
             self.undo_into(past)
-            if self.has_deltas:
-                self.go_back(self.nodes[0])
-            else:
-                self.check_late_old_node()
-                run(self.new, "backup", self.directory / "backup.db", "--url", self.nodes[0].url)
+            self.go_back(self.nodes[0])
             for node in self.nodes:
                 node.stop()
-            if not self.has_deltas:
-                self.check_refusals(self.nodes[0], self.directory / "backup.db", self.tally)
 
     def upgrade(self, node: Node) -> None:
         others = [other for other in self.nodes if other is not node]
@@ -136,7 +114,7 @@ class Upgrade:
             eventually(f"{node.name} takes repeats", lambda: self.clients.acknowledged(node, "repeat") >= goal)
 
     def has_old_format(self, node: Node) -> bool:
-        return file_format(node.database) == (9 if self.has_deltas else 8)
+        return file_format(node.database) == 9
 
     def go_back(self, node: Node) -> None:
         with self.clients:
@@ -177,13 +155,6 @@ class Upgrade:
             self.nodes[0].ask("PATCH", tally.PATH, {"tags": {operation: [f"passer-{n}" for n in range(PASSERS)]}})
         await_equal(self.nodes)
 
-    def check_old_form(self, tally: TallyClient) -> None:
-        size = self.bytes_of_increment(tally, *self.nodes[:2])
-        require(size > len(tally.TEXT), f"an increment takes only {size:.0f} bytes beside an old node")
-        for node in self.nodes:
-            require(self.passed_elements(node) == PASSERS, f"{node.name} has compacted a set beside an old node")
-        print(f"{self.transport}: beside an old node, an increment takes {size:.0f} bytes", flush=True)
-
     def check_new_form(self, tally: TallyClient) -> None:
         with self.clients:
             # An old node that has left counts as evicted, so only a crowded set drops its removals.
@@ -205,30 +176,6 @@ class Upgrade:
         self.check_new_form(tally)
         self.check_delta(tally, self.nodes[0], self.nodes[2])
         self.check_delta(tally, self.nodes[2], self.nodes[0])
-
-    def check_refusals(self, node: Node, backup: pathlib.Path, tally: TallyClient) -> None:
-        """The old release leaves a file of the new format alone, even if the file has lost its header."""
-        def refuse(cause: str, *arguments: object) -> None:
-            command = [self.old, *map(str, arguments)]
-            end = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_SECONDS)
-            require(end.returncode > 0 and cause in end.stdout + end.stderr, f"no refusal: {end}")
-
-        files = {path: path.read_bytes() for path in [node.database, backup]}
-        for arguments in [
-            ("-config", node.configuration), ("check", node.database), ("adopt", node.database), ("check", backup),
-            ("restore", backup, self.directory / "restored.db"),
-        ]:
-            refuse("has schema version 9", *arguments)
-        require(all(path.read_bytes() == files[path] for path in files), "the old release has changed a file")
-        records = stored_records(node.database)
-        with contextlib.closing(sqlite3.connect(node.database)) as database:
-            database.execute("PRAGMA user_version = 0")
-        refuse("the table collection", "-config", node.configuration)
-        require(stored_records(node.database) == records, "the old release has changed records")
-        node.start_ready()
-        tally.check(node)
-        require(file_format(node.database) == 9, "the new release has not restored the header")
-        print(f"{self.transport}: the old release refuses the database and its backup", flush=True)
 
     def count_visits(self) -> None:
         """Each node adds to what the page had before the last upgrade."""
@@ -257,20 +204,6 @@ class Upgrade:
     def await_page(self, fields: dict[str, object]) -> None:
         for node in self.nodes:
             eventually(f"{node.name} shows {fields}", lambda: fields.items() <= node.ask("GET", "/api/pages/home").items())
-
-    def check_late_old_node(self) -> None:
-        """An old node that comes after a record which it cannot read is the only one that is not synced."""
-        late = self.make_node("late")
-        late.settings["cluster"]["seeds"] = [seed.address for seed in self.nodes]
-        late.start(self.old)
-        for node in self.nodes:
-            eventually(f"{node.name} sees the old node", lambda: any(m["name"] == "late" for m in node.info()["members"]))
-        for _ in range(10):
-            self.spread(self.nodes[1], self.nodes)
-            require([node.info()["synced"] for node in [*self.nodes, late]] == [True, True, True, False],
-                    "the old node is not the only one that is not synced")
-            time.sleep(1)
-        print(f"{self.transport}: a late old node stays apart", flush=True)
 
     def visit(self, age: str, visitor: str) -> None:
         """An empty node of one release gets its data from nodes of the other release, writes, and leaves for good."""
@@ -303,7 +236,7 @@ class Upgrade:
         for node in self.nodes:
             self.check_data(node)
             self.check_counts(node)
-            check_receipts_hidden(node, self.new if knows_keys(node) else self.old)
+            check_receipts_hidden(node)
             require(node.info()["synced"], f"{node.name} is not synced")
         print(f"{self.transport}: {state}; all {self.clients.total()} acknowledged writes are there", flush=True)
 
@@ -326,9 +259,7 @@ class Upgrade:
     def shows_all_records(self, node: Node) -> bool:
         counts = {collection["name"]: collection.get("count") for collection in node.ask("GET", "/api")}
         lasting = [counts[name] for name in ["products", "pages", *SHOP]]
-        # An old release counts the receipts too, as records of a collection that it does not declare.
-        receipts = stored_receipts(node.database) if not knows_keys(node) else 0
-        return None not in lasting and node.total("acs_store_records") == sum(lasting) + receipts
+        return None not in lasting and node.total("acs_store_records") == sum(lasting)
 
     def spread(self, writer: Node, readers: list[Node]) -> str:
         """Creates a todo that stays, and returns its key once the readers have it."""
@@ -359,7 +290,7 @@ class Upgrade:
 @pytest.fixture(scope="module")
 def old(pytestconfig: pytest.Config) -> str:
     version = (pytestconfig.option.release,) if pytestconfig.option.release else ()
-    require(not version or version >= ("0.4.0",), "older releases upgrade through 0.6.0: see docs/upgrading.md")
+    require(not version or version >= ("0.8.0",), "older releases upgrade through 0.8.0: see docs/upgrading.md")
     old = os.environ.get("AUTO_CLUSTER_SYNC_RELEASED")
     old = os.path.abspath(old) if old else build_released(*version)
     found = run(old, "--version").strip()
@@ -376,49 +307,6 @@ def test_a_cluster_upgrades_node_by_node_and_loses_no_write(transport: str, old:
     shutil.rmtree(directory)
 
 
-def test_an_old_node_passes_receipts_and_corrections_on(tmp_path: pathlib.Path, transport: str, old: str) -> None:
-    """The two new nodes never run together."""
-    with contextlib.ExitStack() as ends:
-        office, relay, shop = (ends.enter_context(Node(tmp_path, name, transport)) for name in ["office", "old", "shop"])
-        for node in [office, relay, shop]:
-            node.settings["collections"] = SHOP
-        start_cluster([relay], old)
-        for node in [office, shop]:
-            node.settings["cluster"] |= {"seeds": [relay.address], "join_timeout": 1}
-        office.start()
-        await_whole([office, relay])
-        till = UpgradeTill([office])
-        till.create()
-        passed, doubled = till.new_sale(), till.new_sale()
-        require(till.send(office, passed) is False, "the first sale is not new")
-        await_equal([office, relay])
-        office.stop()
-        shop.start_ready()
-        await_equal([shop, relay])
-        require(till.send(shop, passed) is True, "the old node has not passed the receipt on")
-
-        relay.stop()
-        require(till.send(shop, doubled) is False, "the second sale is not new")
-        shop.stop()
-        office.start_ready()
-        require(till.send(office, doubled) is False, "the office has heard of the second sale")
-        relay.start(old)
-        relay.await_state("ready")
-        await_equal([office, relay])
-        office.stop()
-        shop.start_ready()
-        await_equal([shop, relay])
-        for node, program in [(shop, executable()), (relay, old)]:
-            till.check(node)
-            require(node.ask("GET", TEA)["stock"] == STOCK - 2, f"{node.name} does not count two sales")
-            check_receipts_hidden(node, program)
-        shop.stop()
-        office.start_ready()
-        await_equal([office, relay])
-        till.check(office)
-        require(till.send(office, doubled) is True, "the office has forgotten the second sale")
-
-
 def test_a_till_returns_far_behind_to_an_old_office(tmp_path: pathlib.Path, transport: str, old: str) -> None:
     log = return_far_behind(tmp_path, transport, on_till=executable(), on_office=old)
     require(BACKFILL_LINE in log, "the till has only compared")
@@ -426,19 +314,3 @@ def test_a_till_returns_far_behind_to_an_old_office(tmp_path: pathlib.Path, tran
 
 def test_an_old_till_returns_far_behind(tmp_path: pathlib.Path, transport: str, old: str) -> None:
     return_far_behind(tmp_path, transport, on_till=old, on_office=executable())
-
-
-def test_an_old_node_passes_shared_declarations_on(tmp_path: pathlib.Path, old: str) -> None:
-    with Node(tmp_path, "office") as office, Node(tmp_path, "old") as relay, Node(tmp_path, "shop") as shop:
-        for node in [office, shop]:
-            node.settings["cluster"] |= {"declarations": "shared", "seeds": [relay.address], "join_timeout": 1}
-        start_cluster([relay], old)
-        office.start()
-        await_whole([office, relay])
-        text = json.dumps({"collections": PAGES})
-        output = run(executable(), "apply", "-", "--yes", "--url", office.url, text=text)
-        require("old: cluster.declarations is local, or the release is older" in output, output)
-        await_equal([office, relay])
-        office.stop()
-        shop.start_ready()
-        shop.ask("PUT", "/api/pages/home", {"views": 1})

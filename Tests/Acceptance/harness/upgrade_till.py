@@ -1,4 +1,4 @@
-"""A till that sends each sale with an `Idempotency-Key`, to a cluster in which only some nodes know such keys."""
+"""A till that sends each sale with an `Idempotency-Key`, to a cluster with nodes of two releases."""
 
 import collections
 import json
@@ -14,18 +14,8 @@ TEA: str = "/api/goods/tea"
 STOCK: int = 1_000_000
 
 
-def knows_keys(node: Node) -> bool:
-    """An old release ignores the header, and a new one echoes it."""
-    key = str(uuid.uuid4())
-    try:
-        _, headers, _ = node.exchange("POST", "/api/_batch", {"requests": []}, {"Idempotency-Key": key})
-    except NO_ANSWER:
-        return False
-    return headers["Idempotency-Key"] == key
-
-
 class UpgradeTill:
-    """A sale creates a record in the books and takes one from the stock. Sales of old nodes are never repeated."""
+    """A sale creates a record in the books and takes one from the stock."""
 
     KINDS: list[str] = []
 
@@ -46,14 +36,11 @@ class UpgradeTill:
         return len(self.keys) - 1
 
     def step(self) -> None:
-        """Repeats a sale at once on all new nodes, so that some have not heard of it."""
+        """Repeats a sale at once on all nodes, so that some have not heard of it."""
         number = self.new_sale()
         first, *others = self.random.sample(self.nodes, len(self.nodes))
-        if knows_keys(first):
-            for node in [first, *filter(knows_keys, others), first]:
-                self.send(node, number)
-        else:
-            self.send(first, number)
+        for node in [first, *others, first]:
+            self.send(node, number)
 
     def send(self, node: Node, number: int) -> bool | None:
         """Whether the answer is a replay; `None`: the node has not acknowledged the sale."""
