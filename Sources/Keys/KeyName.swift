@@ -1,3 +1,5 @@
+internal import Transport
+
 /// The short name of a key: eight hexadecimal digits, or `clear` for no key.
 ///
 /// The name is a one-way function of the key. It is safe to log and to send in clear.
@@ -27,8 +29,5 @@ public struct KeyName: Hashable, Sendable, CustomStringConvertible {
     }
 
     /// The name for people.
-    public var description: String {
-        let digits = String(number, radix: 16)
-        return self == .clear ? "clear" : String(repeating: "0", count: 8 - digits.count) + digits
-    }
+    public var description: String { self == .clear ? "clear" : number.hexText }
 }

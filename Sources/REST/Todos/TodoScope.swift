@@ -43,9 +43,9 @@ enum TodoScope: Equatable, Sendable {
     }
 
     func text(of cursor: TodoCursor) -> String {
-        let time = Self.digits(UInt64(bitPattern: cursor.createdAtMilliseconds))
-        guard case .node(let node) = self else { return time + "-" + cursor.externID.utf8.map(Self.digits).joined() }
-        return time + Self.digits(UInt64(bitPattern: cursor.id)) + Self.digits(node)
+        let time = UInt64(bitPattern: cursor.createdAtMilliseconds).hexText
+        guard case .node(let node) = self else { return time + "-" + cursor.externID.hexText }
+        return time + UInt64(bitPattern: cursor.id).hexText + node.hexText
     }
 
     /// The text must fit `cursorPattern`. Throws a 422 for a cursor that holds elsewhere.
@@ -63,11 +63,6 @@ enum TodoScope: Equatable, Sendable {
                 "the cursor is another node's; ask that node, or set node.http.balanced on all nodes and begin again"
             throw .invalid(RequestFaults(list: [.init(message: message, location: "query.cursor")]))
         }
-    }
-
-    private static func digits<Number: FixedWidthInteger>(_ number: Number) -> String {
-        let digits = String(number, radix: 16)
-        return String(repeating: "0", count: Number.bitWidth / 4 - digits.utf8.count) + digits
     }
 
     /// `nil` unless the text has pairs of hexadecimal digits in lower case.

@@ -1,4 +1,8 @@
+internal import Transport
+
 /// The value of a field that is a set. As a `FieldValue` it is a JSON array, whose strings ascend by their bytes.
+///
+/// The JSON is written and read here, since its bytes are stored and hashed, and must never change with a library.
 package struct StringSet: Equatable, Sendable {
     /// Longest element, in bytes of UTF-8.
     package static let maxElementBytes: Int = 1_024
@@ -62,7 +66,7 @@ package struct StringSet: Equatable, Sendable {
                 } else if let escape = Self.escapes.first(where: { $0.byte == byte }) {
                     text += [Self.backslash, escape.letter]
                 } else {
-                    text += "\\u00\(byte < 16 ? "0" : "")\(String(byte, radix: 16))".utf8
+                    text += "\\u00\(byte.hexText)".utf8
                 }
             }
             text.append(Self.quote)

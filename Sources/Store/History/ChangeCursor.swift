@@ -29,9 +29,7 @@ package struct ChangeCursor: Sendable {
             [Int64(bitPattern: node.rawValue), generation, head.place, head.arrival, 0]
             + [place, columns] + Self.numbers(of: goneUpTo) + Self.numbers(of: aliveAfter)
         var parts: [String] = numbers.map { String(UInt64(bitPattern: $0), radix: 16) }
-        if let listedUpTo {
-            parts.append(listedUpTo.utf8.map { String(String(256 + Int($0), radix: 16).dropFirst()) }.joined())
-        }
+        if let listedUpTo { parts.append(listedUpTo.hexText) }
         return (parts + [Self.checksum(of: parts)]).joined(separator: "-")
     }
 
@@ -47,14 +45,6 @@ package struct ChangeCursor: Sendable {
     private static func place(_ milliseconds: Int64, _ number: Int64) -> ExpiryPlace {
         ExpiryPlace(milliseconds: milliseconds, id: number == 0 ? .max : number &- 1)
     }
-
-    private static func id(inHexadecimal text: String) -> String? {
-        let digits: [UInt8] = Array(text.utf8)
-        let bytes: [UInt8] = stride(from: 1, to: digits.count, by: 2).compactMap {
-            UInt8(String(decoding: digits[($0 - 1)...$0], as: UTF8.self), radix: 16)
-        }
-        return bytes.count * 2 == digits.count ? String(validating: bytes, as: UTF8.self) : nil
-    }
 }
 
 extension ChangeCursor {
@@ -64,7 +54,7 @@ extension ChangeCursor {
         guard let checksum = parts.popLast(), checksum == Self.checksum(of: parts) else { return nil }
         var id: String?
         if parts.count == Self.numberCount + 1 {
-            guard let found = Self.id(inHexadecimal: parts.removeLast()) else { return nil }
+            guard let found = String(hexText: parts.removeLast()) else { return nil }
             id = found
         }
         let numbers: [Int64] = parts.compactMap { UInt64($0, radix: 16) }.map { Int64(bitPattern: $0) }

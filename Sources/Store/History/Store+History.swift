@@ -16,7 +16,7 @@ package struct RecordVersion: Sendable {
     package let mayFollowUnseenWrites: Bool
 
     /// The id as clients get it.
-    package var name: String { String(String(UInt128(id) | 1 << 64, radix: 16).dropFirst()) }
+    package var name: String { id.hexText }
 }
 
 /// A version that the history has.

@@ -36,7 +36,7 @@ extension Receipt {
             values[values.count - 1] += bytes
         }
         return values.enumerated().map { (number: Int, bytes: [UInt8]) -> UserRecord.Field in
-            let name: [UInt8] = [UInt8(ascii: "r")] + header.execution.hexDigits + "_\(number)".utf8
+            let name: [UInt8] = Array("r\(header.execution.hexText)_\(number)".utf8)
             return UserRecord.Field(
                 name: name[...], value: FieldValue(tag: 0, bytes: bytes[...]), stamp: stamp, life: life)
         }
@@ -108,16 +108,6 @@ extension Receipt.Effect {
             let amount = Int64(bitPattern: try reader.integer())
             let own: Stamp = try reader.integer(UInt8.self) == 0 ? life : try Stamp(from: &reader)
             increments.append(Receipt.Increment(field: field, amount: amount, life: own))
-        }
-    }
-}
-
-extension UInt64 {
-    /// Sixteen digits in ASCII.
-    var hexDigits: [UInt8] {
-        (0..<16).map { (place: Int) -> UInt8 in
-            let digit = UInt8(truncatingIfNeeded: self >> (60 - 4 * place)) & 15
-            return digit + (digit < 10 ? UInt8(ascii: "0") : UInt8(ascii: "a") - 10)
         }
     }
 }

@@ -6,7 +6,7 @@ extension UserRecord {
 
     /// A register of this name marks the life that a keyed request has begun. It is null, so no read shows it.
     static func creationName(of fingerprint: UInt64) -> ArraySlice<UInt8> {
-        (creationPrefix + fingerprint.hexDigits)[...]
+        (creationPrefix + fingerprint.hexText.utf8)[...]
     }
 
     /// The latest life that this request has begun.
