@@ -138,7 +138,7 @@ extension Node {
     package func text(of token: consuming SyncToken, with write: Confirmation) throws(NodeError) -> String {
         guard let store else { throw NodeError(notReady: readiness) }
         token.add(.init(stream: store.stream, head: write.head), at: driver?.now ?? .zero + .nanoseconds(1))
-        return token.encoded(for: store.cluster).withUnsafeBytes { $0.base64Text }
+        return Data(token.encoded(for: store.cluster)).base64EncodedString()
     }
 
     /// Waits until the replicas of the concerns have all that this node has written so far.

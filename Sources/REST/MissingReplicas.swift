@@ -1,3 +1,4 @@
+internal import ACSOperations
 internal import HTTPTypes
 
 /// The header `Sync-Missing`.
@@ -25,12 +26,8 @@ enum MissingReplicas {
 
     /// Percent-encodes what a reader of lists would split at, trim or unquote (RFC 9110 §5.6), and all that is not ASCII.
     private static func escaped(_ name: String) -> String {
-        let bytes: [UInt8] = Array(name.utf8)
-        return bytes.enumerated().map { index, byte in
-            let least: UInt8 = index == 0 || index == bytes.count - 1 ? 0x21 : 0x20
-            let isPlain: Bool = (least...0x7E).contains(byte) && !#"",%"#.utf8.contains(byte)
-            let digits: String = (byte < 16 ? "0" : "") + String(byte, radix: 16, uppercase: true)
-            return isPlain ? String(UnicodeScalar(byte)) : "%" + digits
-        }.joined()
+        var text: String = PercentEncoding.encode(name, keeping: " !#$&'()*+-./:;<=>?@[\\]^_`{|}~")
+        if text.hasPrefix(" ") { text = "%20" + text.dropFirst() }
+        return text.hasSuffix(" ") ? text.dropLast() + "%20" : text
     }
 }

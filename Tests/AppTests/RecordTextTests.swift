@@ -31,15 +31,6 @@ struct RecordTextTests {
         #expect(following > ahead && corrected >> 80 == 99_999)
     }
 
-    @Test("Base64 is that of Foundation")
-    func base64() {
-        for count in 0...260 {
-            let bytes: [UInt8] = (0..<count).map { UInt8(truncatingIfNeeded: $0 * 37) }
-            let text: String = bytes.withUnsafeBytes { $0.base64Text }
-            #expect(text == Data(bytes).base64EncodedString())
-        }
-    }
-
     @Test("A byte that is not plain ASCII is found at any place")
     func plainASCII() {
         for count in [1, 7, 8, 9, 16, 17] {

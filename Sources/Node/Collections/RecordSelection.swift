@@ -332,7 +332,7 @@ package struct RecordSelection: Sendable {
         let place: JSONValue = ["after": after, "skip": .integer(query.offset + page.rowCount)]
         var text: ByteBuffer = ByteBuffer()
         text.writeJSON(place)
-        return text.withUnsafeReadableBytes { $0.base64Text }
+        return text.withUnsafeReadableBytes { Data($0).base64EncodedString() }
     }
 
     /// A cursor for clients. Long values would not fit into a header, so such a cursor has only the record's id and a
@@ -343,7 +343,7 @@ package struct RecordSelection: Sendable {
             text.clear()
             text.writeJSON(["id": id.json, "hash": .string(hash(of: cursor))])
         }
-        return text.withUnsafeReadableBytes { $0.base64Text }
+        return text.withUnsafeReadableBytes { Data($0).base64EncodedString() }
     }
 
     /// Takes the values of a long cursor from the record that `cursorRecord` names; `nil`: there is none.
