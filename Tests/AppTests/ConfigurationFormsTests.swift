@@ -100,10 +100,10 @@ struct ConfigurationFormsTests {
     @Test("Comments, markers, anchors and merge keys give the same settings as the plain file")
     func documents() throws {
         let plain = "node:\n  name: a\n  http: {host: b, port: 81}\n"
-        let comments = "# *** &a *a ${UNSET} ${ “x” \u{a0}\u{1b}\u{2028}a: 1\u{85}b\n\t# tab\n\t\n"
+        let comments = "# *** &a *a ${UNSET} ${ “x” \u{a0}\ttab\n \n"
         for text in [
             String(repeating: comments, count: 9) + plain, "---\n\(plain)---\n", "---\n---\n\(plain)...\n--- # end",
-            "# joined\n\u{feff}\(plain)", "node:\n  name: |\n    a\n  http:\n    host: >\n      b\n    port: 81",
+            "node:\n  name: |\n    a\n  http:\n    host: >\n      b\n    port: 81",
             "x-h: &h {host: b, port: 1}\nnode: {name: a, http: {port: 81, <<: *h}}",
             "x-a: &a {host: b}\nbase: &b {<<: *a, port: 81}\nnode: {name: a, http: {<<: [*b, {host: c, port: 1}]}}",
         ] {
@@ -111,36 +111,53 @@ struct ConfigurationFormsTests {
         }
     }
 
-    @Test("Every encoding and line end gives the same configuration, tokens and key")
+    @Test("A byte order mark and every line end give the same configuration, tokens and key")
     func encodings() throws {
         let (path, keyPath) = (temporaryPath(), temporaryPath())
         defer { for path in [path, keyPath] { unlink(path) } }
         let lines = ["# Büro", "node:", "  name: a # ü", "cluster: {seeds: [], encrypt_key_file: \(keyPath)}"]
-        let wide: [String.Encoding] = [.utf8, .utf16LittleEndian, .utf16BigEndian, .utf32LittleEndian, .utf32BigEndian]
-        for (encoding, mark) in wide.flatMap({ [($0, ""), ($0, "\u{feff}")] }) + [(.isoLatin1, "")] {
+        for mark in ["", "\u{feff}"] {
             for end in ["\n", "\r\n", "\r"] {
                 func saved(_ lines: [String]) throws -> Data {
-                    try #require((mark + lines.joined(separator: end)).data(using: encoding))
+                    try #require((mark + lines.joined(separator: end)).data(using: .utf8))
                 }
                 try saved(lines).write(to: URL(filePath: path))
                 try saved(["# Büro", "", "\"\(Self.key)\" # shop", ""]).write(to: URL(filePath: keyPath))
                 let settings = try Settings.resolve(["config": path])
-                #expect(settings.nodeName == "a" && settings.cluster?.encryptKey?.base64 == Self.key, "\(encoding)")
+                #expect(settings.nodeName == "a" && settings.cluster?.encryptKey?.base64 == Self.key)
                 let tokens = try saved(["abcdefghijklmnop\u{a0}", "# Büro", "'bcdefghijklmnopq'\t# ü"])
-                guard encoding != .isoLatin1 else { continue }
                 let expected = try AccessTokenFile.parse(Array("abcdefghijklmnop\nbcdefghijklmnopq".utf8))
                 #expect(try AccessTokenFile.parse(Array(tokens)) == expected)
             }
         }
     }
 
+    @Test(
+        "A file in another encoding is a fault with its line",
+        arguments: [(String.Encoding.isoLatin1, 2), (.utf16, 1), (.utf16BigEndian, 2)].map { ($0.0.rawValue, $0.1) })
+    func otherEncoding(encoding: UInt, line: Int) throws {
+        let path = temporaryPath()
+        defer { unlink(path) }
+        let saved = try #require("node:\n  database: {path: büro.db}".data(using: .init(rawValue: encoding)))
+        try saved.write(to: URL(filePath: path))
+        let faults = #expect(throws: ConfigurationError.self) { try Settings.resolve(["config": path]) }?.faults ?? []
+        #expect(faults.map(\.line) == [line] && faults[0].message.hasSuffix("save the file as UTF-8"), "\(faults)")
+    }
+
+    @Test("A block keeps its tabs", arguments: ["a\n\t\nb", "a\n\t# b", "a\n# b\tc"])
+    func blocks(text: String) throws {
+        let yaml = "key: |-\n  " + text.replacing("\n", with: "\n  ")
+        #expect(try YAMLDocument.compose(yaml)?["key"]?.text == text)
+    }
+
     @Test("What cannot be read for sure is a fault with its line and its cause")
     func causes() {
-        let latin = TextDecoder.decode(Array("node:\n  database: {path: b".utf8) + [0xfc] + "ro.db}".utf8)
         let cases: [(text: String, line: Int, cause: String)] = [
             ("node:\n\tname: a", 2, "tab"), ("node:\n\u{a0}\u{a0}name: a", 2, "U+00A0 (no-break space)"),
             ("node:\n  name:\u{a0}a\n  http: {}", 3, "line 2 has the character U+00A0"),
-            (file("node.database.path", "a.db\u{200b}"), 1, "U+200B"), (latin, 2, "not UTF-8"),
+            (file("node.database.path", "a.db\u{200b}"), 1, "U+200B"),
+            ("node:\r\n  name: a # \u{1b}", 2, "control character"),
+            ("node: {}\n\t# tab", 2, "tab"), ("\n" + String(decoding: [0xfdd0], as: UTF16.self), 2, "noncharacter"),
             (file("node.database.path", "“a.db”"), 1, "U+201C"), (file("node.name", "!secret a"), 1, "tag"),
             (file("node.database.path", "':memory:'"), 1, "not :memory:"), ("\0\0\0\0", 1, "control character"),
             (file("node.database.path", "'file:a.db?cache=shared'"), 1, "URI"),

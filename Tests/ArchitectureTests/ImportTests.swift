@@ -47,7 +47,7 @@ struct ImportTests {
         "NodeConfiguration": [
             "APIValues", "CYaml", "Foundation", "Glibc", "Keys", "Logging", "Membership", "NIOCore",
             "ReplicatedData", "Replication",
-            "Runtime", "Store", "Transport", "TransportKit",
+            "Runtime", "Store", "Transport", "TransportKit", "Yams",
         ],
         // APIs and their server: neither todos nor clusters.
         "APIValues": ["NIOCore"],

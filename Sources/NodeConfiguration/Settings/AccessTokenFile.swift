@@ -16,7 +16,7 @@ package enum AccessTokenFile {
     package static func parse(_ bytes: [UInt8], mayBeEmpty: Bool = false) throws(Fault) -> [AccessToken] {
         let rule = ValueRule<AccessToken>.accessToken
         var tokens: [AccessToken] = []
-        for line in SecretLine.all(in: TextDecoder.decode(bytes)) {
+        for line in SecretLine.all(in: String(fileContent: bytes)) {
             guard let token = rule.parse(line.text) else { throw Fault(description: line.refusal(by: rule)) }
             tokens.append(token)
             guard tokens.count <= maximumCount else {
@@ -30,7 +30,7 @@ package enum AccessTokenFile {
     /// The first tokens of a file that `parse` refuses, without its faulty lines.
     package static func validTokens(in bytes: [UInt8]) -> [AccessToken] {
         let rule: ValueRule<AccessToken> = .accessToken
-        let lines: [SecretLine] = SecretLine.all(in: TextDecoder.decode(bytes))
+        let lines: [SecretLine] = SecretLine.all(in: String(fileContent: bytes))
         return Array(lines.compactMap { rule.parse($0.text) }.prefix(maximumCount))
     }
 }

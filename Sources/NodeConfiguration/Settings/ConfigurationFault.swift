@@ -25,8 +25,7 @@ package struct ConfigurationFault: Error, Equatable, CustomStringConvertible {
         let limit = 60
         var shown = ""
         for scalar in text.unicodeScalars.prefix(limit) {
-            let isHidden =
-                scalar.properties.generalCategory == .control || scalar.isInvisible || scalar == TextDecoder.invalid
+            let isHidden = scalar.properties.generalCategory == .control || scalar.isInvisible
             shown += isHidden ? "\\u{\(String(scalar.value, radix: 16))}" : String(scalar)
         }
         return shown + (text.unicodeScalars.count > limit ? "…" : "")

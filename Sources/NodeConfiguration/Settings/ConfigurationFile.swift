@@ -8,12 +8,13 @@ package enum ConfigurationFile {
     /// The whole text, and whether every user of the machine may read the file. Opens nothing else, and creates
     /// nothing. Blocks.
     static func read(_ path: String) throws(ConfigurationError) -> (text: String, isReadableByAll: Bool) {
+        let file: SmallFile
         do throws(SmallFile.Failure) {
-            let file = try SmallFile(path, maximumBytes: maximumBytes)
-            return (file.text, file.isReadableByAll)
+            file = try SmallFile(path, maximumBytes: maximumBytes)
         } catch {
             throw ConfigurationError(path: path, faults: [ConfigurationFault(location: "", message: error.description)])
         }
+        return (try file.validText(path: path), file.isReadableByAll)
     }
 
     /// Whether there is something at this path that is no regular file, and so cannot be read twice.

@@ -1,4 +1,5 @@
 internal import ACSAPIValues
+internal import Yams
 
 extension JSONValue {
     /// The value on one line, which `YAMLDocument` reads back equal.
@@ -29,17 +30,10 @@ extension String {
         let isName: Bool =
             utf8.first?.isDigit == false && utf8.allSatisfy { $0.isLetterOrDigit || $0 == UInt8(ascii: "_") }
         guard !isName || Self.yamlWords.contains(lowercased()) else { return self }
-        var quoted: String = "\""
-        for scalar in unicodeScalars { quoted += Self.escapedForYAML(scalar) }
-        return quoted + "\""
-    }
-
-    private static func escapedForYAML(_ scalar: Unicode.Scalar) -> String {
-        if scalar == "\"" || scalar == "\\" { return "\\" + String(scalar) }
-        if scalar == "\n" { return "\\n" }
-        let category: Unicode.GeneralCategory = scalar.properties.generalCategory
-        guard scalar.isInvisible || category == .control || category == .unassigned else { return String(scalar) }
-        let digits = String(scalar.value, radix: 16)
-        return "\\U" + String(repeating: "0", count: 8 - digits.count) + digits
+        let node: Yams.Node = .scalar(Yams.Node.Scalar(self, Tag(.implicit), .doubleQuoted))
+        guard let line = try? Yams.serialize(node: node, width: -1, allowUnicode: true) else {
+            preconditionFailure("libyaml has no memory for a text of \(utf8.count) bytes")
+        }
+        return line.trimmed(of: \.isLineEnd)
     }
 }

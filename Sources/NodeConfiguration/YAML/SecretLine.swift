@@ -29,6 +29,7 @@ package struct SecretLine {
         guard let strange = text.unicodeScalars.first(where: { $0.value <= 0x20 || $0.value >= 0x7f }) else {
             return message
         }
-        return "\(message); it has \(strange == TextDecoder.invalid ? "bytes that are not UTF-8" : strange.label)"
+        let isOtherEncoding: Bool = strange == "\u{fffd}" || strange == "\0"
+        return "\(message); it has \(isOtherEncoding ? "bytes that are not UTF-8" : strange.label)"
     }
 }

@@ -32,7 +32,7 @@ struct YAMLDocument {
 
     /// The only document that is not empty; `nil` for a text without one.
     static func compose(_ text: String) throws(ConfigurationFault) -> YAMLNode? {
-        let source = YAMLSource(text)
+        let source = try YAMLSource(text)
         let bytes = source.bytes
         // The parser keeps pointers to itself and to its input.
         let parser = UnsafeMutablePointer<yaml_parser_t>.allocate(capacity: 1)
@@ -144,6 +144,9 @@ struct YAMLDocument {
         func string(_ pointer: UnsafeMutablePointer<UInt8>?) -> String? { pointer.map { String(cString: $0) } }
         var raw = yaml_event_t()
         guard yaml_parser_parse(parser, &raw) == 1 else {
+            guard parser.pointee.error != YAML_READER_ERROR else {
+                throw source.fault(atOffset: parser.pointee.problem_offset)
+            }
             let mark = parser.pointee.problem_mark
             let problem = parser.pointee.problem.map { String(cString: $0) } ?? Self.noMemory
             throw source.fault(problem, line: mark.line + 1, column: mark.column)

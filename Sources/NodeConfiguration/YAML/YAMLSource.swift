@@ -1,6 +1,6 @@
 /// The text of a configuration file as the parser gets it, and the slips of typing and pasting that it may have.
 ///
-/// No line or column moves, and no variable is expanded here.
+/// The parser gets the text as it is, except for the punctuation of variables. No variable is expanded here.
 struct YAMLSource {
     /// These would end a plain scalar, as in `[${A}, ${B:-b:1}]`. Within `${…}` the parser gets noncharacters instead.
     private static let indicators = Array("{}[],:?".unicodeScalars)
@@ -8,11 +8,16 @@ struct YAMLSource {
     private static let curlyQuotes = Array("“”„‘’‚«»".unicodeScalars)
 
     private let lines: [Substring]
-
-    init(_ text: String) { lines = text.textLines }
-
     /// The input of the parser, in UTF-8.
-    var bytes: [UInt8] { Array(lines.lazy.map(Self.prepared).joined(separator: "\n").utf8) }
+    let bytes: [UInt8]
+
+    init(_ text: String) throws(ConfigurationFault) {
+        lines = text.textLines
+        if let index = lines.firstIndex(where: { $0.unicodeScalars.contains(where: Self.masks.contains) }) {
+            throw ConfigurationFault(location: "", line: index + 1, message: "expected text, found a noncharacter")
+        }
+        bytes = Array(Self.masked(text).utf8)
+    }
 
     /// A scalar of the parser as it stands in the file.
     static func unmasked(_ text: String) -> String {
@@ -22,20 +27,8 @@ struct YAMLSource {
         return String(String.UnicodeScalarView(scalars))
     }
 
-    private static func prepared(_ line: Substring) -> String {
-        // The parser refuses a tab even before a comment, and control characters even within one.
-        let first = line.utf8.first { $0 != UInt8(ascii: " ") && $0 != UInt8(ascii: "\t") }
-        let isComment = first == nil || first == UInt8(ascii: "#")
-        var scalars: [Unicode.Scalar] = line.unicodeScalars.map {
-            $0 == "\t" && isComment ? " " : isPrintable($0) ? $0 : TextDecoder.invalid
-        }
-        // The parser ends a line, and so a comment, at these characters too.
-        if let comment = scalars.indices.first(where: { scalars[$0] == "#" && ($0 == 0 || scalars[$0 - 1].value <= 32) }
-        ) {
-            for index in comment..<scalars.count where [0x85, 0x2028, 0x2029].contains(scalars[index].value) {
-                scalars[index] = " "
-            }
-        }
+    private static func masked(_ text: String) -> String {
+        var scalars: [Unicode.Scalar] = Array(text.unicodeScalars)
         var (start, depth) = (0, 0)
         for index in scalars.indices {
             switch scalars[index] {
@@ -49,29 +42,19 @@ struct YAMLSource {
                     if let kind = indicators.firstIndex(of: scalars[inner]) { scalars[inner] = masks[kind] }
                 }
             // The scalar may end here.
-            case "\"", "'": depth = 0
+            case "\"", "'", "\n", "\r": depth = 0
             default: continue
             }
         }
         return String(String.UnicodeScalarView(scalars))
-    }
-
-    /// YAML 1.2 §5.1, without the noncharacters that serve as masks.
-    private static func isPrintable(_ scalar: Unicode.Scalar) -> Bool {
-        switch scalar.value {
-        case 0x09, 0x20...0x7e, 0x85, 0xa0...0xfdcf, 0xfdf0...0xfffd, 0x10000...: true
-        default: false
-        }
     }
 }
 
 extension YAMLSource {
     /// The reason why a scalar is not what it looks like. The message shows none of its text.
     static func flaw(of text: String, isPlain: Bool) -> String? {
-        guard text.utf8.contains(where: { $0 >= 0x80 }) else { return nil }
+        guard isPlain, text.utf8.contains(where: { $0 >= 0x80 }) else { return nil }
         let scalars = Array(text.unicodeScalars)
-        if scalars.contains(TextDecoder.invalid) { return "expected text, found \(invalidText)" }
-        guard isPlain else { return nil }
         if curlyQuotes.contains(scalars[0]) { return "expected \" or ' as quotes, found \(scalars[0].label)" }
         // In the middle of a file's name such a character may be meant.
         let stray = scalars.indices.first { index in
@@ -82,7 +65,12 @@ extension YAMLSource {
         return stray.map { "expected a plain space or nothing, found \(scalars[$0].label)" }
     }
 
-    private static let invalidText = "a control character or bytes that are not UTF-8; save the file as UTF-8"
+    /// The fault for a character that YAML forbids (§5.1), at an offset of `bytes`.
+    func fault(atOffset offset: Int) -> ConfigurationFault {
+        ConfigurationFault(
+            location: "", line: String(decoding: bytes.prefix(offset), as: UTF8.self).textLines.count,
+            message: "expected text, found a control character; remove it, and save the file as UTF-8")
+    }
 
     /// The fault for an error of the parser, with its likely cause. Shows nothing of the file, which may have secrets.
     ///
@@ -116,7 +104,6 @@ extension YAMLSource {
                 // For the parser these end a line, and so a comment.
                 let isBreak = scalar == "\u{85}" || scalar == "\u{2028}" || scalar == "\u{2029}"
                 guard isBreak || !isComment else { continue }
-                if !Self.isPrintable(scalar) { return "line \(index + 1) has \(Self.invalidText)" }
                 if scalar.isInvisible || Self.curlyQuotes.contains(scalar) {
                     return "line \(index + 1) has the character \(scalar.label)"
                 }

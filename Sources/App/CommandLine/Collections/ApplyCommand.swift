@@ -23,10 +23,11 @@ struct ApplyCommand: AsyncParsableCommand {
     @OptionGroup var result: ResultOptions
 
     func run() async throws {
-        let yaml: String
-        do { yaml = try SmallFile(file, maximumBytes: CollectionsFile.maximumBytes).text } catch {
+        let content: SmallFile
+        do { content = try SmallFile(file, maximumBytes: CollectionsFile.maximumBytes) } catch {
             throw CommandFailure("\(file): \(error)")
         }
+        let yaml: String = try content.validText(path: file)
         var answer: JSONObject = try await NodeClient.with(node) { client in
             do {
                 return try await client.call(

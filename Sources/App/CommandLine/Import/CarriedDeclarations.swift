@@ -35,7 +35,8 @@ struct CarriedDeclarations {
 
     /// Takes a file as `collections_file` does, with its comments.
     init(yamlFile path: String) throws {
-        yaml = try UnusableFile.read(path, key: "--from", maximumBytes: CollectionsFile.maximumBytes).text
+        yaml = try UnusableFile.read(path, key: "--from", maximumBytes: CollectionsFile.maximumBytes).validText(
+            path: path)
         guard !yaml.allSatisfy(\.isWhitespace) else { throw CommandFailure("\(path) is empty") }
         do {
             let read = try CollectionsFile(text: yaml)
