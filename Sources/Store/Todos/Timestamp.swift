@@ -4,7 +4,8 @@ internal import ACSReplicatedData
 /// that the seed's databases have.
 ///
 /// Has its own arithmetic on the proleptic Gregorian calendar (Hinnant, "chrono-compatible low-level date algorithms"),
-/// since a general formatter costs more than the rest of a row.
+/// since `gmtime_r` and `timegm` count leap seconds in a zone such as `right/UTC`. A stored text would then mean another
+/// moment on such a host, and its row would fail its checksum.
 package enum Timestamp {
     /// Bytes of the standard form, `2026-01-02T03:04:05.678Z`.
     package static let byteCount = 24
