@@ -67,7 +67,7 @@ extension Connection {
         }
     }
 
-    /// A copy in a file without a name, or in memory where no directory takes temporary files.
+    /// A copy in a file without a name.
     ///
     /// Call it under the lock. An immutable connection keeps the size that the file had when it was opened, so the one
     /// that has waited for the lock cannot read the file.
@@ -83,7 +83,8 @@ extension Connection {
         // On a shared folder, the lock may not reach the other program.
         try revision.confirm(readBy: source)
         guard code == SQLITE_DONE else {
-            let advice: String = code == SQLITE_FULL ? ". Set TMPDIR to a directory with enough disk space" : ""
+            let lacksRoom: Bool = code == SQLITE_FULL || source.temporaryDirectory == nil
+            let advice: String = lacksRoom ? ". Set TMPDIR to a directory with enough disk space" : ""
             let cause: String = String(cString: sqlite3_errstr(code))
             throw .cannotOpen(path: path, reason: "no temporary copy was made: \(cause)\(advice)")
         }

@@ -1,6 +1,3 @@
-internal import ACSRuntime
-internal import Glibc
-
 /// A set of texts that takes 4 MiB of memory, however large it is. The rest lies in a temporary file without a name.
 /// For one thread at a time.
 package final class ScratchSet {
@@ -12,13 +9,9 @@ package final class ScratchSet {
     private let lookup: Statement
 
     /// SQLite's name for a temporary database.
-    static var temporaryPath: String {
-        let places: [String?] = [Environment["SQLITE_TMPDIR"], Environment["TMPDIR"], "/var/tmp", "/tmp", "."]
-        let hasRoom: Bool = places.contains { $0.map { access($0, W_OK | X_OK) == 0 } == true }
-        return hasRoom ? "" : ":memory:"
-    }
+    static let temporaryPath: String = ""
 
-    /// An empty set. Where no directory takes temporary files, as in some containers, all of it is in memory.
+    /// An empty set.
     package init() throws(StoreError) {
         let connection: Connection = try Connection(path: ScratchSet.temporaryPath, mode: .readWrite)
         try connection.execute(

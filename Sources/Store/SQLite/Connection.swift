@@ -152,6 +152,9 @@ extension StoreError {
         case SQLITE_FULL: self = .diskFull(path: path)
         // SQLITE_IOERR_SHMSIZE: the file `-shm` cannot grow.
         case SQLITE_IOERR where code >> 8 == 19: self = .diskFull(path: path)
+        // SQLITE_IOERR_GETTEMPPATH.
+        case SQLITE_IOERR where code >> 8 == 25:
+            self = .ioError(path: "a temporary file", reason: "no directory is writable; set TMPDIR")
         // Not SQLITE_IOERR_FSYNC: a thin volume fails a sync with ENOSPC, and has lost the pages like any other disk.
         case SQLITE_IOERR where code >> 8 != 4 && (systemError == ENOSPC || systemError == EDQUOT):
             self = .diskFull(path: path)
