@@ -32,6 +32,8 @@ COPY LICENSE configs/reference.yaml /usr/local/share/doc/auto-cluster-sync/
 USER 10001:10001
 # Without this setting Swift's library for threads logs that it may not raise their priority.
 ENV LIBDISPATCH_LOG=NO
+# The root file system may be read-only.
+ENV TMPDIR=/data
 WORKDIR /data
 VOLUME /data
 # 8080: the REST API. 7946: other nodes, with udp over UDP and TCP. 7947: what a node publishes with zmq, if

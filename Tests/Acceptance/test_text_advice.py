@@ -21,6 +21,7 @@ OPTIONS = [
     (b'"a" b\n', "--no-quotes", "--no-quotes", "a_b: string"),
     (b"id,a\n1,K\xf6ln\n", "--encoding windows-1252", "--encoding windows-1252", "a: string"),
     (b'{"id": 1, "a": "K\xf6ln"}', "--encoding windows-1252", "--encoding windows-1252", "a: string"),
+    ("id\ta\r\n1\tKöln\r\n".encode("utf-16"), "--encoding utf-16", "--encoding utf-16", "a: string"),
     (b"1,Oslo\n2,Bern\n", "--header none", "--header none", "column_2: string"),
     (b"Report,2026-01-02\nid,a\n1,2\n", "--header", "--header 2", "a: integer"),
     (b"---\nid,a\n1,2\n", "--header", "--header 2", "a: integer"),

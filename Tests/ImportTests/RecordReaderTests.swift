@@ -18,7 +18,7 @@ struct RecordReaderTests {
         return records
     }
 
-    @Test("Random tables come back from every format, line end, encoding and size of pieces", arguments: 1...4)
+    @Test("Random tables come back from every format, line end and size of pieces", arguments: 1...4)
     func roundTrip(seed: Int) throws {
         var random = SeededGenerator(seed: UInt64(seed))
         func pick<Value>(_ values: [Value]) -> Value { values[Int.random(in: values.indices, using: &random)] }
@@ -49,7 +49,8 @@ struct RecordReaderTests {
             ]
             let expected: [[JSONValue]] = rows.map { $0.map { $0.isEmpty ? .null : .string($0) } }
             for file in files {
-                let records = try read(pick(pick(file.withAllLineEnds).inAllEncodings), pieceBytes: pick([1, 3, 999]))
+                let records = try read(
+                    pick(pick(file.withAllLineEnds).withAndWithoutMark), pieceBytes: pick([1, 3, 999]))
                 #expect(records.map { record in names.map { record[$0] } } == expected, "round \(round): \(file)")
             }
         }
@@ -81,7 +82,10 @@ struct RecordReaderTests {
             ("a,b\n1,", "2222", "line 2: the row is longer than 1 MiB"),
             ("\n{\"a\":\"", "xxxx", "line 2: the object is longer than 1 MiB. \(hint)"),
             (#"{"data":["#, "1,2,", "line 1: the object has more than 10000 values. \(hint)"),
-            ("", "\0\0\0\0", "the input is binary data, not CSV or JSON"),
+            (
+                "", "\0\0\0\0",
+                "the input is binary data, or text in another encoding. For Excel's Unicode Text, use --encoding utf-16"
+            ),
         ] as [(String, String, String?)])
     func endless(head: String, repeated: String, fault: String?) throws {
         let piece = String(repeating: repeated, count: 1024).bytes

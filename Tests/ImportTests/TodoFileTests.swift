@@ -14,9 +14,9 @@ struct TodoFileTests {
         var notes: [String] = []
         var fault = ""
 
-        init(_ bytes: [UInt8], encoding: TextEncoding = .utf8, order: FieldTime.DateOrder? = nil) {
+        init(_ bytes: [UInt8], order: FieldTime.DateOrder? = nil) {
             do {
-                var file = try TodoFile(encoding: encoding, dateOrder: order, source: source(bytes))
+                var file = try TodoFile(dateOrder: order, source: source(bytes))
                 while case .object(let todo)? = try file.next()?.json {
                     let completed = todo.boolean("completed").map { "\($0)" }
                     let values = [todo.string("extern_id"), todo.string("todo"), completed, todo.string("created_at")]
@@ -57,9 +57,11 @@ struct TodoFileTests {
         #"{"extern_id":"7","todo":"Käse 😀","completed":" TRUE ","created_at":null,"tags":[{"a":"}\""}]}"# + second,
     ]
 
-    @Test("A saved file gives the todos of the clean one, with each line end and encoding", arguments: tables + objects)
+    @Test(
+        "A saved file gives the todos of the clean one, with each line end, and with a byte order mark",
+        arguments: tables + objects)
     func forms(text: String) {
-        for bytes in text.withAllLineEnds.flatMap(\.inAllEncodings) {
+        for bytes in text.withAllLineEnds.flatMap(\.withAndWithoutMark) {
             let outcome = Outcome(bytes)
             #expect(outcome.fault == "")
             #expect(outcome.todos == ["7|Käse 😀|true", "b|Tea, hot|false"])
@@ -68,7 +70,9 @@ struct TodoFileTests {
 
     @Test("A file without records gives no todos", arguments: ["", " \n", "[]", header, #"{"todos":[]}"#])
     func empty(text: String) {
-        for outcome in text.inAllEncodings.map({ Outcome($0) }) { #expect(outcome.todos == [] && outcome.fault == "") }
+        for outcome in text.withAndWithoutMark.map({ Outcome($0) }) {
+            #expect(outcome.todos == [] && outcome.fault == "")
+        }
     }
 
     @Test("A separator without quotes does not push a part of the text into an ignored column")
@@ -82,18 +86,6 @@ struct TodoFileTests {
         let table = "extern_id,todo\n007,5\" nail\n1E5,\" a \"\"b\"\"\r\nc \"\nNULL,=1+1\n"
         #expect(Outcome(table.bytes).todos == ["007|5\" nail", "1E5| a \"b\"\nc ", "NULL|=1+1"])
         #expect(Outcome(#"{"extern_id":"1E+11","todo":" a\r\n"}"#.bytes).todos == ["1E+11| a\r\n"])
-    }
-
-    @Test("Windows-1252 is read on request, and never guessed")
-    func windows() {
-        for (before, after) in [("extern_id,todo\na,", "\n"), ("\n{\"extern_id\":\"a\",\"todo\":\"", "\"}")] {
-            let bytes = before.bytes + [0x80, 0xe4, 0x93, 0x9f] + after.bytes
-            #expect(Outcome(bytes).fault.hasPrefix("line 2: the text is not UTF-8"))
-            #expect(Outcome(bytes, encoding: .windows1252).todos == ["a|€ä“Ÿ"])
-            #expect(Outcome("\u{feff}\(before)ä\(after)".bytes, encoding: .windows1252).todos == ["a|ä"])
-            let mislabelled = Outcome("\(before)ä\(after)".bytes, encoding: .windows1252)
-            #expect(mislabelled.fault.hasPrefix("line 2: the text is not Windows-1252"))
-        }
     }
 
     @Test(
@@ -180,7 +172,7 @@ struct TodoFileTests {
             ("Mine\nid;todo\n1;x\n".bytes, "The line 'id;todo' lacks extern_id"),
             ("extern_id,todo,Todo\n".bytes, "line 1: the header has the column 'todo' twice"),
             (#"{"todos":[],"more":[]}"#.bytes, "expected '}' after the array"),
-            ("extern_id,todo\na,😀".inAllEncodings[2].dropLast(2), "line 2: the text is not valid UTF-16"),
+            ("extern_id,todo\na,😀".bytes.dropLast(2), "line 2: the text is not UTF-8"),
         ]
         for (bytes, message) in cases { #expect(Outcome(bytes).fault.contains(message), "\(Outcome(bytes).fault)") }
     }

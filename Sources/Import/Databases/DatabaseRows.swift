@@ -51,7 +51,7 @@ final class DatabaseRows {
         var record: Record = Record(fields: [], line: count, isRow: true)
         for (index, value) in values.enumerated() {
             var json: JSONValue = .null
-            switch decoded(value) {
+            switch try decoded(value) {
             case .null: break
             case .integer(let integer): json = .integer(integer)
             case .real(let number) where number.isFinite: json = .number("\(number)")
@@ -67,11 +67,12 @@ final class DatabaseRows {
     }
 
     /// Texts in UTF-8 stay as they are, since several programs may have written one database.
-    private func decoded(_ value: ForeignDatabase.Value) -> ForeignDatabase.Value {
-        guard case .otherText(var raw) = value else { return value }
+    private func decoded(_ value: ForeignDatabase.Value) throws -> ForeignDatabase.Value {
+        guard case .otherText(let raw) = value, reading.encoding != .utf8 else { return value }
         var bytes: [UInt8] = []
-        reading.encoding.transcode(&raw, into: &bytes, isLast: true)
-        guard let text = String(validating: bytes, as: UTF8.self) else { return value }
+        guard try TextConverter(from: reading.encoding).convert(raw, isLast: true, into: &bytes),
+            let text = String(validating: bytes, as: UTF8.self)
+        else { return value }
         return .text(text)
     }
 
@@ -92,8 +93,9 @@ final class DatabaseRows {
         case .unfit:
             "Left out \(values): a field holds no blob, no infinity, and no text above \(FieldValue.maxBytes >> 10) KiB."
         case .otherEncoding where reading.encoding == .utf8:
-            "Left out \(values): the text is not UTF-8. If it is Latin-1 or Windows-1252, use --encoding windows-1252."
-        case .otherEncoding: "Left out \(values): the text is neither UTF-8 nor Windows-1252."
+            "Left out \(values): the text is not UTF-8. Name its encoding, such as --encoding windows-1252."
+        case .otherEncoding:
+            "Left out \(values): the text is neither UTF-8 nor \(reading.encoding.name). Check --encoding."
         case .noJSON: "Kept as text \(values): it is no JSON that a field can hold."
         }
     }

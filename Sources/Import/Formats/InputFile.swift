@@ -3,20 +3,24 @@ internal import Glibc
 package import NIOCore
 
 /// A file or the standard input, read in pieces. Reading blocks.
+///
+/// A file in another encoding than UTF-8 is read like a pipe, since a conversion cannot begin in the middle.
 package final class InputFile {
     /// What the copies of a file share.
     private final class Origin {
         let path: String
         let descriptor: Int32
         let isSeekable: Bool
+        var conversion: ConvertedFile?
         /// For a pipe: a file without a name, which keeps the pieces that some copy has not yet read.
         var spool: Int32?
         var spooledBytes: off_t = 0
         /// A terminal would wait for more after its end.
         var hasEnded: Bool = false
 
-        init(path: String, descriptor: Int32) {
-            isSeekable = lseek(descriptor, 0, SEEK_CUR) >= 0
+        init(path: String, descriptor: Int32, conversion: ConvertedFile?) {
+            self.conversion = conversion
+            isSeekable = conversion == nil && lseek(descriptor, 0, SEEK_CUR) >= 0
             (self.path, self.descriptor) = (path, descriptor)
         }
 
@@ -33,10 +37,11 @@ package final class InputFile {
     private var offset: off_t
 
     /// `-` is the standard input.
-    package init(_ path: String) throws {
+    package init(_ path: String, encoding: TextEncoding = .utf8) throws {
+        let conversion: ConvertedFile? = encoding == .utf8 ? nil : try ConvertedFile(encoding: encoding)
         let descriptor = path == "-" ? dup(STDIN_FILENO) : open(path, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else { throw SystemFailure(cannot: "open \(path)") }
-        origin = Origin(path: path, descriptor: descriptor)
+        origin = Origin(path: path, descriptor: descriptor, conversion: conversion)
         offset = origin.isSeekable ? max(0, lseek(descriptor, 0, SEEK_CUR)) : 0
     }
 
@@ -45,7 +50,7 @@ package final class InputFile {
     /// A second reader of the bytes that this one has not yet read. While both exist, a pipe goes through a temporary file.
     func copy() -> InputFile { InputFile(origin, offset: offset) }
 
-    /// `nil` at the end.
+    /// `nil` at the end. A converted piece may be empty.
     package func nextPiece() throws -> ByteBuffer? {
         let file: Int32? = origin.isSeekable ? origin.descriptor : offset < origin.spooledBytes ? origin.spool : nil
         guard file != nil || !origin.hasEnded else { return nil }
@@ -61,10 +66,12 @@ package final class InputFile {
                 guard errno == EINTR else { throw SystemFailure(cannot: "read \(origin.path)") }
             }
         }
-        guard piece.readableBytes > 0 else {
-            origin.hasEnded = true
-            return nil
+        let isEnd: Bool = piece.readableBytes == 0
+        if file == nil, let text = try origin.conversion?.text(of: Array(piece.readableBytesView)) {
+            piece = ByteBuffer(bytes: text)
         }
+        if isEnd { origin.hasEnded = true }
+        guard !isEnd || piece.readableBytes > 0 else { return nil }
         if file != nil {
             offset += off_t(piece.readableBytes)
         } else if !isKnownUniquelyReferenced(&origin) {
@@ -78,13 +85,13 @@ package final class InputFile {
     }
 
     private static func temporaryFile() throws -> Int32 {
-        for case let directory? in [Environment["TMPDIR"], "/var/tmp", "/tmp", ".", "/dev/shm"] {
-            var name: [CChar] = Array("\(directory)/auto-cluster-sync.XXXXXX".utf8CString)
-            let descriptor: Int32 = mkstemp(&name)
-            guard descriptor >= 0 else { continue }
-            unlink(name)
-            return descriptor
+        let directory: String = Environment["TMPDIR"].flatMap { $0.isEmpty ? nil : $0 } ?? "/var/tmp"
+        var name: [CChar] = Array("\(directory)/auto-cluster-sync.XXXXXX".utf8CString)
+        let descriptor: Int32 = mkstemp(&name)
+        guard descriptor >= 0 else {
+            throw SystemFailure(cannot: "make a temporary copy of the input in \(directory); set TMPDIR")
         }
-        throw SystemFailure(cannot: "make a temporary copy of the input; name a file, or set TMPDIR")
+        unlink(name)
+        return descriptor
     }
 }

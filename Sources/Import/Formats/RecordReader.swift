@@ -21,14 +21,12 @@ struct RecordReader {
 
     /// Reads the beginning of the file. Throws a `RecordFault`, or the error of `source`.
     ///
-    /// - Parameters:
-    ///   - encoding: of a file that shows no signs of Unicode.
-    ///   - fork: see `TextInput`. Only a large object that holds the records of a collection needs it.
+    /// - Parameter fork: see `TextInput`. Only a large object that holds the records of a collection needs it.
     init(
-        names: FieldNames, encoding: TextEncoding = .utf8, maxBytes: Int = maxRecordBytes, dialect: Dialect = Dialect(),
+        names: FieldNames, maxBytes: Int = maxRecordBytes, dialect: Dialect = Dialect(),
         source: @escaping TextInput.Source, fork: (() throws -> TextInput.Source)? = nil
     ) throws {
-        let input: TextInput = try TextInput(encoding: encoding, maxSize: maxBytes, fork: fork, source: source)
+        let input: TextInput = try TextInput(maxSize: maxBytes, fork: fork, source: source)
         format =
             JSONReader.recognizes(try input.window())
             ? .json(JSONReader(input, names: names, dialect: dialect))

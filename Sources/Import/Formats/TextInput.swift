@@ -1,10 +1,9 @@
 internal import ACSNodeConfiguration
-internal import ACSRuntime
 
 /// A window that moves over a file, in UTF-8. It always holds the longest record, or the rest of the file. So the
 /// parsers are plain functions of bytes, and none of them has to stop in the middle of a record.
 final class TextInput {
-    /// Returns the next piece of a file, of any size, and `nil` at the end.
+    /// Returns the next piece of a file in UTF-8, of any size, and `nil` at the end.
     typealias Source = () throws -> [UInt8]?
 
     private static let firstSize: Int = 1 << 20
@@ -17,37 +16,33 @@ final class TextInput {
     let maxSize: Int
     /// That of the window. It grows only for a record that needs it.
     private var size: Int
-    private let encoding: TextEncoding
     /// `nil` after its end.
     private var source: Source?
     private var fork: (() throws -> Source)?
-    /// Bytes of the source that are not yet in `text`.
-    private var raw: [UInt8] = []
     private var text: [UInt8] = []
     private var position = 0
     /// The bytes before `text`.
     private var droppedCount: Int = 0
     private var isAfterReturn = false
-    /// Whether the file begins with the byte order mark of UTF-8, which overrules `--encoding`.
+    /// Whether the file begins with the byte order mark of UTF-8.
     private var isMarked: Bool = false
 
     /// `fork` makes a second source of the bytes that `source` has not yet returned.
-    init(encoding: TextEncoding, maxSize: Int, fork: (() throws -> Source)?, source: @escaping Source) throws {
+    init(maxSize: Int, fork: (() throws -> Source)?, source: @escaping Source) throws {
         (self.maxSize, size, self.fork) = (maxSize, min(maxSize, Self.firstSize), fork)
         var isOver = false
-        while !isOver, raw.count < TextEncoding.headBytes {
-            if let piece = try source() { raw += piece } else { isOver = true }
+        while !isOver, text.count < BinaryFile.headBytes {
+            if let piece = try source() { text += piece } else { isOver = true }
         }
-        self.encoding = try TextEncoding(of: raw.prefix(TextEncoding.headBytes), otherwise: encoding)
+        try BinaryFile.refuse(text.prefix(BinaryFile.headBytes))
         self.source = isOver ? nil : source
-        isMarked = raw.starts(with: "\u{feff}".utf8)
-        self.encoding.transcode(&raw, into: &text, isLast: isOver)
+        isMarked = text.starts(with: "\u{feff}".utf8)
     }
 
     /// Reads ahead of `other`, which stays where it is. Do not use it after `other` has read on.
     init(aheadOf other: TextInput) {
-        (maxSize, size, encoding, line) = (other.maxSize, other.size, other.encoding, other.line)
-        (raw, text, position, droppedCount) = (other.raw, other.text, other.position, other.droppedCount)
+        (maxSize, size, line) = (other.maxSize, other.size, other.line)
+        (text, position, droppedCount) = (other.text, other.position, other.droppedCount)
         guard other.source != nil, let fork = other.fork else { return }
         var own: Source?
         source = {
@@ -64,8 +59,7 @@ final class TextInput {
             text.removeFirst(position)
             (droppedCount, position) = (droppedCount + position, 0)
             while let source, text.count < goal {
-                if let piece = try source() { raw += piece } else { self.source = nil }
-                encoding.transcode(&raw, into: &text, isLast: self.source == nil)
+                if let piece = try source() { text += piece } else { self.source = nil }
             }
         }
         return text[position..<min(position + size, text.count)]
@@ -133,7 +127,10 @@ final class TextInput {
         let bytes = text[position..<index]
         guard bytes.reduce(0, |) >= 0x80, String(validating: bytes, as: UTF8.self) == nil else { return }
         let mixed: String = "the text is not UTF-8, although the file begins with the mark of UTF-8. Correct this line"
-        throw RecordFault(line: line, isMarked ? mixed : encoding.fault)
+        let other: String =
+            "the text is not UTF-8. Save the file as UTF-8 (in Excel: CSV UTF-8), or name its encoding, "
+            + "such as --encoding windows-1252 for a Western European or American Windows"
+        throw RecordFault(line: line, isMarked ? mixed : other)
     }
 }
 

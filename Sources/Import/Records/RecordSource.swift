@@ -1,13 +1,12 @@
 package import ACSAPIValues
 package import ACSNodeConfiguration
 internal import ACSReplicatedData
-package import ACSRuntime
 internal import ACSStore
 internal import NIOCore
 
 /// What the user has said about a file. `declare` and `import` take the same options, and so read it in the same way.
 package struct FileReading: Sendable {
-    var encoding: TextEncoding
+    package var encoding: TextEncoding
     /// The form of a table.
     package var dialect: Dialect
     /// `nil`: the column `id`, if there is one.
@@ -58,13 +57,13 @@ extension RecordSource {
         func pieces(of input: InputFile) -> TextInput.Source {
             { try input.nextPiece().map { Array($0.readableBytesView) } }
         }
-        let file: InputFile = try InputFile(path)
+        let file: InputFile = try InputFile(path, encoding: reading.encoding)
         var dialect: Dialect = reading.dialect
         dialect.fileExtension = path.split(separator: ".").dropFirst().last?.lowercased() ?? ""
         self.init(collection: collection, reading: reading) { [dialect] names, isLast in
             let input: InputFile = isLast ? file : file.copy()
             return try RecordReader(
-                names: names, encoding: reading.encoding, maxBytes: Self.maxRecordBytes, dialect: dialect,
+                names: names, maxBytes: Self.maxRecordBytes, dialect: dialect,
                 source: pieces(of: input), fork: { pieces(of: input.copy()) })
         }
     }

@@ -27,10 +27,10 @@ struct TodoFile {
 
     /// See `RecordReader`.
     init(
-        encoding: TextEncoding = .utf8, dateOrder: FieldTime.DateOrder? = nil, dialect: Dialect = Dialect(),
+        dateOrder: FieldTime.DateOrder? = nil, dialect: Dialect = Dialect(),
         source: @escaping () throws -> [UInt8]?
     ) throws {
-        reader = try RecordReader(names: Self.names, encoding: encoding, dialect: dialect, source: source)
+        reader = try RecordReader(names: Self.names, dialect: dialect, source: source)
         conversion = FieldConversion(for: reader, dateOrder: dateOrder)
     }
 

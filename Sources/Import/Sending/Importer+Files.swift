@@ -7,9 +7,7 @@ internal import NIOCore
 extension Importer {
     /// Sends all todos of a file.
     package func sendTodos(of input: InputFile, reading: FileReading) async throws {
-        var todos = try TodoFile(
-            encoding: reading.encoding, dateOrder: reading.dateOrder, dialect: reading.dialect
-        ) {
+        var todos = try TodoFile(dateOrder: reading.dateOrder, dialect: reading.dialect) {
             try input.nextPiece().map { Array($0.readableBytesView) }
         }
         defer { todos.notes.forEach(TerminalProgress.warn) }

@@ -73,7 +73,7 @@ struct ImportCommand: AsyncParsableCommand {
                     "--id, --new-ids, --header, --separator, --no-quotes, --null, --update and --replace need --collection"
                 )
             }
-            let input: InputFile = try InputFile(file)
+            let input: InputFile = try InputFile(file, encoding: options.reading.encoding)
             return try await NodeClient.with(node) { try await importTodos(from: input, $0) }
         }
         try await NodeClient.with(node) { client in

@@ -35,7 +35,8 @@ struct ReadingOptions: ParsableArguments {
     var nulls: [String] = []
     @Option(
         name: CommandLineNames.both("encoding"),
-        help: ArgumentHelp("utf-8 (the default) or windows-1252. UTF-16 is recognized without it.", valueName: "name"),
+        help: ArgumentHelp(
+            "utf-8 (the default), windows-1252, utf-16, or another name of 'iconv -l'.", valueName: "name"),
         transform: Self.encoding(named:))
     var encoding: TextEncoding?
     @Option(
@@ -76,7 +77,7 @@ struct ReadingOptions: ParsableArguments {
             id.map { $0.hasPrefix("-") ? ["--id=" + $0] : ["--id", $0] }, makesNewIDs ? ["--new-ids"] : nil,
             headerLine.map { ["--header", $0 == 0 ? "none" : String($0)] },
             separator.map { ["--separator", $0 == 9 ? "tab" : String(Unicode.Scalar($0))] },
-            hasNoQuotes ? ["--no-quotes"] : nil, encoding == .windows1252 ? ["--encoding", "windows-1252"] : nil,
+            hasNoQuotes ? ["--no-quotes"] : nil, encoding.map { ["--encoding", $0.name] },
             dateOrder.map { ["--date-order", $0.rawValue] }, decimalMark.map { ["--decimal-mark", $0.rawValue] },
             keepsApostrophes ? ["--keep-apostrophes"] : nil,
         ]
@@ -92,7 +93,7 @@ struct ReadingOptions: ParsableArguments {
             id.map { "--id \(quote($0))" }, makesNewIDs ? "--new-ids" : nil,
             headerLine.map { $0 == 0 ? "--header none" : "--header \($0)" }, separatorName.map { "--separator \($0)" },
             hasNoQuotes ? "--no-quotes" : nil, keepsApostrophes ? "--keep-apostrophes" : nil,
-            encoding == .windows1252 ? "--encoding windows-1252" : nil, dateOrder.map { "--date-order \($0.rawValue)" },
+            encoding.map { "--encoding \($0.name)" }, dateOrder.map { "--date-order \($0.rawValue)" },
             decimalMark.map { "--decimal-mark \($0.rawValue)" },
         ]
         return words.compactMap { $0 } + nulls.map { "--null \(quote($0))" }
@@ -114,13 +115,11 @@ struct ReadingOptions: ParsableArguments {
     }
 
     private static func encoding(named name: String) throws -> TextEncoding {
-        switch FieldNames.key(name) {
-        case "utf8": return .utf8
-        case "windows1252", "cp1252", "latin1", "iso88591": return .windows1252
-        default:
+        guard let encoding = TextEncoding(named: name) else {
             throw ValidationError(
-                "expected utf-8 or windows-1252. UTF-16 needs no option; convert others with 'iconv -f NAME -t utf-8'")
+                "expected a name that 'iconv -l' lists, without slashes, such as windows-1252 or utf-16")
         }
+        return encoding
     }
 
     private static func dateOrder(named name: String) throws -> FieldTime.DateOrder {
