@@ -8,7 +8,6 @@ let httpTypes: Target.Dependency = .product(name: "HTTPTypes", package: "swift-h
 let hummingbird: Target.Dependency = .product(name: "Hummingbird", package: "hummingbird")
 let hummingbirdCore: Target.Dependency = .product(name: "HummingbirdCore", package: "hummingbird")
 let inMemoryTracing: Target.Dependency = .product(name: "InMemoryTracing", package: "swift-distributed-tracing")
-let jwtKit: Target.Dependency = .product(name: "JWTKit", package: "jwt-kit")
 let lifecycle: Target.Dependency = .product(name: "ServiceLifecycle", package: "swift-service-lifecycle")
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
 let nioCore: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
@@ -117,7 +116,6 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-http-types", from: "1.8.0"),
         .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
-        .package(url: "https://github.com/vapor/jwt-kit", from: "5.7.1"),
         // The reader of YAML imports Yams' module CYaml, which is no product. A minor release may change it.
         .package(url: "https://github.com/jpsim/Yams", .upToNextMinor(from: "6.2.2")),
     ],
@@ -128,6 +126,7 @@ let package = Package(
         .systemLibrary(name: "CACSSodium", path: "Sources/CShims/CSodium", providers: [.apt(["libsodium-dev"])]),
         .systemLibrary(name: "CACSZlib", path: "Sources/CShims/CZlib", providers: [.apt(["zlib1g-dev"])]),
         .target(name: "CACSSockets", path: "Sources/CShims/CSockets"),
+        .target(name: "CACSSignatures", path: "Sources/CShims/CSignatures", linkerSettings: [.linkedLibrary("crypto")]),
         .target(name: "CACSPages", path: "Sources/Web", exclude: ["client", "docs", "frame", "live"]),
         // Replaces functions of the C library in the whole process, so only `TransportZMQ` depends on it.
         .target(name: "CACSZMQGuard", path: "Sources/CShims/CZMQGuard", publicHeadersPath: "."),
@@ -203,9 +202,9 @@ let package = Package(
             "ACSREST", in: "REST",
             [
                 "ACSAPIValues", "ACSCluster", "ACSMembership", "ACSNodeConfiguration", "ACSOperations",
-                "ACSReplicatedData", "ACSReplication", "ACSRuntime", "ACSStore", "AutoClusterSyncNode", "CACSZlib",
-                "Keys", "Transport", "TransportKit",
-                deques, httpTypes, hummingbirdCore, jwtKit, lifecycle, logging, nioCore,
+                "ACSReplicatedData", "ACSReplication", "ACSRuntime", "ACSStore", "AutoClusterSyncNode",
+                "CACSSignatures", "CACSSodium", "CACSZlib", "Keys", "Transport", "TransportKit",
+                deques, httpTypes, hummingbirdCore, lifecycle, logging, nioCore,
             ]),
         module(
             "AutoClusterSyncHummingbird", in: "HummingbirdSupport",

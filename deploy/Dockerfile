@@ -5,7 +5,8 @@
 
 FROM swift:6.3-bookworm AS build
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends binutils libsodium-dev libsqlite3-dev libzmq3-dev python3 zlib1g-dev \
+    && apt-get install -y --no-install-recommends \
+        binutils libsodium-dev libsqlite3-dev libssl-dev libzmq3-dev python3 zlib1g-dev \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /source
 COPY .swift-version Package.swift Package.resolve[d] ./
@@ -20,7 +21,7 @@ RUN scripts/make-dist /dist && scripts/make-notices >/dist/NOTICES
 
 FROM debian:bookworm-slim
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends ca-certificates libsodium23 libsqlite3-0 libzmq5 \
+    && apt-get install -y --no-install-recommends ca-certificates libsodium23 libsqlite3-0 libssl3 libzmq5 \
     && rm -rf /var/lib/apt/lists/* \
     && groupadd --gid 10001 node \
     && useradd --uid 10001 --gid node --home-dir /data --no-create-home --no-log-init node \

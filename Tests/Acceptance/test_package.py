@@ -15,7 +15,7 @@ CONFIGURATION = f"/etc/{NAME}/config.yaml"
 DATA = f"/var/lib/{NAME}"
 BACKUPS = f"/var/backups/{NAME}"
 TOKEN = "the-token-of-the-clients"
-LIBRARIES = {"libsqlite3", "libzmq", "libsodium"}
+LIBRARIES = {"libcrypto", "libsqlite3", "libzmq", "libsodium"}
 # Every Debian has these: dpkg and apt need them.
 BASE_LIBRARIES = {"libc", "libm", "libstdc++", "libgcc_s", "libz", "ld-linux-x86-64", "ld-linux-aarch64"}
 
@@ -103,7 +103,7 @@ def check_executable(machine):
     eventually("the executable stores a todo", lambda: call(machine, "POST", "/todos", todo)[0] == 201)
     expect("the list of todos", machine.run(f"/mnt/{NAME} todos list --json").count("Run without Swift"), 1)
     machine.run("systemctl stop bare")
-    step("the stripped executable needs three libraries, and serves on a machine without Swift")
+    step("the stripped executable needs four libraries, and serves on a machine without Swift")
 
 
 def make_packages():

@@ -119,16 +119,11 @@ def test_the_notices_of_the_real_build_have_versions_and_texts():
     apache, mit = "END OF TERMS AND CONDITIONS", "Permission is hereby granted"
     for pattern, phrases in {
         r"hummingbird \d": [apache],
-        r"jwt-kit \d": [mit, "[NOTICES.txt]"],
         r"swift-nio \d": [apache, "[NOTICE.txt]"],
         r"swift-nio-http2 \d": [mit, "Tatsuhiro Tsujikawa"],
-        r"swift-certificates \d": [mit, "Rich Felker"],
-        r"swift-crypto \d": ["Brian Gladman"],
-        r"BoringSSL \w{40}, in swift-crypto": [apache, "The OpenSSL Project"],
         r"BoringSSL \w{40}, in swift-nio-ssl": [apache, "The OpenSSL Project"],
         r"libyaml ": [mit, "Kirill Simonov"],
         r"llhttp \d+\.\d+\.\d+,": [mit],
-        r"XKCP \w+,": ["CC0"],
         r"Swift runtime .* \d": [apache, "Runtime Library Exception"],
         r"libdispatch .* \d": [apache],
         r"Foundation \d": [apache, "Apple Computer"],
@@ -136,6 +131,6 @@ def test_the_notices_of_the_real_build_have_versions_and_texts():
     }.items():
         text = "".join(text for title, text in parts.items() if re.match(pattern, title))
         assert [phrase for phrase in phrases if phrase not in text] == [], pattern
-    assert "swift-algorithms" not in head
-    for library in ["libc", "libsodium", "libsqlite3", "libz", "libzmq"]:
+    assert "swift-algorithms" not in head and "swift-crypto" not in head
+    for library in ["libc", "libcrypto", "libsodium", "libsqlite3", "libz", "libzmq"]:
         assert re.search(rf"  {library}\.so\.\d+: \S+ \d", head)

@@ -55,7 +55,7 @@ struct DependencyTests {
             "ACSSimulation", "ACSBenchmarks", "ACSWorkloads", "TransportUDP", "TransportZMQ", "ACSZMQWire",
             "TransportInMemory",
             "NIOSSL",
-            "NIOHTTP1", "NIOPosix", "JWTKit",
+            "NIOHTTP1", "NIOPosix", "CACSSignatures",
         ]
         #expect(needed.intersection(program) == [])
     }

@@ -33,7 +33,8 @@ struct ImportTests {
         // The API of a node, without a server.
         "REST": [
             "APIValues", "AutoClusterSyncNode", "CZlib", "Cluster", "DequeModule", "Foundation", "Glibc", "HTTPTypes",
-            "HummingbirdCore", "JWTKit", "Keys", "Logging", "Membership", "NIOCore", "NodeConfiguration", "Operations",
+            "CSignatures", "CSodium",
+            "HummingbirdCore", "Keys", "Logging", "Membership", "NIOCore", "NodeConfiguration", "Operations",
             "ReplicatedData", "Replication", "Runtime", "ServiceLifecycle", "Store", "Synchronization", "Transport",
             "TransportKit",
         ],
@@ -122,7 +123,7 @@ struct ImportTests {
         // Uses the C library's logarithm.
         "Reports": ["Glibc", "Runtime"],
         "CDispatchGuard": [], "CLibZMQ": [], "CRawLimits": [], "CSQLite": [], "CSockets": [], "CSodium": [],
-        "CZMQGuard": [],
+        "CSignatures": [], "CZMQGuard": [],
         "CZlib": [], "Web": [],
     ]
 

@@ -65,7 +65,7 @@ struct TokenCommand: AsyncParsableCommand {
                 : "Its keys are public, so only your login service can sign."
             throw CommandFailure("\(config) has no node.http.jwt.secret_file. \(advice)")
         }
-        let token: String = try await issuer.token(subject: subject, further: furtherClaims(), lifetime: lifetime())
+        let token: String = try issuer.token(subject: subject, further: furtherClaims(), lifetime: lifetime())
         guard "Authorization: Bearer \(token)".utf8.count <= http.limits.maximumHeaderFieldBytes else {
             throw ValidationError("--claim: the JWT would exceed node.http.limits.header_field_bytes")
         }

@@ -8,4 +8,9 @@ extension Data {
         let padding: [UInt8] = Array(repeating: UInt8(ascii: "="), count: -standard.count & 3)
         self.init(base64Encoded: Data(standard + padding))
     }
+
+    /// Without padding.
+    var base64URL: String {
+        String(base64EncodedString().prefix { $0 != "=" }.map { $0 == "+" ? "-" : $0 == "/" ? "_" : $0 })
+    }
 }

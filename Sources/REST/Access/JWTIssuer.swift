@@ -23,7 +23,7 @@ package struct JWTIssuer: Sendable {
     }
 
     /// `further` must have none of the claims `sub`, `iss`, `aud`, `iat` and `exp`.
-    package func token(subject: String, further: JSONObject, lifetime: Duration) async throws -> String {
+    package func token(subject: String, further: JSONObject, lifetime: Duration) -> String {
         let now: Int64 = WallClock.milliseconds() / 1_000
         let audiences: [JSONValue] = (settings.audiences ?? []).map { .string($0) }
         var claims: JSONObject = further
@@ -32,6 +32,6 @@ package struct JWTIssuer: Sendable {
         if let first = audiences.first { claims.append("aud", audiences.count == 1 ? first : .array(audiences)) }
         claims.append("iat", .integer(now))
         claims.append("exp", .integer(now + lifetime.components.seconds))
-        return try await key.sign(claims)
+        return key.sign(claims)
     }
 }

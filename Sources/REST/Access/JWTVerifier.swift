@@ -53,8 +53,7 @@ final class JWTVerifier: Sendable {
             isNamed($0) && $0.algorithm == SigningKey.algorithm(named: algorithm)
         }
         guard !fitting.isEmpty else { return .failure(.invalid("no key has its kid and its algorithm")) }
-        for key in fitting {
-            guard await key.hasSigned(token) else { continue }
+        for key in fitting where key.hasSigned(token) {
             return identity(in: parts[1]).map { found in
                 var identity: Identity = found
                 identity.isKeyValid = { [weak self] in self?.keys.contains(key) == true }

@@ -1,24 +1,15 @@
 internal import ACSAPIValues
+internal import CACSSodium
 internal import Foundation
-internal import JWTKit
 internal import NIOCore
 
 /// A key that checks the signatures of one algorithm. A token cannot choose another one for it (RFC 8725 §3.1).
 struct SigningKey: Sendable, Equatable {
     struct Fault: Error, CustomStringConvertible { let description: String }
 
-    /// jwt-kit checks the signature, and `JWTVerifier` the claims.
-    private struct Payload: JWTPayload {
-        func verify(using algorithm: some JWTAlgorithm) {}
-    }
-
-    /// The claims of a new token. `JWTHeaderField` is jwt-kit's type for any JSON.
-    private struct NewPayload: JWTPayload {
-        let claims: JWTHeaderField
-
-        init(from decoder: any Decoder) throws { claims = try JWTHeaderField(from: decoder) }
-        func encode(to encoder: any Encoder) throws { try claims.encode(to: encoder) }
-        func verify(using algorithm: some JWTAlgorithm) {}
+    private enum Material: Equatable {
+        case secret([UInt8])
+        case publicKey(PublicKey)
     }
 
     static let maximumSetBytes: Int = 1 << 20
@@ -32,19 +23,20 @@ struct SigningKey: Sendable, Equatable {
     /// The member `kid`.
     let id: String?
     let algorithm: String
-    /// The secret of HS256, or the JSON of a public key.
-    private let material: Data
+    private let material: Material
 
     /// RFC 9864 gives EdDSA with this curve a second name. A key and its tokens may each use either.
     static func algorithm(named name: String) -> String { name == "Ed25519" ? "EdDSA" : name }
 
     /// The key of HS256. RFC 7518 §3.2 demands 32 bytes.
     init(secret bytes: [UInt8]) throws(Fault) {
-        (id, algorithm) = (nil, "HS256")
-        material = Data(bytes.dropLast(bytes.reversed().prefix { $0 == 0x0a || $0 == 0x0d }.count))
-        guard material.count >= 32 else {
-            throw Fault(description: "expected at least 32 bytes, found \(material.count)")
+        let secret: [UInt8] = bytes.dropLast(bytes.reversed().prefix { $0 == 0x0a || $0 == 0x0d }.count)
+        guard secret.count >= 32 else {
+            throw Fault(description: "expected at least 32 bytes, found \(secret.count)")
         }
+        id = nil
+        algorithm = "HS256"
+        material = .secret(secret)
     }
 
     /// `nil` for a key that is not for signatures, or of an unknown kind: sets have those too. Throws for a key
@@ -60,14 +52,14 @@ struct SigningKey: Sendable, Equatable {
             case let algorithm = key.string("alg").map(Self.algorithm(named:)) ?? known[0],
             known.contains(algorithm)
         else { return nil }
-        if let flaw = Self.flaw(of: key, algorithm: algorithm) {
+        do throws(Fault) {
+            material = .publicKey(try Self.publicKey(key, algorithm: algorithm))
+        } catch {
             let name: String = key.string("kid").map { "the key \(String($0.prefix(64)).debugDescription)" } ?? "a key"
-            throw Fault(description: "\(name) \(flaw)")
+            throw Fault(description: "\(name) \(error)")
         }
-        (id, self.algorithm) = (key.string("kid"), algorithm)
-        let members: [(String, JSONValue)] = (["kty"] + parts).map { ($0, key[$0] ?? .null) }
-        let json: JSONValue = .object(JSONObject(members + [("kid", "key"), ("alg", .string(algorithm))]))
-        material = Data(json.text.readableBytesView)
+        id = key.string("kid")
+        self.algorithm = algorithm
     }
 
     /// The keys of a JSON Web Key Set (RFC 7517), or one such key. `skipped` learns of the first unusable key beside usable
@@ -94,57 +86,74 @@ struct SigningKey: Sendable, Equatable {
         return keys
     }
 
-    /// Why jwt-kit would refuse the key at each use; `nil`: it is usable.
-    private static func flaw(of key: JSONObject, algorithm: String) -> String? {
-        let (x, y): (String, String) = (key.string("x") ?? "", key.string("y") ?? "")
-        do {
-            switch algorithm {
-            case "ES256": _ = try ES256PublicKey(parameters: (x, y))
-            case "ES384": _ = try ES384PublicKey(parameters: (x, y))
-            case "ES512": _ = try ES512PublicKey(parameters: (x, y))
-            case "EdDSA": _ = try EdDSA.PublicKey(x: x, curve: .ed25519)
-            default: return flaw(ofRSA: key)
-            }
-            return nil
-        } catch { return "is no point of its curve" }
+    private static func publicKey(_ key: JSONObject, algorithm: String) throws(Fault) -> PublicKey {
+        let material: PublicKey.Material
+        switch algorithm {
+        case "ES256", "ES384", "ES512":
+            material = .ecdsa(
+                curve: key.string("crv") ?? "", x: bytes("x", of: key) ?? [], y: bytes("y", of: key) ?? [])
+        case "EdDSA": material = .ed25519(bytes("x", of: key) ?? [])
+        default:
+            // RFC 7518 §3.3 demands 2,048 bits. The upper bounds limit the work that a wrong token can cause.
+            material = .rsa(
+                modulus: try oddNumber("n", of: key, bits: 2_048...16_384),
+                exponent: try oddNumber("e", of: key, bits: 2...33))
+        }
+        guard let key = PublicKey(material) else {
+            throw Fault(description: key["crv"] == nil ? "is refused by libcrypto" : "is no point of its curve")
+        }
+        return key
     }
 
-    /// RFC 7518 §3.3 demands 2,048 bits. The upper bounds are those of BoringSSL.
-    private static func flaw(ofRSA key: JSONObject) -> String? {
-        let sizes: [(name: String, bits: ClosedRange<Int>)] = [("n", 2_048...16_384), ("e", 2...33)]
-        for (name, bits) in sizes {
-            guard let data = Data(base64URL: (key.string(name) ?? "").utf8) else { return "has a damaged \(name)" }
-            let bytes: [UInt8] = Array(data.drop { $0 == 0 })
-            let count: Int = 8 * bytes.count - (bytes.first?.leadingZeroBitCount ?? 0)
-            guard bits.contains(count) else {
-                return "has an \(name) of \(count) bits; expected \(bits.lowerBound) to \(bits.upperBound)"
-            }
-            guard bytes.last?.isMultiple(of: 2) == false else { return "has a damaged \(name)" }
+    private static func bytes(_ name: String, of key: JSONObject) -> [UInt8]? {
+        key.string(name).flatMap { Data(base64URL: $0.utf8) }.map(Array.init)
+    }
+
+    /// A number of an RSA key, without leading zeros.
+    private static func oddNumber(_ name: String, of key: JSONObject, bits: ClosedRange<Int>) throws(Fault) -> [UInt8] {
+        let damage = Fault(description: "has a damaged \(name)")
+        guard let padded = bytes(name, of: key) else { throw damage }
+        let number: [UInt8] = Array(padded.drop { $0 == 0 })
+        let count: Int = 8 * number.count - (number.first?.leadingZeroBitCount ?? 0)
+        guard bits.contains(count) else {
+            throw Fault(
+                description: "has an \(name) of \(count) bits; expected \(bits.lowerBound) to \(bits.upperBound)")
         }
-        return nil
+        guard number.last?.isMultiple(of: 2) == false else { throw damage }
+        return number
     }
 
     /// A token with these claims. Only a secret can sign.
-    func sign(_ claims: JSONObject) async throws -> String {
-        precondition(algorithm == "HS256", "a public key of \(algorithm) cannot sign")
-        let json = Data(JSONValue.object(claims).text.readableBytesView)
-        let keys = JWTKeyCollection()
-        await keys.add(hmac: HMACKey(from: material), digestAlgorithm: .sha256)
-        return try await keys.sign(JSONDecoder().decode(NewPayload.self, from: json))
+    func sign(_ claims: JSONObject) -> String {
+        guard case .secret(let secret) = material else {
+            preconditionFailure("a public key of \(algorithm) cannot sign")
+        }
+        let header = Data(#"{"alg":"HS256","typ":"JWT"}"#.utf8)
+        let message: String = header.base64URL + "." + Data(JSONValue.object(claims).text.readableBytesView).base64URL
+        return message + "." + Data(Self.hmac(of: Array(message.utf8), secret: secret)).base64URL
     }
 
-    /// Whether this key has signed the token.
-    func hasSigned(_ token: String) async -> Bool {
-        let keys: JWTKeyCollection = JWTKeyCollection()
-        do {
-            if algorithm == "HS256" {
-                await keys.add(hmac: HMACKey(from: material), digestAlgorithm: .sha256)
-            } else {
-                try await keys.add(jwk: JSONDecoder().decode(JWK.self, from: material))
-            }
-            _ = try await keys.verify(token, as: Payload.self)
-            return true
-        } catch { return false }
+    /// Whether this key has signed the token, by the key's own algorithm. `JWTVerifier` checks the header and the claims.
+    func hasSigned(_ token: String) -> Bool {
+        let dot = UInt8(ascii: ".")
+        let parts: [Substring.UTF8View] = token.utf8.split(separator: dot, omittingEmptySubsequences: false)
+        guard parts.count == 3, let signature = Data(base64URL: parts[2]).map(Array.init) else { return false }
+        let message: [UInt8] = Array(token.utf8[..<parts[1].endIndex])
+        switch material {
+        case .secret(let secret):
+            let expected: [UInt8] = Self.hmac(of: message, secret: secret)
+            return signature.count == expected.count && sodium_memcmp(signature, expected, expected.count) == 0
+        case .publicKey(let key): return key.hasSigned(message, with: signature, algorithm: algorithm)
+        }
+    }
+
+    private static func hmac(of message: [UInt8], secret: [UInt8]) -> [UInt8] {
+        var state = crypto_auth_hmacsha256_state()
+        var code = [UInt8](repeating: 0, count: crypto_auth_hmacsha256_bytes())
+        crypto_auth_hmacsha256_init(&state, secret, secret.count)
+        crypto_auth_hmacsha256_update(&state, message, UInt64(message.count))
+        crypto_auth_hmacsha256_final(&state, &code)
+        return code
     }
 }
 
