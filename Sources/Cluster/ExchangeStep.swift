@@ -1,5 +1,4 @@
 package import ACSReplicatedData
-package import ACSReplication
 
 /// The next step of one exchange: the driver sends the messages in order, then does `next`.
 package struct ExchangeStep: Hashable, Sendable {
@@ -18,5 +17,5 @@ package struct ExchangeStep: Hashable, Sendable {
     /// The action after the messages.
     package var next: Next
     /// The driver may pass each message through `ReconciliationMessage.compressed`. That takes too long to be done in the core.
-    package var compression: ReconciliationMessage.Compression?
+    package var mayCompress: Bool = false
 }

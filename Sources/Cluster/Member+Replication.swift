@@ -11,17 +11,10 @@ extension Member {
         return tag.utf8.contains(UInt8(ascii: "r")) ? .all : .membership
     }
 
-    /// The versions of replication that the member speaks. Without a tag this is version 1. `nil` if the tag cannot be
-    /// read.
-    private var replicationVersions: ClosedRange<UInt8>? {
-        guard let tag = tags.values[MemberTags.Key.replication] else { return 1...1 }
-        return VersionChoice.versions(ofTag: tag)
-    }
-
     /// The member as a peer of replication; `nil` if it does not replicate.
     var replicationPeer: ReplicationPeer? {
-        guard let nodeID, channels.has(.replication), let versions = replicationVersions else { return nil }
-        var peer: ReplicationPeer = ReplicationPeer(nodeID: nodeID, address: address, versions: versions)
+        guard let nodeID, channels.has(.replication), let compatibility = tags.compatibility else { return nil }
+        var peer = ReplicationPeer(nodeID: nodeID, address: address, compatibility: compatibility)
         peer.idleHeartbeatInterval = tags.values[MemberTags.Key.idle].flatMap { UInt16($0) }.map { .seconds($0) }
         peer.place = tags.values[MemberTags.Key.hub].map { hub in
             let isAttached: Bool = tags.values[MemberTags.Key.attached] == MemberTags.attachment(true)
@@ -32,12 +25,21 @@ extension Member {
 }
 
 extension MemberTags {
-    /// The tags of every node of this program: it replicates, and in which versions.
-    package static let node = node(speaking: WireVersion.supported)
+    /// The tags of every node of this program: it replicates, and its lowest and its highest wire version.
+    package static let node = MemberTags([
+        Key.channels: "mr", Key.replication: "\(WireVersion.current)-\(WireVersion.current)",
+    ])
 
-    /// The tags of a node with these `ReplicationConfiguration.versions`.
-    package static func node(speaking versions: ClosedRange<UInt8>) -> MemberTags {
-        MemberTags([Key.channels: "mr", Key.replication: VersionChoice.tag(of: versions)])
+    /// By the tag of its wire versions, such as `4-5`, and that of its release. `nil` if the first cannot be read.
+    var compatibility: ReplicationPeer.Compatibility? {
+        guard let tag = values[Key.replication] else { return .outdated }
+        let ends: [UInt8?] = tag.split(separator: "-", omittingEmptySubsequences: false).map { UInt8($0) }
+        guard ends.count == 2, let lowest = ends[0], let highest = ends[1], lowest <= highest else { return nil }
+        if lowest > WireVersion.current { return .later }
+        // Releases 0.6.0 and 0.7.0 speak this wire version too.
+        let release: String = values[Key.version] ?? ""
+        let isEarlier: Bool = release.hasPrefix("0.6.") || release.hasPrefix("0.7.")
+        return highest < WireVersion.current || isEarlier ? .outdated : .compatible
     }
 
     /// The value of the tag `attached`. Both have one length, so that a change always fits.

@@ -33,13 +33,12 @@ struct MemberFeed: Sendable {
     /// Whether gathered changes have to be told now.
     mutating func takeDueChanges(at now: EngineInstant) -> Bool { changes.takeDue(at: now) }
 
-    /// Tells replication the members that may hold data, and their versions.
+    /// Tells replication the members that may hold data.
     func tellMembers(_ membership: MembershipEngine, _ replication: inout ReplicationEngine, at now: EngineInstant) {
         replication.setMembers(
             membership.knownMembers.compactMap { member in
                 member.nodeID.map { Roster.Replica(nodeID: $0, name: member.name) }
             }, local: Roster.Replica(nodeID: membership.local.nodeID, name: membership.local.name), at: now)
-        replication.setVersions(of: membership.members.compactMap(\.replicationPeer))
     }
 
     /// Tells replication and the transport their peers, and membership whom to watch. Returns the effects of replication.

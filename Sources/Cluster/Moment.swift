@@ -19,8 +19,6 @@ package struct Moment: Hashable, Sendable {
     package var rescuedCount: Int
     /// Grows whenever the store has found damage that may have cost rows. Zero at the start.
     package var damageCount: Int
-    /// The greatest `wireVersion` of a record that the store has ever held; 0: none.
-    package var recordVersion: UInt8
     /// The earliest expiry of a stored record, in milliseconds since 1970; `nil`: none has a time to live.
     package var nextExpiry: Int64?
 
@@ -28,7 +26,7 @@ package struct Moment: Hashable, Sendable {
     package init(
         time: EngineInstant, clockMilliseconds: Int64, summary: TreeSummary, cluster: ClusterIdentity,
         gc: GCState = GCState(), tombstoneCount: Int = 0, rescuedCount: Int = 0,
-        damageCount: Int = 0, recordVersion: UInt8 = 0, nextExpiry: Int64? = nil
+        damageCount: Int = 0, nextExpiry: Int64? = nil
     ) {
         self.time = time
         self.clockMilliseconds = clockMilliseconds
@@ -38,7 +36,6 @@ package struct Moment: Hashable, Sendable {
         self.tombstoneCount = tombstoneCount
         self.rescuedCount = rescuedCount
         self.damageCount = damageCount
-        self.recordVersion = recordVersion
         self.nextExpiry = nextExpiry
     }
 }

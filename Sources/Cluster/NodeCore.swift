@@ -78,10 +78,6 @@ package struct NodeCore: Sendable {
         return founding.awaitedSeeds(membership, moment.gc.roster, hasPeers: !replication.peers.isEmpty)
     }
 
-    /// See `ReplicationEngine.isCommon`. It is `mutating` only because the compiler copies the whole core otherwise.
-    @inline(never)
-    package mutating func isCommon(_ version: UInt8) -> Bool { ReplicationEngine.isCommon(version, in: &replication) }
-
     /// How long this node has heard nothing from other nodes, although there should be some: living members, and failed
     /// or missed ones that may only be cut off. 0 if there are none.
     package func silence(at now: EngineInstant) -> Duration {
@@ -288,7 +284,6 @@ package struct NodeCore: Sendable {
         replication.noteRows(moment.summary, nextExpiry: moment.nextExpiry)
         noteCluster(moment, &out)
         noteGC(moment, &out)
-        noteRecords(moment, &out)
         guard moment.damageCount != damageCount else { return }
         damageCount = moment.damageCount
         replication.voidProof(at: moment.time)
@@ -305,14 +300,6 @@ package struct NodeCore: Sendable {
         if isJoining { carryOut(replication.joined(), moment, &out) }
         guard let tag = founding.tag else { return }
         carryOut(membership.setCluster(tag, at: moment.time), moment, &out)
-    }
-
-    /// The node gives up the versions that cannot carry its records.
-    private mutating func noteRecords(_ moment: Moment, _ out: inout [Effect]) {
-        guard replication.noteRecords(of: moment.recordVersion) else { return }
-        let versions = VersionChoice.tag(of: replication.versions)
-        carryOut(membership.setTag(MemberTags.Key.replication, to: versions, at: moment.time), moment, &out)
-        if membership.clusterSize > 1 { changePeers(moment, &out) }
     }
 
     private mutating func noteGC(_ moment: Moment, _ out: inout [Effect]) {
@@ -418,10 +405,10 @@ package struct NodeCore: Sendable {
         for effect in effects {
             switch effect {
             case .broadcast(let message, let options): out.append(.broadcast(message, on: .replication, options))
-            case .heartbeat(let heartbeat, let version):
-                out.append(clock.broadcast(heartbeat, version: version, at: moment))
-            case .addressedHeartbeat(let heartbeat, let version, let peers):
-                out += clock.send(heartbeat, version: version, to: peers, at: moment)
+            case .heartbeat(let heartbeat):
+                out.append(clock.broadcast(heartbeat, at: moment))
+            case .addressedHeartbeat(let heartbeat, let peers):
+                out += clock.send(heartbeat, to: peers, at: moment)
             case .clockRead(let heartbeat):
                 clock.note(heartbeat, at: moment.time)
                 judgeClock(moment, isNews: replication.peers.count <= ClusterSize.maxPromptPeers, &out)

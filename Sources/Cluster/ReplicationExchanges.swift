@@ -24,7 +24,7 @@ struct ReplicationExchanges: Sendable {
     /// This node's side of a reconciliation.
     private enum Role: Sendable {
         case leading
-        case following(since: EngineInstant, ReconciliationMessage.Compression?)
+        case following(since: EngineInstant, mayCompress: Bool)
     }
 
     /// How long a reconciliation waits for this node's edits. Then it goes on without them, since it also repairs.
@@ -178,7 +178,7 @@ struct ReplicationExchanges: Sendable {
         guard let (peer, talk) = talks[id] else { return [] }
         switch talk {
         case .reconciling(var side, let other, let role):
-            let message = try Self.decode(bytes, engine.versions)
+            let message = try Self.decode(bytes)
             switch (role, message) {
             case (.leading, .accepted(let wallMilliseconds, let heads)):
                 engine.reconciliationAccepted(
@@ -194,7 +194,7 @@ struct ReplicationExchanges: Sendable {
             // The answer confirms that the peer has stored the changes.
             sendNextPush(id, to: peer, at: moment.time, &out)
         case .serving, .served:
-            let message = try Self.decode(bytes, engine.versions)
+            let message = try Self.decode(bytes)
             switch (talk, message) {
             case (_, .push(let push)): return take(push, id, &engine, moment, &out)
             case (.serving, .open(let open)):
@@ -248,7 +248,7 @@ struct ReplicationExchanges: Sendable {
     ) -> [ReplicationEngine.Effect] {
         guard let peer = talks[id]?.peer else { return [] }
         var step = ExchangeStep(messages: turn.messages, next: .receive)
-        if case .following(_, let compression) = role { step.compression = compression }
+        if case .following(_, let mayCompress) = role { step.mayCompress = mayCompress }
         switch turn.next {
         case .receive: break
         case .ask(let question):
@@ -309,9 +309,7 @@ struct ReplicationExchanges: Sendable {
         servedReconciliations.insert(id)
         // Within one machine, bytes travel faster than zlib compresses them.
         let mayCompress: Bool = talks[id]?.peer.isLoopback == false
-        let kinds: ReconciliationMessage.Compression =
-            if case .open(let open) = open, open.terms.readsCompressedSums { .rowsAndSums } else { .rows }
-        let role: Role = .following(since: heldSince ?? moment.time, mayCompress ? kinds : nil)
+        let role: Role = .following(since: heldSince ?? moment.time, mayCompress: mayCompress)
         return follow(turn, id, side, with: leader, role, &engine, moment, &out)
     }
 
@@ -387,11 +385,11 @@ struct ReplicationExchanges: Sendable {
         talks.remove(id)
     }
 
-    private static func decode(_ bytes: [UInt8], _ versions: ClosedRange<UInt8>) throws(ReconciliationError)
+    private static func decode(_ bytes: [UInt8]) throws(ReconciliationError)
         -> ReconciliationMessage
     {
         do throws(ReconciliationMessage.Failure) {
-            return try ReconciliationMessage.decode(bytes, speaking: versions)
+            return try ReconciliationMessage.decode(bytes)
         } catch {
             throw ReconciliationError(error)
         }

@@ -24,9 +24,8 @@ extension ClusterFounding {
         guard !membership.configuration.joining.isBootstrap else { return surroundings }
         let awaited: [MissingSeed] = awaitedSeeds(membership, state.roster, hasPeers: hasPeers)
         surroundings.seeds = Surroundings.Seeds(awaited)
-        // Only a node that knows its cluster stores a common version. So that outlives a restart, also in a cluster
-        // that has no data or is not founded yet.
-        let hasKnownCluster: Bool = hasRestartedAsMember && state.commonVersion > 0
+        // This outlives a restart, also in a cluster that has no data or is not founded yet.
+        let hasKnownCluster: Bool = hasRestartedAsMember && state.hasKnownCluster
         let needsSeeds: Bool = !hasKnownCluster && dependsOnSeeds(state.roster, hasPeers: hasPeers)
         if needsSeeds || awaited.contains(where: { $0.outcome == .otherCluster }) {
             surroundings.mayLackReplicas = true

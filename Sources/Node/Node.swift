@@ -105,12 +105,6 @@ public final class Node: Sendable {
         return readiness == .ready && awaitsFirstTables.isSet ? .opening : readiness
     }
 
-    /// See `StoreConfiguration.commonVersion`.
-    private var commonVersion: UInt8 {
-        let hasDeltas: Bool = parts?.member?.gate.isDeltasVersionCommon.isSet == true && isServing
-        return hasDeltas ? WireVersion.deltas : WireVersion.lives
-    }
-
     /// Starts the node, and runs it until the graceful shutdown of its `ServiceGroup`. Call this once, and `close`
     /// afterwards. The description of an error is one sentence for the operator.
     package func run(with own: NodeHooks) async throws {
@@ -226,7 +220,6 @@ public final class Node: Sendable {
         // A further reader costs several megabytes, so only a node that may get collections later has one in reserve.
         configuration.expectsCollections = self.configuration.declarationFiles.count > 1 || keeper.follows
         if !standsAlone {
-            configuration.commonVersion = { [weak self] in self?.commonVersion ?? 0 }
             configuration.caughtUpTo = { [weak self] in self?.parts?.member?.gate.caughtUpTo.value ?? 0 }
         }
         var compaction: Compaction = .standard

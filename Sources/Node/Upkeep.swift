@@ -86,7 +86,7 @@ struct Upkeep: Sendable {
         var failures = RepeatedLog(interval: .seconds(60))
         let began: ContinuousClock.Instant = .now
         // A new file has nothing to verify, and a further connection would parse all declarations in vain.
-        let isNew: Bool = store.recordVersion == 0 && store.summary.count == 0
+        let isNew: Bool = store.summary.count == 0
         var sound: (at: ContinuousClock.Instant, disturbanceCount: Int)? = isNew ? (began, store.disturbanceCount) : nil
         while await SecondTick.next() {
             let (start, count): (ContinuousClock.Instant, Int) = (.now, store.disturbanceCount)
@@ -131,7 +131,7 @@ struct Upkeep: Sendable {
     /// Once after the start, when the node is less busy.
     private func findCrowdedRecords() async {
         while (try? await Task.sleep(for: .seconds(60))) != nil {
-            if (try? await store.findCrowdedRecords()) == true { return }
+            if (try? await store.findCrowdedRecords()) != nil { return }
         }
     }
 

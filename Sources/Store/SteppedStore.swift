@@ -38,8 +38,6 @@ package final class SteppedStore {
     package var damageCount: Int { opened.rows.shared.damageCount }
     /// See `Store.rescuedCount`.
     package var rescuedCount: Int { opened.rows.shared.rescuedCount }
-    /// See `Store.recordVersion`.
-    package var recordVersion: UInt8 { opened.rows.shared.recordVersion }
     /// See `Store.nextSweep`.
     package var nextSweep: Int64? { opened.rows.shared.nextSweep }
     /// See `Store.isBulkLoading`.

@@ -2,10 +2,8 @@ internal import ACSReplicatedData
 
 extension Store {
     /// Reads all records, and has the sweep compact the crowded ones. A full record may never change again, and so would
-    /// not enter the `CompactionQueue`. Returns `false` if the replicas do not admit compaction yet.
-    package func findCrowdedRecords() async throws(StoreError) -> Bool {
-        guard recordVersion >= WireVersion.lives else { return true }
-        guard try await chore({ $0.state.admitsDeltasVersion($0.context) }) else { return false }
+    /// not enter the `CompactionQueue`.
+    package func findCrowdedRecords() async throws(StoreError) {
         var pass = RecordTable.SizePass(sizes: [:])
         for layout in try await chore({ $0.state.tables.declared }) where !layout.sets.isEmpty {
             pass.recordBytes[layout.name] = layout.recordBytes
@@ -23,6 +21,5 @@ extension Store {
             }
             if !pass.isDone { try? await Pace.rest(since: began) }
         }
-        return true
     }
 }

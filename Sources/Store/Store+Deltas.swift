@@ -18,7 +18,6 @@ extension Reader {
 extension Transaction {
     func maySendDelta(of row: EncodedRow) -> Bool {
         ReplacedRegisters.concerns(row) && context.configuration.place != nil
-            && state.admitsDeltasVersion(context)
     }
 }
 

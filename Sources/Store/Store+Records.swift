@@ -6,9 +6,6 @@ extension Store {
     /// Writes run in the order of their arrival, so users cannot take turns. Each gets a quarter of the writer's queue.
     static let maxWaitingWritesOfUser: Int = 4_096
 
-    /// The greatest `wireVersion` of a record that the file has ever held; 0: none. Read from memory.
-    package var recordVersion: UInt8 { rows.shared.recordVersion }
-
     /// Number of records in all collections, declared or not, without tombstones and receipts. Read from memory.
     package var recordCount: Int {
         max(0, rows.shared.read { index, _ in index.recordCount } - rows.shared.receiptCount.value)

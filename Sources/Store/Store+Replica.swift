@@ -16,8 +16,6 @@ extension Store {
         package let rescuedCount: Int
         /// See `Store.damageCount`.
         package let damageCount: Int
-        /// See `Store.recordVersion`.
-        package let recordVersion: UInt8
         /// See `Store.nextSweep`.
         package let nextSweep: Int64?
     }

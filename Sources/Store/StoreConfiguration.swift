@@ -29,9 +29,6 @@ package struct StoreConfiguration: Sendable {
     package var layoutsOfSource: @Sendable (String) -> [CollectionLayout]? = { _ in nil }
     /// Whether `Store.declare` may add the first ones.
     package var expectsCollections: Bool = false
-    /// A version of replication that all replicas speak. Records get the form of version 5 only once this or the file
-    /// has it. Must return at once.
-    package var commonVersion: @Sendable () -> UInt8 = { WireVersion.supported.upperBound }
     /// When a record is full, and when a sweep compacts it. Must return at once.
     package var compaction: @Sendable () -> Compaction = { .standard }
     /// The file has all writes that any replica made up to this wall time; 0: that is not known. Must return at once.

@@ -208,7 +208,6 @@ struct ExchangeSession {
         case .encrypted:
             stream = .encrypted(EncryptedStream(isDialler: true, shared: foreign))
             return receive(bytes)
-        case .olderVersion: return redial(.dialler(.membership))
         case .failed(let error): return fail(error)
         }
     }

@@ -15,8 +15,6 @@ enum Knock {
         case welcome
         /// An agent answers with an envelope.
         case encrypted
-        /// The acceptor is a version of this program that knows no knocks.
-        case olderVersion
         case failed(ExchangeError)
     }
 
@@ -31,8 +29,6 @@ enum Knock {
     private static let header = EncryptedStream.header(messageBytes: ping.count)
     private static let beginning = header + [ForeignSeal.version] + marker
     private static let byteCount = header.count + ping.count + ForeignSeal.overheadBytes
-    /// Older versions take a stream with a label for a clear one. Without a label they close without an answer.
-    private static let olderAnswer = BareStream.error(BareStream.remoteNotEncrypted)
 
     static func bytes(sealedBy shared: ForeignStreams) -> [UInt8] { shared.envelope(ping, noncePrefix: marker) }
 
@@ -43,9 +39,8 @@ enum Knock {
     }
 
     static func answer(_ bytes: [UInt8]) -> Answer {
-        if bytes.starts(with: olderAnswer) { return .olderVersion }
-        if olderAnswer.starts(with: bytes) { return .needsMore }
-        switch bytes[0] {
+        switch bytes.first {
+        case nil: return .needsMore
         case welcome: return .welcome
         case EncryptedStream.type: return .encrypted
         case ExchangeSession.refusal:

@@ -25,7 +25,7 @@ struct AcceptedLinks {
 
     mutating func insert(_ link: AcceptedLink) {
         links[link.id] = link
-        if link.hello.sharesLinks { shared[link.address] = link }
+        shared[link.address] = link
     }
 
     /// Returns `false` when the link was not in the table.

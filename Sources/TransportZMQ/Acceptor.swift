@@ -177,7 +177,6 @@ final class Acceptor {
         router.liftRation(of: descriptor)
         guard link.transmit(LinkMessage.welcome(shared.local.hello).encoded()) == .sent else { return }
         links.insert(AcceptedLink(link, id: id, descriptor: descriptor, hello: hello))
-        shared.peers.noteCaller(hello, at: address)
         losses.noteLink()
         onChange(address)
     }

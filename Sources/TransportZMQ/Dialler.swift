@@ -357,7 +357,7 @@ final class Dialler {
             if case .accepted(let number) = message {
                 guard let stream = dial.link.stream(number), !stream.opened() else { return }
                 dial.link.note(stream)
-            } else if dial.hello?.sharesLinks == true, dial.link.deliver(message, to: shared.traffic) {
+            } else if dial.link.deliver(message, to: shared.traffic) {
                 return
             } else if !dial.link.take(message) {
                 shared.events.dropped(.malformed)

@@ -27,8 +27,8 @@ struct LocalEnd {
         let isElsewhere = !published.isUnspecified && published.host != router.host
         return Hello(
             versions: configuration.versions, stream: streamID, port: router.port, publishPort: published.port,
-            publishHost: isElsewhere ? published.host : nil, cluster: configuration.cluster, sharesLinks: true,
-            hasNodesChannel: true)
+            publishHost: isElsewhere ? published.host : nil, cluster: configuration.cluster, features: Hello.allFeatures
+        )
     }
 
     /// The local address for a connection to `address`; `nil` leaves the choice to the system. A node that is bound to

@@ -96,10 +96,10 @@ final class Mesh {
         )
         shared.peers.isLarge = isLarge
         noteLinksChanged()
-        if isLarge, !wasLarge { subscriber.leaveThoseThatRelay() }
+        if isLarge, !wasLarge { subscriber.leaveAll() }
         for address in wasLarge && !isLarge ? Array(shared.peers.addresses) : addresses {
             guard let hello = dialler.hello(of: address), let keys = dialler.keys(of: address) else { continue }
-            if isLarge, hello.sharesLinks {
+            if isLarge {
                 subscriber.leave(address)
             } else {
                 subscriber.subscribe(to: address, hello, with: keys)
@@ -153,7 +153,7 @@ final class Mesh {
         if let overlay = overlays[channel] { return overlay }
         let linked = shared.peers.addresses.compactMap { address -> (address: PeerAddress, stream: UInt64)? in
             guard shared.peers.takes(channel, address) == true,
-                let hello = dialler.hello(of: address) ?? acceptor.link(to: address)?.hello, hello.sharesLinks
+                let hello = dialler.hello(of: address) ?? acceptor.link(to: address)?.hello
             else { return nil }
             return (address, hello.stream)
         }

@@ -22,17 +22,6 @@ final class PeerTable {
     private var entries: [PeerAddress: Entry] = [:]
     /// Whether links are shared, and broadcasts go over the overlay. `Mesh` decides.
     var isLarge = false
-    /// The streams of the latest nodes up to 0.5.0 that have got a welcome, peers or not. They subscribe like listeners, and
-    /// must not merge what is meant for those.
-    var oldStreams: [UInt64] { oldCallers.map(\.stream) }
-    private var oldCallers: [(address: PeerAddress, stream: UInt64)] = []
-
-    func noteCaller(_ hello: Hello, at address: PeerAddress) {
-        guard hello.port != 0, !hello.hasNodesChannel else { return }
-        oldCallers.removeAll { $0.address == address || $0.stream == hello.stream }
-        oldCallers.append((address, hello.stream))
-        if oldCallers.count > BroadcastFrame.maxExcluded { oldCallers.removeFirst() }
-    }
 
     /// Replaces the list. Returns the addresses that have left it, and those that are new.
     func replace(with list: [Peer]) -> (gone: [PeerAddress], newcomers: [PeerAddress]) {

@@ -35,7 +35,7 @@ final class Publisher {
     private var nextBeat = ContinuousClock.now
     /// The remote address and the bytes of topics of each connection, by descriptor.
     private var topics: [CInt: (peer: PeerAddress, bytes: Int)] = [:]
-    /// The connections that take channel 1: those of listeners, and of nodes up to 0.5.0.
+    /// The connections that take channel 1: those of listeners.
     private var listeners: Set<CInt> = []
 
     init(_ shared: SharedParts, publisher: BoundSocket) {
@@ -83,12 +83,11 @@ final class Publisher {
         shared.traffic.noteBroadcast(message, on: batch.channel, to: listenerCount)
         let excluded: [UInt64] = batch.audience.deafStreams + skipped.streams
         let copy: [UInt8] = options.forListeners ?? message
-        let ignoring: [UInt64] = options.forListeners == nil ? excluded : shared.peers.oldStreams
-        if !batch.packer.fits(message, excluding: excluded) || batch.copies?.fits(copy, excluding: ignoring) == false {
+        if !batch.packer.fits(message, excluding: excluded) || batch.copies?.fits(copy, excluding: excluded) == false {
             flush(&batch)
         }
         _ = batch.packer.add(message, excluding: excluded, sequence: &heads[batch.channel])
-        _ = batch.copies?.add(copy, excluding: ignoring, sequence: &heads[batch.channel])
+        _ = batch.copies?.add(copy, excluding: excluded, sequence: &heads[batch.channel])
     }
 
     /// Sends the rest of a batch.

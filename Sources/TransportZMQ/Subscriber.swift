@@ -91,10 +91,8 @@ final class Subscriber {
         deadline.invalidate()
     }
 
-    /// Ends the subscriptions to peers that can send relays instead.
-    func leaveThoseThatRelay() {
-        for (address, entry) in entries where entry.hello.sharesLinks { leave(address) }
-    }
+    /// Ends all subscriptions, since the peers send relays instead.
+    func leaveAll() { for address in Array(entries.keys) { leave(address) } }
 
     /// Ends the subscriptions whose key was removed.
     func keepSubscriptions(of ring: Keyring) {
@@ -114,8 +112,7 @@ final class Subscriber {
             connection: try ClientSocket(.subscriber, with: keys, in: shared.reactor),
             until: .now + shared.configuration.answerTimeout)
         do throws(TransportError) {
-            let changes: UInt8 = hello.hasNodesChannel ? BroadcastFrame.nodesChannel : Channel.replication.rawValue
-            for topic in [Channel.membership.rawValue, changes, BroadcastFrame.beatChannel] {
+            for topic in [Channel.membership.rawValue, BroadcastFrame.nodesChannel, BroadcastFrame.beatChannel] {
                 try subscription.connection.socket.set(ZMQ_SUBSCRIBE, [topic])
             }
             try subscription.connection.connect(

@@ -17,6 +17,8 @@ package import Transport
 package struct Hello: Hashable, Sendable {
     /// The versions of this protocol that this node speaks.
     package static let versions: ClosedRange<UInt8> = 2...2
+    /// A node of 0.8.0 needs both bits.
+    package static let allFeatures: UInt8 = 3
     /// Distinguishes this protocol from others.
     static let magic: [UInt8] = Array("ACSZ".utf8)
 
@@ -31,16 +33,13 @@ package struct Hello: Hashable, Sendable {
     /// The host of the sender's XPUB in canonical form; `nil` for the host of the connection.
     package let publishHost: PeerAddress.Host?
     package let cluster: ClusterName
-    /// Whether the sender takes relays, and unicasts over the links that it has made itself. Older builds do not.
-    package let sharesLinks: Bool
-    /// Whether the sender publishes `BroadcastFrame.nodesChannel`. Releases up to 0.5.0 do not.
-    package let hasNodesChannel: Bool
+    /// This release reads none of them.
+    package let features: UInt8
 
     /// `stream` must not be 0, `versions` must not contain 0.
     package init(
         versions: ClosedRange<UInt8> = Hello.versions, stream: UInt64, port: UInt16, publishPort: UInt16,
-        publishHost: PeerAddress.Host? = nil, cluster: ClusterName = .standard, sharesLinks: Bool = false,
-        hasNodesChannel: Bool = false
+        publishHost: PeerAddress.Host? = nil, cluster: ClusterName = .standard, features: UInt8 = 0
     ) {
         precondition(stream != 0, "the stream id of a hello is 0")
         precondition(versions.lowerBound > 0, "the versions of a hello are \(versions)")
@@ -50,8 +49,7 @@ package struct Hello: Hashable, Sendable {
         self.publishPort = publishPort
         self.publishHost = publishHost.map { PeerAddress(host: $0, port: 0).host }
         self.cluster = cluster
-        self.sharesLinks = sharesLinks
-        self.hasNodesChannel = hasNodesChannel
+        self.features = features
     }
 
     /// The highest version that the sender and `other` both speak; `nil` when there is none.
@@ -76,7 +74,7 @@ package struct Hello: Hashable, Sendable {
         let features: UInt8 = reader.isAtEnd ? 0 : try reader.integer()
         self.init(
             versions: versions, stream: stream, port: port, publishPort: publishPort, publishHost: publishHost,
-            cluster: cluster, sharesLinks: features & 1 == 1, hasNodesChannel: features & 2 == 2)
+            cluster: cluster, features: features)
     }
 
     /// Appends everything behind the type byte.
@@ -89,7 +87,6 @@ package struct Hello: Hashable, Sendable {
         bytes.append(UInt8(hostBytes.count))
         bytes += hostBytes
         Self.append(cluster, to: &bytes)
-        let features: UInt8 = (sharesLinks ? 1 : 0) | (hasNodesChannel ? 2 : 0)
         if features != 0 { bytes.append(features) }
     }
 

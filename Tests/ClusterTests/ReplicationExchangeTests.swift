@@ -229,7 +229,7 @@ struct ReplicationExchangeTests {
         let id = ExchangeID.accepted(1, on: .replication)
         node.feed(.accepted(id, from: try #require(PeerAddress(address))))
         let step = node.feed(.exchange(id, .received(ReconciliationMessage.open(question).encoded()))).steps.first?.1
-        #expect(step?.compression == (mayCompress ? .rowsAndSums : nil))
+        #expect(step?.mayCompress == mayCompress)
     }
 
     @Test("It compresses no sums for a release up to 0.7.0")

@@ -9,36 +9,33 @@ struct CompressionTests {
     private let page = ReconciliationMessage.rows(
         (0..<500).map { row(ByteString("key-\($0)"), text: "text \($0)") }.encoded)
 
-    @Test("a page shrinks and is read back, but not by a node of version 3")
+    @Test("a page shrinks and is read back")
     func roundTrip() throws {
         let bytes = ReconciliationMessage.compressed(page.encoded())
         #expect(bytes.count * 4 < page.encoded().count)
         #expect(try ReconciliationMessage.decode(bytes) == page)
-        #expect(throws: ReconciliationMessage.Failure.unknownVersion(4)) {
-            try ReconciliationMessage.decode(bytes, speaking: 1...3)
-        }
     }
 
-    @Test("what does not shrink, is small, or has no rows stays as it is")
+    @Test("what does not shrink, is small, or has neither rows nor sums stays as it is")
     func unchanged() {
         var generator = SeededGenerator(seed: 1)
         let noise =
             ReconciliationMessage.rows([]).encoded()
             + (0..<9_000).map { _ in UInt8.random(in: 0...255, using: &generator) }
-        let sums = ReconciliationMessage.sums([.init(top: 0, sums: Array(repeating: 0, count: 256))]).encoded()
-        for message in [noise, sums, ReconciliationMessage.rows([row("a")].encoded).encoded(), []] {
+        let wants = ReconciliationMessage.wants([BucketWant(bucket: 0, keyHashes: Array(repeating: 0, count: 256))])
+        for message in [noise, wants.encoded(), ReconciliationMessage.rows([row("a")].encoded).encoded(), []] {
             #expect(ReconciliationMessage.compressed(message) == message)
         }
     }
 
-    @Test("the sums of a small database shrink to a twentieth, for a peer that reads them")
+    @Test("the sums of a small database shrink to a twentieth")
     func sums() throws {
         var generator = SeededGenerator(seed: 1)
         let sums = ReconciliationMessage.sums(
             (0..<31).map { top in
                 .init(top: top, sums: (0..<256).map { $0 % 64 == Int(top) ? generator.next() : 0 })
             })
-        let bytes = ReconciliationMessage.compressed(sums.encoded(), .rowsAndSums)
+        let bytes = ReconciliationMessage.compressed(sums.encoded())
         #expect(bytes.count * 20 < sums.encoded().count)
         #expect(try ReconciliationMessage.decode(bytes) == sums)
     }

@@ -139,15 +139,11 @@ struct DeltaTests {
         #expect(receiver.engine.streams.deltas.parkedBytes == DeltaInbox.maxParkedBytes && receiver.pulled == [1])
     }
 
-    @Test("a delta is relayed as a delta only where its version is common", arguments: [false, true])
-    mutating func relay(isCommon: Bool) throws {
-        if isCommon { _ = receiver.engine.engine.noteRecords(of: WireVersion.deltas) }
+    @Test("a delta is relayed as a delta")
+    mutating func relay() throws {
         let message: ChangesForms = messages(try rows([.add(1)]))[0]
         try receiver.take([message.deltas], .broadcast(reachedEveryone: false))
-        let expected: [[UInt8]]? =
-            isCommon
-            ? message.deltas.map { [$0] } : Fragment.split(message.whole, maxBytes: 1_200)?.map { $0.encoded() }
-        #expect(receiver.relayed == expected)
+        #expect(receiver.relayed == [try #require(message.deltas)])
     }
 
     @Test("a small record, a new large value and a delete travel whole")
@@ -155,36 +151,5 @@ struct DeltaTests {
         let written: [EncodedRow] = try rows([.name(Self.text + "y"), .name("short"), .add(1)])
         let tombstone: EncodedRow = EncodedRow(Writer(2, at: 9).delete(base)).withDelta(from: EncodedRow(base))
         #expect((written + [tombstone]).allSatisfy { $0.delta == nil })
-    }
-
-    @Test("listeners see the values of a compacted record, whether they merge its versions or not")
-    func listeners() throws {
-        var record: UserRecord = base
-        var followed: UserRecord = base
-        for step in 1...12 {
-            var writer = Writer(1 + step % 2, at: Int64(10 * step))
-            writer.terms.writer = UInt64(100 + step)
-            writer.terms.compaction = .eager
-            let changes: FieldChanges =
-                step == 9 ? .stock(50) : step == 2 ? .edit(removing: ["a", "b"]) : .add(Int64(step))
-            record = try writer.write(changes, to: record)
-            if step > 2 { record = record.compacted(upTo: writer.stamp.time, .eager) ?? record }
-            var reader = ByteReader(RowCodec.encode(record.forListeners))
-            let copy: UserRecord = try #require(RowCodec.decode(from: &reader).record)
-            followed = followed.merged(with: copy)
-            #expect(copy.wireVersion == 4 && copy.showsSame(as: record) && followed.showsSame(as: record), "\(step)")
-        }
-        #expect(record.notes.contains { $0.entryKind == .share })
-        let late = EncodedRow(try Writer(3, at: 200).write(.name("late"), to: base))
-        let joined: EncodedRow = EncodedRow(record).merged(with: late)
-        #expect(joined.joinsSums(of: late, and: EncodedRow(record)) && !joined.joinsSums(of: late, and: joined))
-        #expect(joined.record.map { followed.merged(with: $0.forListeners).name } == "late")
-        let long = FieldValue(.string(String(repeating: "x", count: 60_000)))
-        let texts = FieldChanges((0..<5).map { (ArraySlice("text\($0)".utf8), long) })
-        let large = try Writer(3, at: 250).write(texts, to: record)
-        let part = EncodedRow(try #require(large.parts(maxBytes: EncodedRow.maxPartBytes).first))
-        #expect(!joined.merged(with: EncodedRow(large)).joinsSums(of: joined, and: part))
-        let renewed: UserRecord = try Writer(3, at: 300).create(.stock(1), over: record)
-        #expect(followed.merged(with: renewed).showsSame(as: renewed))
     }
 }

@@ -31,14 +31,12 @@ struct FullRecordTests {
         #expect(compacted?.entryCount == 3 && compacted?.showsSame(as: start) == true)
     }
 
-    @Test("a record keeps every field, and travels in parts that release 0.6.0 can read")
+    @Test("a record keeps every field, and travels whole")
     func manyFields() throws {
         let values: [RecordWrite.Value] = (0..<600).map { (ArraySlice("f\($0)".utf8), FieldValue(.integer(1))) }
         let record: UserRecord = try Writer(1, at: 2).write(FieldChanges(values), to: Writer(1, at: 1).create())
         #expect(record.name == "default" && record.values.count == 601)
-        let parts: [UserRecord] = [EncodedRow(record).packed].parts.compactMap(\.record)
-        #expect(parts.map(\.fields.count) == [256, 256, 89])
-        #expect(parts.reduce(parts[0]) { $0.merged(with: $1) } == record)
+        #expect([EncodedRow(record).packed].parts.compactMap(\.record) == [record])
     }
 
     @Test("a full record takes no new element, but removals, assignments and the increments of any node")

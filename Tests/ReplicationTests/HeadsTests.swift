@@ -147,11 +147,11 @@ struct HeadsTests {
             seen.formUnion(told.map(\.stream.origin.rawValue))
         }
         #expect(seen.count > 100)
-        guard case .heartbeat(let heartbeat, let version) = engine.heartbeat(at: milliseconds(60)) else {
+        guard case .heartbeat(let heartbeat) = engine.heartbeat(at: milliseconds(60)) else {
             Issue.record("no heartbeat")
             return
         }
-        let message = ReplicationMessage.encode(heartbeat, version: version)
+        let message = ReplicationMessage.encode(heartbeat)
         #expect(message.count <= ReplicationConfiguration().maxMessageBytes)
     }
 
@@ -178,7 +178,7 @@ struct HeadsTests {
     private func beat(_ engine: inout TestedEngine, at now: EngineInstant) throws -> [ReplicationMessage
         .StreamHead]
     {
-        guard case .heartbeat(let heartbeat, _) = engine.heartbeat(at: now)
+        guard case .heartbeat(let heartbeat) = engine.heartbeat(at: now)
         else {
             Issue.record("no heartbeat")
             return []

@@ -19,18 +19,29 @@ struct NewRosterTests {
     }
 
     @Test(
-        "It counts as stored only with the node, its members and their version",
-        arguments: ["own", "peer", "version", "nothing"])
+        "It counts as stored only with the node, its members and that it knows them",
+        arguments: ["own", "peer", "knowledge", "nothing"])
     func stored(missing: String) {
         var engine = newEngine()
-        engine.setVersions(of: [ReplicationPeer(nodeID: NodeID(2), address: address(2))])
-        let latest: UInt8 = WireVersion.supported.upperBound
         var state = GCState()
         if missing != "own" { state.roster.admit(Roster.Replica(nodeID: NodeID(1), name: "own")) }
         if missing != "peer" { state.roster.admit(Roster.Replica(nodeID: NodeID(2), name: "node-2")) }
-        if missing != "version" { state.versions = SeenVersions([NodeID(1): latest, NodeID(2): latest]) }
+        if missing != "knowledge" { state.hasKnownCluster = true }
         _ = engine.noteStore(state, tombstoneCount: 0, wallMilliseconds: 0, at: .zero)
         let isStored = engine.isRosterStored
         #expect(isStored == (missing == "nothing"))
+    }
+
+    @Test(
+        "The files of each release tell whether the node has known its cluster",
+        arguments: [
+            ([], false), ([4], true), ([0, 0, 0], false), ([5, 0, 0], true),
+            ([5, 0, 1, 0, 0, 0, 0, 0, 0, 0, 7, 5], true),
+        ] as [([UInt8], Bool)])
+    func files(bytes: [UInt8], hasKnown: Bool) throws {
+        var state = GCState()
+        let comparisons: [UInt8] = bytes.count < 3 ? [] : state.comparisons.encoded
+        try state.decode(.absences, from: state.encoded(.absences) + bytes + comparisons)
+        #expect(state.hasKnownCluster == hasKnown && state.comparisons == SavedComparisons())
     }
 }

@@ -127,15 +127,4 @@ struct RecordTests {
             try ReplicationMessage.decode([3] + messages[1].dropFirst())
         }
     }
-
-    @Test("after a record of version 5, a peer of version 4 is left out and is no obstacle")
-    func oldPeer() {
-        var versions = PeerVersions()
-        let peers = [peer(2), ReplicationPeer(nodeID: NodeID(3), address: address(3), versions: 1...4)]
-        #expect(versions.choose(among: peers).peers == peers && versions.spoken == 4)
-        let isNews = versions.noteRecords(of: 5)
-        let choice = versions.choose(among: peers)
-        #expect(isNews && versions.own == 5...5 && choice.peers == [peers[0]] && choice.newlyLeftOut == [peers[1]])
-        #expect(versions.leftOutCount == 0 && versions.choose(among: peers).newlyLeftOut == [])
-    }
 }

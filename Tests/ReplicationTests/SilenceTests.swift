@@ -93,7 +93,7 @@ struct SilenceTests {
             let now = milliseconds(tenth * 100)
             if tenth == 50 { _ = engine.setPeers([1, 2].map(peer), at: now) }
             for effect in engine.advance(to: now) {
-                if case .heartbeat(let heartbeat, _) = effect { words[tenth] = heartbeat.witness != nil }
+                if case .heartbeat(let heartbeat) = effect { words[tenth] = heartbeat.witness != nil }
             }
             guard tenth % 10 == 0 else { continue }
             _ = engine.receive([heartbeat(from: 2, head: 0, root: 0)], at: now)

@@ -6,51 +6,20 @@ import Transport
 
 @Suite("Versions of the replication channel")
 struct VersionTests {
-    private func peer(_ node: UInt64, _ versions: ClosedRange<UInt8>) -> ReplicationPeer {
-        ReplicationPeer(nodeID: NodeID(node), address: address(node), versions: versions)
-    }
-
-    @Test(
-        "the highest version that all nodes speak is chosen, or else the one that most of them speak",
-        arguments: [
-            (own: 1...3, peers: [], version: 3, leftOut: []),
-            (own: 1...3, peers: [1...3, 2...4], version: 3, leftOut: []),
-            (own: 1...3, peers: [1...3, 1...1], version: 1, leftOut: []),
-            (own: 1...3, peers: [2...2, 1...3, 2...9], version: 2, leftOut: []),
-            (own: 2...3, peers: [1...1, 2...2], version: 2, leftOut: [2]),
-            (own: 1...3, peers: [1...1, 3...3], version: 3, leftOut: [2]),
-            (own: 1...3, peers: [1...1, 3...3, 1...2], version: 1, leftOut: [3]),
-            (own: 1...1, peers: [2...3, 0...0], version: 1, leftOut: [2, 3]),
-            (own: 0...255, peers: [0...255], version: 255, leftOut: []),
-        ] as [(own: ClosedRange<UInt8>, peers: [ClosedRange<UInt8>], version: UInt8, leftOut: [UInt64])])
-    func choice(own: ClosedRange<UInt8>, peers: [ClosedRange<UInt8>], version: UInt8, leftOut: [UInt64]) {
-        let peers = peers.enumerated().map { peer(UInt64($0.offset + 2), $0.element) }
-        let choice = VersionChoice(among: peers, own: own)
-        #expect(choice.version == version)
-        #expect(choice.leftOut.map(\.nodeID) == leftOut.map { NodeID($0) })
-        #expect(choice.peers == peers.filter { $0.versions.contains(version) })
-    }
-
-    @Test("versions are told as a tag")
-    func tag() {
-        for versions: ClosedRange<UInt8> in [1...1, 0...255, 2...7] {
-            #expect(VersionChoice.versions(ofTag: VersionChoice.tag(of: versions)) == versions)
-        }
-        for tag in ["", "1", "-", "1-", "-1", "2-1", "1-256", "1-2-3", "a-b", "1 - 2"] {
-            #expect(VersionChoice.versions(ofTag: tag) == nil, "\(tag)")
-        }
+    private func peer(_ node: UInt64, _ compatibility: ReplicationPeer.Compatibility = .compatible) -> ReplicationPeer {
+        ReplicationPeer(nodeID: NodeID(node), address: address(node), compatibility: compatibility)
     }
 
     @Test("every message begins with the version")
     func firstByte() {
         var engine = TestedEngine(nodeID: NodeID(1))
-        var effects = engine.setPeers([peer(2, 1...4)], at: .zero)
+        var effects = engine.setPeers([peer(2)], at: .zero)
         effects += engine.open(isSynced: true, at: .zero)
         effects += engine.committed([row("k")], at: .zero)
         let sent = effects.compactMap { effect -> [UInt8]? in
             switch effect {
             case .broadcast(let message, _): message
-            case .heartbeat(let heartbeat, let version): ReplicationMessage.encode(heartbeat, version: version)
+            case .heartbeat(let heartbeat): ReplicationMessage.encode(heartbeat)
             default: nil
             }
         }
@@ -87,7 +56,7 @@ struct VersionTests {
     @Test("a message of an unknown version is counted, reported once per version, and changes nothing else")
     func unknownVersion() {
         var engine = TestedEngine(nodeID: NodeID(1))
-        _ = engine.setPeers([peer(2, 1...4)], at: .zero)
+        _ = engine.setPeers([peer(2)], at: .zero)
         var events: [ReplicationEngine.Effect] = []
         for version: UInt8 in [6, 6, 0, 6, 0] {
             var message = changes(from: 2, sequence: 1, rows: [row("k")])
@@ -107,7 +76,7 @@ struct VersionTests {
     @Test("changes with a row of an unknown kind are refused as a whole, counted, and leave a hole")
     func unknownRecord() {
         var engine = TestedEngine(nodeID: NodeID(1))
-        _ = engine.setPeers([peer(2, 1...4)], at: .zero)
+        _ = engine.setPeers([peer(2)], at: .zero)
         _ = engine.open(isSynced: true, at: .zero)
         let message = changes(from: 2, sequence: 1, rows: [row("a")]) + [9, 1, 2, 3]
         #expect(engine.receive([Arrival(message: message, sender: address(2), delivery: .unicast)], at: .zero) == [])
@@ -117,33 +86,39 @@ struct VersionTests {
         #expect(engine.openGapCount == 1)
     }
 
-    @Test(
-        "a member of 0.2.0 or 0.3.0 is named, and keeps this node from being synced", arguments: [2, 3] as [UInt8],
-        [false, true])
-    func outdated(version: UInt8, isProved: Bool) {
-        var engine = TestedEngine(nodeID: NodeID(1))
-        _ = engine.engine.noteRecords(of: 5)
-        engine.knows([2])
-        _ = engine.setPeers([peer(2, 1...version)], at: .zero) + engine.open(isSynced: isProved, at: .zero)
-        #expect(engine.peers == [] && !engine.isSynced && engine.awaited == [.replica("node-2")])
-        #expect(engine.engine.absence(of: "node-2").remedy(for: "it").hasPrefix("upgrade it to 0.6.0, and then"))
+    @Test("a release before 0.8.0 opens no reconciliation, even with this wire version")
+    func outdatedOpen() throws {
+        var open = ReconciliationMessage.Open(node: NodeID(2), cluster: .tested, summary: .empty, topSums: [])
+        open.terms.isOutdated = true
+        var donor = ReconciliationDonor(node: NodeID(1), isSynced: true)
+        let turn = try donor.received(.decode(ReconciliationMessage.open(open).encoded()))
+        #expect(turn.messages == [ReconciliationMessage.refusal(.otherVersion).encoded()])
     }
 
-    @Test("a peer without a common version is left out, and reported once while it is there")
+    @Test("a member before 0.8.0 is named, and keeps this node from being synced", arguments: [false, true])
+    func outdated(isProved: Bool) {
+        var engine = TestedEngine(nodeID: NodeID(1))
+        engine.knows([2])
+        _ = engine.setPeers([peer(2, .outdated)], at: .zero) + engine.open(isSynced: isProved, at: .zero)
+        #expect(engine.peers == [] && !engine.isSynced && engine.awaited == [.replica("node-2")])
+        #expect(engine.engine.absence(of: "node-2").remedy(for: "it").hasPrefix("upgrade it to 0.8.0, and then"))
+    }
+
+    @Test("a peer of another version is left out, and reported once while it is there")
     func leftOut() {
         var engine = TestedEngine(nodeID: NodeID(1))
-        let stranger = peer(3, 6...7)
+        let stranger = peer(3, .later)
         func told(_ effects: [ReplicationEngine.Effect]) -> Int {
             effects.count { $0 == .emit(.versionLeftOut(stranger)) }
         }
-        #expect(told(engine.setPeers([peer(2, 1...4), stranger], at: .zero)) == 1)
-        #expect(engine.peers == [peer(2, 1...4)])
-        #expect(told(engine.setPeers([peer(2, 1...4), stranger, peer(4, 3...5)], at: .zero)) == 0)
+        #expect(told(engine.setPeers([peer(2), stranger], at: .zero)) == 1)
+        #expect(engine.peers == [peer(2)])
+        #expect(told(engine.setPeers([peer(2), stranger, peer(4)], at: .zero)) == 0)
         #expect(engine.peers.map(\.nodeID) == [NodeID(2), NodeID(4)])
-        _ = engine.setPeers([peer(2, 1...4)], at: .zero)
-        #expect(told(engine.setPeers([peer(2, 1...4), stranger], at: .zero)) == 1)
-        let upgraded = peer(3, 1...4)
-        #expect(told(engine.setPeers([peer(2, 1...4), upgraded], at: .zero)) == 0)
-        #expect(engine.peers == [peer(2, 1...4), upgraded])
+        _ = engine.setPeers([peer(2)], at: .zero)
+        #expect(told(engine.setPeers([peer(2), stranger], at: .zero)) == 1)
+        let upgraded = peer(3)
+        #expect(told(engine.setPeers([peer(2), upgraded], at: .zero)) == 0)
+        #expect(engine.peers == [peer(2), upgraded])
     }
 }

@@ -39,7 +39,7 @@ struct Script: Sendable, CustomStringConvertible {
 
     static let all: [Script] =
         bridges + duplicates + foundings + oldFiles + outsideWrites + edits + records + creates + sessions + deployments
-        + halfOpenLinks + batches + compactions + deltas + deletes + turns + versions + returns + repeats + declarations
+        + halfOpenLinks + batches + compactions + deltas + deletes + turns + returns + repeats + declarations
         + tills + hubs + rounds + [copyHold]
 
     private static let records: [Script] = [

@@ -51,17 +51,6 @@ struct Study: Sendable, CustomStringConvertible {
             return (world.now - start) / .seconds(1)
         },
         Study(
-            mechanism: .recordVersion, cost: "failed walks in 30 s with an old node beside a set of version 5", nodes: 4
-        ) {
-            world in
-            world.removedSeeds = [3]
-            world.found(0..<3)
-            world.writeSet(on: 0)
-            world.restart(3, speaking: 4...4)
-            world.run(seconds: 30)
-            return Double(world.stats.failedReconciliations)
-        },
-        Study(
             mechanism: .storeBackoff, cost: "rows that a distant node with a full disk is sent in a minute", nodes: 2,
             delay: .milliseconds(60) ... .milliseconds(70)
         ) { world in

@@ -248,7 +248,7 @@ struct VirtualDiskTests {
             copy.endProcess()
             #expect(try page(of: try open(copy)) == rows)
         }
-        #expect(isThrough && versions == [1, Int64(Schema.version)])
+        #expect(isThrough && versions == [1, Int64(Schema.latestVersion)])
     }
 
     private func page(of store: SteppedStore) throws -> [Row] {

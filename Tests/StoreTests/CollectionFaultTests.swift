@@ -57,7 +57,7 @@ struct CollectionFaultTests {
         try await shop.edit(
             drops.map { "DROP TABLE \($0);" }.joined() + "PRAGMA user_version = 6; UPDATE node SET clock_bound = 1")
         try await shop.write(.create, "b")
-        #expect(try shop.rows("SELECT id FROM products") == ["b"] && shop.rows("PRAGMA user_version") == ["8"])
+        #expect(try shop.rows("SELECT id FROM products") == ["b"] && shop.rows("PRAGMA user_version") == ["9"])
     }
 
     @Test("each time that the table takes from another program is read as that time")

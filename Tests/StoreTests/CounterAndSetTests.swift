@@ -83,11 +83,12 @@ struct CounterAndSetTests {
             key: RowKey(.record, "products/tea"), presence: created, since: version == 3 ? created.stamp : .least)
         _ = try await shop.store.merge([EncodedRow(record)])
         await shop.store.close()
-        try OtherProgram(shop.directory.file()).run("PRAGMA user_version = 0; PRAGMA application_id = 0")
+        let earlier = "DELETE FROM collection WHERE part = 'format 9';"
+        try OtherProgram(shop.directory.file()).run(earlier + "PRAGMA user_version = 0; PRAGMA application_id = 0")
         let found = try Schema.version(of: Connection(path: shop.directory.file(), mode: .readOnly), path: "")
         #expect(found == (version == 3 ? 7 : 8))
         try await shop.restart()
-        #expect(shop.store.recordVersion == version && shop.store.recordCount == 1)
+        #expect(try shop.rows("PRAGMA user_version") == ["9"] && shop.store.recordCount == 1)
     }
 
     @Test("a batch adds each of its increments, or none if one is rejected")
@@ -120,7 +121,6 @@ struct CounterAndSetTests {
         let shop = try Shop(Shop.mergingLayout(), clock: clock) {
             $0.onChanges = { _ in eventCount.update { $0 += 1 } }
         }
-        shop.commonVersion.value = WireVersion.deltas
         try await shop.write(.create, "tea")
         for _ in 0..<12 {
             clock.milliseconds += 10_000
@@ -139,18 +139,16 @@ struct CounterAndSetTests {
 
     @Test("a crowded set of version 4 is found and compacted after the upgrade, without a write")
     func crowdedOldSet() async throws {
-        let shop = try Shop(Shop.mergingLayout())
+        let rule = LockedBox(Compaction.off)
+        let shop = try Shop(Shop.mergingLayout()) { $0.compaction = { rule.value } }
         var write: RecordWrite = product(.create, "tea")
         let removed = StringSet((0..<RecordLimits.standard.crowdedCount).map { "\($0)" })
         write.changes.operations = [(ArraySlice("tags".utf8), .edit(adding: StringSet(), removing: removed))]
         _ = try await shop.store.write([write])
-        #expect(try await !shop.store.findCrowdedRecords())
-        shop.commonVersion.value = WireVersion.deltas
-        #expect(try await shop.store.findCrowdedRecords())
+        rule.value = .standard
+        try await shop.store.findCrowdedRecords()
         try await shop.store.sweep(upTo: try #require(shop.store.nextSweep))
         #expect(try await shop.row("tea").record?.entryCount == 1)
-        // Release 0.5.0 would open a file of format 8, and take the record for a damaged one.
-        #expect(try shop.rows("PRAGMA user_version") == ["9"])
     }
 
     @Test("has finds whole elements")

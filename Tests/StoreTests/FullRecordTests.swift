@@ -16,7 +16,6 @@ struct FullRecordStoreTests {
         rule.retention = .seconds(7 * 86_400)
         adjust(&rule.limits)
         let shop = try Shop(layout) { $0.compaction = { [rule] in rule } }
-        shop.commonVersion.value = WireVersion.deltas
         return shop
     }
 

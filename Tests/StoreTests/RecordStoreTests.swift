@@ -44,14 +44,12 @@ struct RecordStoreTests {
         #expect(try await shop.values("a") == ["name": .string("A"), "order": .integer(1)])
     }
 
-    @Test("only the first record gives the file a later version")
+    @Test("a new file has the latest format, and takes its first record by SQL")
     func firstRecord() async throws {
         let shop = try Shop()
-        #expect(try shop.rows("PRAGMA user_version") == ["6"] && shop.store.recordVersion == 0)
+        #expect(try shop.rows("PRAGMA user_version") == ["9"])
         try await shop.edit("INSERT INTO products (id, name) VALUES ('early', 'E')")
         #expect(try await shop.values("early") == ["name": .string("E")])
-        try await shop.restart()
-        #expect(try shop.rows("PRAGMA user_version") == ["8"] && shop.store.recordVersion == 4)
     }
 
     @Test(

@@ -6,7 +6,6 @@ import Testing
 /// A store with the collection `products`.
 final class Shop {
     let directory: TemporaryDirectory
-    let commonVersion: LockedBox<UInt8>
     private var configuration: StoreConfiguration
     private(set) var store: Store
     private(set) var layout: CollectionLayout
@@ -35,9 +34,6 @@ final class Shop {
         let (directory, layout) = (try TemporaryDirectory(), try layout ?? Self.layout())
         var configuration = StoreConfiguration.test(directory.file(), clock: clock)
         (configuration.collections, configuration.minUnsavedRows) = ([layout], 1)
-        let commonVersion = LockedBox(WireVersion.lives)
-        self.commonVersion = commonVersion
-        configuration.commonVersion = { commonVersion.value }
         adjust(&configuration)
         (self.directory, self.layout, self.configuration) = (directory, layout, configuration)
         store = try Store.open(configuration)

@@ -76,18 +76,12 @@ struct ForeignSocketTests {
         }
     }
 
-    @Test("After a knock an agent is dialled in AES, and an older version with the sealed hello")
+    @Test("After a knock an agent is dialled in AES")
     func redials() async throws {
         try await withNode([.sealed(old)]) { node in
             let keys = ForeignStreams(ForeignSeal(.standard, keyring: Keyring(key: old)))
             let agent = try RawServer(keys.envelope([Knock.ackType, 0x80]), keys.envelope([6, 3]))
             #expect(try await node.exchange(on: .membership, with: agent.address).receive() == [6, 3])
-            let older = try RawServer(
-                BareStream.error(BareStream.remoteNotEncrypted),
-                [ExchangeSession.sealedHello] + [UInt8](repeating: 9, count: 33))
-            await #expect(throws: ExchangeError.otherVersion) {
-                _ = try await node.exchange(on: .membership, with: older.address)
-            }
         }
     }
 

@@ -104,7 +104,7 @@ struct ForeignStreamTests {
         let answers: [([UInt8], String)] = [
             (node.shared.envelope(try Vectors.bytes(named: "stream_ack_compressed")), "agent"),
             (Knock.bytes(sealedBy: node.shared), closed), ([], "older"),
-            (BareStream.error(BareStream.remoteNotEncrypted), "older"),
+            (BareStream.error(BareStream.remoteNotEncrypted), ExchangeError.otherKey.description),
             ([Knock.welcome], "write \(ExchangeSession.sealedHello)"),
             ([0xff], ExchangeError.otherTransport.description),
         ]

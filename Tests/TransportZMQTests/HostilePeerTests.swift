@@ -84,7 +84,7 @@ extension FaultTests {
             for _ in 0..<3 { #expect(await fake.publisher.next() != nil) }
             var sequence: UInt64 = 0
             var packer = BroadcastPacker(
-                channel: .replication, version: 2, stream: fake.hello.stream, maxFrameBytes: 4_096)
+                channel: .replication, isForNodes: true, version: 2, stream: fake.hello.stream, maxFrameBytes: 4_096)
             _ = packer.add(numbered(5), excluding: [1, 2], sequence: &sequence)
             _ = packer.add(numbered(6, bytes: 300), sequence: &sequence)
             let heads = StreamHeads(membership: 7, replication: 9)
@@ -97,7 +97,7 @@ extension FaultTests {
             for round in 0..<Self.inputCount {
                 let input = mutator.next()
                 // An XPUB sends only frames that match a subscription.
-                let isSubscribed = (0...2).contains(input.first ?? 3)
+                let isSubscribed = [0, 2, 3].contains(input.first ?? 1)
                 if isSubscribed, case .failure = Result(catching: { try BroadcastFrame.decode(input) }) {
                     expected += 1
                 }

@@ -159,15 +159,6 @@ extension FaultTests {
             }
         }
 
-        @Test("A node of a large cluster subscribes to a peer of an older build")
-        func olderPeer() async throws {
-            let (node, context) = (try RunningNode(), try RawContext())
-            let fake = try FakeAcceptor(context)
-            node.setPeers([fake.address] + absent(30))
-            _ = try await fake.welcome()
-            #expect(await fake.publisher.next() != nil)
-        }
-
         @Test("A cluster above the supported size is reported")
         func tooMany() async throws {
             let node = try RunningNode()

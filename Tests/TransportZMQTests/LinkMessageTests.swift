@@ -33,8 +33,8 @@ struct LinkMessageTests {
             name: "hello", message: .hello(Hello(stream: stream, port: 7946, publishPort: 40_000)),
             hex: "01 4143535a 02 02 0123456789abcdef 1f0a 9c40 00 07 64656661756c74", leastBytes: 28),
         Example(
-            name: "hello of a node that shares links",
-            message: .hello(Hello(stream: stream, port: 7946, publishPort: 40_000, sharesLinks: true)),
+            name: "hello with features",
+            message: .hello(Hello(stream: stream, port: 7946, publishPort: 40_000, features: 1)),
             hex: "01 4143535a 02 02 0123456789abcdef 1f0a 9c40 00 07 64656661756c74 01", leastBytes: 28),
         Example(
             name: "hello with IPv4",

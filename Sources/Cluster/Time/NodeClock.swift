@@ -29,21 +29,16 @@ struct NodeClock: Sendable {
     }
 
     /// The broadcast of a heartbeat, with this node's reading and its claim about the time.
-    func broadcast(_ heartbeat: ReplicationMessage.Heartbeat, version: UInt8, at moment: Moment) -> NodeCore.Effect {
-        let heartbeat: ReplicationMessage.Heartbeat = timed(heartbeat, at: moment)
-        let message: [UInt8] = ReplicationMessage.encode(heartbeat, version: version)
-        var options = BroadcastOptions(replacing: "heartbeat", isRepeated: false)
-        if message.first == WireVersion.deltas {
-            options.forListeners = ReplicationMessage.encode(heartbeat, version: WireVersion.lives)
-        }
-        return .broadcast(message, on: .replication, options)
+    func broadcast(_ heartbeat: ReplicationMessage.Heartbeat, at moment: Moment) -> NodeCore.Effect {
+        let message: [UInt8] = ReplicationMessage.encode(timed(heartbeat, at: moment))
+        return .broadcast(message, on: .replication, BroadcastOptions(replacing: "heartbeat", isRepeated: false))
     }
 
     /// The same for each of these peers alone.
-    func send(_ heartbeat: ReplicationMessage.Heartbeat, version: UInt8, to peers: [PeerAddress], at moment: Moment)
+    func send(_ heartbeat: ReplicationMessage.Heartbeat, to peers: [PeerAddress], at moment: Moment)
         -> [NodeCore.Effect]
     {
-        let message: [UInt8] = ReplicationMessage.encode(timed(heartbeat, at: moment), version: version)
+        let message: [UInt8] = ReplicationMessage.encode(timed(heartbeat, at: moment))
         return peers.map { .send(message, on: .replication, to: $0) }
     }
 

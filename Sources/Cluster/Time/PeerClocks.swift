@@ -49,16 +49,14 @@ struct PeerClocks: Sendable {
 
     subscript(node: NodeID) -> PeerClock? { clocks[node] }
 
-    /// The machine's clock of `node` showed `milliseconds` a moment ago. Releases up to 0.6.0 make no claim.
-    mutating func note(_ milliseconds: UInt64, _ told: ClockClaim?, of node: NodeID, at now: EngineInstant) {
+    /// The machine's clock of `node` showed `milliseconds` a moment ago.
+    mutating func note(_ milliseconds: UInt64, _ claim: ClockClaim, of node: NodeID, at now: EngineInstant) {
         guard let clock = Int64(exactly: milliseconds), clock <= HybridTime.maxMilliseconds else { return }
         if clocks[node] == nil, clocks.count >= Self.limit { clocks = clocks.filter { now - $1.heardAt < Self.memory } }
         guard clocks[node] != nil || clocks.count < Self.limit else { return }
-        var claim: ClockClaim = told ?? ClockClaim()
-        if told == nil { (claim.isConfirmed, claim.isResumed) = (true, true) }
         let epoch: Int64 = MachineClock.clamped(clock + claim.offsetMilliseconds) - now.wholeMilliseconds
         guard var known = clocks[node], now - known.heardAt < Self.memory,
-            (told != nil && known.claim.timeline == claim.timeline) || known.agrees(with: epoch)
+            known.claim.timeline == claim.timeline || known.agrees(with: epoch)
         else {
             return clocks[node] = PeerClock(
                 node: node, claim: claim, fastest: (epoch, now), next: (epoch, now), windowStart: now, heardAt: now)

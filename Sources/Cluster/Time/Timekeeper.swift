@@ -91,7 +91,8 @@ package struct Timekeeper: Sendable {
     mutating func note(
         _ milliseconds: UInt64, _ heads: [ReplicationMessage.StreamHead], of node: NodeID, at now: EngineInstant
     ) {
-        clocks.note(milliseconds, heads.first.flatMap(ClockClaim.init), of: node, at: now)
+        guard let claim = heads.first.flatMap(ClockClaim.init) else { return }
+        clocks.note(milliseconds, claim, of: node, at: now)
     }
 
     /// What this node's heartbeats say of its time.

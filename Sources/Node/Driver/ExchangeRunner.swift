@@ -56,7 +56,7 @@ struct ExchangeRunner {
         }
         for plain in step.messages {
             let message: [UInt8] =
-                if let kinds = step.compression { await Self.compressed(plain, kinds) } else { plain }
+                if step.mayCompress { await Self.compressed(plain) } else { plain }
             try await exchange.send(message)
             await driver.feed(.exchange(id, .sent(byteCount: message.count)))
         }
@@ -79,7 +79,7 @@ struct ExchangeRunner {
     }
 
     @concurrent
-    private static func compressed(_ message: [UInt8], _ kinds: ReconciliationMessage.Compression) async -> [UInt8] {
-        ReconciliationMessage.compressed(message, kinds)
+    private static func compressed(_ message: [UInt8]) async -> [UInt8] {
+        ReconciliationMessage.compressed(message)
     }
 }

@@ -32,7 +32,6 @@ struct GateKeeper {
     mutating func endInput(of core: inout NodeCore, at moment: Moment) {
         if mayMove || moment.damageCount != damageCount { positions.forgetHeld() }
         damageCount = moment.damageCount
-        gate.isDeltasVersionCommon.set(core.isCommon(WireVersion.deltas))
         if mayMove { setGate(by: &core, at: moment) }
     }
 

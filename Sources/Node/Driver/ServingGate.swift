@@ -6,8 +6,6 @@ final class ServingGate: Sendable {
     private let flag = AtomicFlag()
     private let reason = LockedBox(NodeReadiness.closed(.awaitingSeeds))
 
-    /// See `ReplicationEngine.isCommon`.
-    let isDeltasVersionCommon = AtomicFlag()
     /// See `StoreConfiguration.caughtUpTo`.
     let caughtUpTo: LockedBox<Int64> = LockedBox(0)
 

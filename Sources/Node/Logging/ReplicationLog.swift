@@ -133,16 +133,16 @@ struct ReplicationLog {
             logger.log(
                 .warning, "Changes come in a version that this node does not know; a later program understands them",
                 [.peerAddress: peer.map { "\($0)" } ?? "unknown", .reason: "version \(version)"])
-        case .versionLeftOut(let peer) where peer.isOutdated:
+        case .versionLeftOut(let peer) where peer.compatibility == .outdated:
             logger.log(
                 .error,
-                "A peer of a release before 0.4.0 exchanges no data with this node: upgrade it to 0.6.0, and then to this release",
+                "A peer of a release before 0.8.0 exchanges no data with this node: upgrade it to 0.8.0, and then to this release",
                 [.peerAddress: peer.address, .peerID: peer.nodeID])
         case .versionLeftOut(let peer):
             logger.log(
                 .warning,
-                "A peer does not speak the version that most of the others do: it gets no changes as they are made, only by its own comparisons",
-                [.peerAddress: peer.address, .peerID: peer.nodeID, .reason: "versions \(peer.versions)"])
+                "A peer of a later release exchanges no data with this node: upgrade this node",
+                [.peerAddress: peer.address, .peerID: peer.nodeID])
         }
     }
 

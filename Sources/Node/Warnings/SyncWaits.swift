@@ -59,7 +59,7 @@ extension Awaited {
             case .otherKey: "the member \(name), which seems to have another cluster key"
             case .unmet: "the member \(name), which is down or out of reach, and may never have started"
             case .replaced: "the old database of \(name)"
-            case .outdated: "the member \(name), whose release is before 0.4.0: \(Absence.outdated.remedy(for: "it"))"
+            case .outdated: "the member \(name), whose release is before 0.8.0: \(Absence.outdated.remedy(for: "it"))"
             }
         case .comparison(let name): "a comparison with \(name)"
         case .nodesKnown(let name): "a seed or member that \(name) waits for"

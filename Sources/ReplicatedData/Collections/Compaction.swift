@@ -1,6 +1,6 @@
 /// When a record is worth compacting. Each compaction is a write that all replicas store.
 package struct Compaction: Hashable, Sendable {
-    /// For records that have to keep the form of version 4.
+    /// Writes sets in the form that the files of 0.4.0 and 0.5.0 have. No node has this rule.
     package static let off = Compaction(minElementCount: nil, minShareCount: nil)
     /// That of a node.
     package static let standard = Compaction(minElementCount: 64, minShareCount: 2)

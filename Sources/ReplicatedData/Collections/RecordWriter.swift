@@ -152,7 +152,7 @@ extension RecordWriter {
         func compacted(upTo time: HybridTime) -> UserRecord? {
             var rule: Compaction = .eager
             rule.keptShareCount = terms.compaction.keptShareCount
-            return terms.compaction == .off ? nil : record.compacted(upTo: time, rule)
+            return record.compacted(upTo: time, rule)
         }
         let start: UserRecord = write.compactsUpTo.flatMap(compacted) ?? record
         func full(_ cause: FieldRejection) -> RecordOutcome {

@@ -41,15 +41,11 @@ extension UserRecord {
         maxFieldOverheadBytes + field.name.count + field.value.bytes.count
     }
 
-    /// Whether releases up to 0.6.0 refuse the encoding, and with it the whole message.
-    var hasTooManyRegisters: Bool { fields.count > Self.maxFieldCount || entries.count > RecordLimits.maxListCount }
-
-    /// Records whose merge is this one, each with about `maxBytes` of registers and `maxFieldCount` fields at most.
+    /// Records whose merge is this one, each with about `maxBytes` of registers.
     func parts(maxBytes: Int) -> [UserRecord] {
         var (parts, bytes) = ([[Field]()], 0)
         for field in fields + entries {
-            let isFull: Bool = parts[parts.count - 1].count == Self.maxFieldCount && field.entryKind == nil
-            if isFull || bytes > 0 && bytes + Self.maxBytes(of: field) > maxBytes { (parts, bytes) = (parts + [[]], 0) }
+            if bytes > 0 && bytes + Self.maxBytes(of: field) > maxBytes { (parts, bytes) = (parts + [[]], 0) }
             parts[parts.count - 1].append(field)
             bytes += Self.maxBytes(of: field)
         }

@@ -298,9 +298,10 @@ package struct Fence: Sendable {
         if state.roster.replicas.count <= 1 { aloneUntilMilliseconds = wall.milliseconds }
         defer { endOutdatedRound() }
         switch request {
-        case .amend(let roster, let absences, let versions, let comparisons):
+        case .amend(let roster, let absences, let hasKnownCluster, let comparisons):
             join(roster)
-            (state.versions, state.comparisons) = (versions ?? state.versions, comparisons ?? state.comparisons)
+            if hasKnownCluster { state.hasKnownCluster = true }
+            if let comparisons { state.comparisons = comparisons }
             if let absences { replaceAbsences(with: absences, at: wall) }
         case .meet(let peer):
             meet(peer)

@@ -2,9 +2,9 @@ package import Transport
 
 /// What garbage collection asks of a store. `Fence.carryOut` has the rules. Each request is part of one transaction.
 package enum GCRequest: Hashable, Sendable {
-    /// Join this roster with the stored one. Replace the other parts, if they are given.
+    /// Join this roster with the stored one. Replace the other parts, if they are given. See `GCState.hasKnownCluster`.
     case amend(
-        Roster, absences: VersionVector? = nil, versions: SeenVersions? = nil, comparisons: SavedComparisons? = nil)
+        Roster, absences: VersionVector? = nil, hasKnownCluster: Bool = false, comparisons: SavedComparisons? = nil)
     /// Remember this for the next start.
     case keep(SavedTime)
     /// A reconciliation has brought the state of a peer. Collect, if its watermark is the prepared one.

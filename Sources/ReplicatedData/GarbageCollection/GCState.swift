@@ -21,8 +21,8 @@ package struct GCState: Hashable, Sendable {
     /// The time of the watermark in the last proposal. Creates follow it, since this node may miss the end of that round.
     /// Other nodes ignore this part.
     package internal(set) var proposed = HybridTime.zero
-    /// The versions of replication that the replicas speak. Reconciliations carry neither them nor the next three.
-    package internal(set) var versions = SeenVersions()
+    /// Whether this node has served with a roster that names all replicas. Reconciliations carry neither this nor the next three.
+    package internal(set) var hasKnownCluster: Bool = false
     /// What the comparisons of the last process have proved.
     package internal(set) var comparisons = SavedComparisons()
     var delays = DeleteDelays()
@@ -51,9 +51,6 @@ package struct GCState: Hashable, Sendable {
 
     /// The state of a new database.
     package init() {}
-
-    /// A version of replication that all replicas were seen to speak, so also those that have stopped since; 0: none.
-    package var commonVersion: UInt8 { versions.common.version }
 
     /// The age from which a tombstone has been on all replicas for `retention`: see `DeleteDelays`.
     package func dueAge(retention: Duration, at wallMilliseconds: Int64) -> Duration {
@@ -86,7 +83,8 @@ package struct GCState: Hashable, Sendable {
         case .roster: roster != other.roster
         case .watermark: watermark != other.watermark
         case .buried: buried != other.buried
-        case .absences: absences != other.absences || versions != other.versions || comparisons != other.comparisons
+        case .absences:
+            absences != other.absences || hasKnownCluster != other.hasKnownCluster || comparisons != other.comparisons
         case .proposed:
             proposed != other.proposed || delays != other.delays || time != other.time || prepared != other.prepared
                 || round != other.round || offlineStarts != other.offlineStarts
@@ -107,18 +105,26 @@ package struct GCState: Hashable, Sendable {
         return bytes
     }
 
-    /// The bytes of one part on disk. Earlier releases refuse a file with another part, and ignore the end of a part. So
-    /// `versions` and `comparisons` follow the absences, and all else follows the proposed time.
+    /// The bytes of one part on disk. `hasKnownCluster` and `comparisons` follow the absences, and all else follows the
+    /// proposed time. In the files of earlier releases, a part may end before any of these.
     package func stored(_ part: Part) -> [UInt8] {
         switch part {
         case .roster, .watermark, .buried: encoded(part)
-        case .absences: encoded(part) + versions.encoded + comparisons.encoded
+        case .absences: encoded(part) + encodedKnowledge + comparisons.encoded
         case .proposed: encoded(part) + delays.encoded + time.encoded + encodedProgress
         }
     }
 
-    /// Flags u8 for the three optional values, these values, and the offline writes. Release 0.7.0 drops them when it next
-    /// writes this part, which ends the round.
+    /// The wire version u8 with which the node has known its cluster, or 0, and an empty list: count u16. The files of 0.6.0
+    /// to 0.8.0 have nine bytes for each replica in that list, and those of 0.4.0 and 0.5.0 end before it.
+    private var encodedKnowledge: [UInt8] { [hasKnownCluster ? WireVersion.current : 0, 0, 0] }
+
+    private mutating func decodeKnowledge(from reader: inout ByteReader) throws {
+        hasKnownCluster = try reader.integer(UInt8.self) > 0
+        if !reader.isAtEnd { _ = try reader.slice(9 * Int(try reader.integer(UInt16.self))) }
+    }
+
+    /// Flags u8 for the three optional values, these values, and the offline writes.
     private var encodedProgress: [UInt8] {
         var bytes: [UInt8] = [UInt8(bits: prepared != nil, round != nil, offlineStarts != nil)]
         prepared?.append(to: &bytes)
@@ -143,7 +149,7 @@ package struct GCState: Hashable, Sendable {
         if part == .proposed, !reader.isAtEnd { delays = try DeleteDelays(from: &reader) }
         if part == .proposed, !reader.isAtEnd { time = try SavedTime(from: &reader) }
         if part == .proposed, !reader.isAtEnd { try decodeProgress(from: &reader) }
-        if part == .absences, !reader.isAtEnd { versions = try SeenVersions(from: &reader) }
+        if part == .absences, !reader.isAtEnd { try decodeKnowledge(from: &reader) }
         if part == .absences, !reader.isAtEnd { comparisons = try SavedComparisons(from: &reader) }
     }
 

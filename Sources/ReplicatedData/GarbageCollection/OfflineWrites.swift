@@ -65,7 +65,7 @@ struct OfflineWrites: Hashable, Sendable {
     /// `ownStarts`: those of this process. `isTrusted`: this node has the peer's watermark.
     ///
     /// The file may be an image from within an outage, whose original has delivered the writes of the earlier starts.
-    /// Then the peer lists these starts. A peer up to 0.7.0 has no list, so only this process is beyond doubt.
+    /// Then the peer lists these starts.
     mutating func meet(
         _ peer: GCState, ownStarts: [HybridTime], isTrusted: Bool, listingIn starts: inout OfflineStarts,
         shared: inout OfflineWrites

@@ -74,8 +74,7 @@ package struct EncodedRow: Hashable, Sendable {
     /// keeps only its bytes. Each use of its `body`, `record` or `header` then decodes it.
     package var packed: EncodedRow {
         if case .written(let row, let delta) = content { return EncodedRow(row.packed, delta: delta) }
-        guard case .decoded(.record(let record)) = content, record.entries.count > 64, !record.hasTooManyRegisters
-        else { return self }
+        guard case .decoded(.record(let record)) = content, record.entries.count > 64 else { return self }
         return EncodedRow(packing: self)
     }
 
@@ -90,7 +89,6 @@ package struct EncodedRow: Hashable, Sendable {
     /// See `parts`. It decodes no packed row.
     fileprivate var hasParts: Bool {
         switch content {
-        case .decoded(.record(let record)) where record.hasTooManyRegisters: true
         case .written(let row, _): row.hasParts
         case .decoded, .packed: bytes.count > Self.maxPartBytes
         }

@@ -1,7 +1,7 @@
 /// The versions of the replication channel. Each stands for the forms of rows that it can carry.
 package enum WireVersion {
-    /// The versions that this program has. A node may be limited to some of them.
-    package static let supported: ClosedRange<UInt8> = 4...5
+    /// The one version that this program speaks. It carries the stored forms of all earlier ones.
+    package static let current: UInt8 = deltas
     /// The version of a record without lives, as files of release 0.3.0 have them.
     package static let records: UInt8 = 3
     /// The first version whose records have lives, entries and marks.

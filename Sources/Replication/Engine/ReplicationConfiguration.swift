@@ -6,9 +6,6 @@ package struct ReplicationConfiguration: Hashable, Sendable {
     /// Largest message that the transport takes for `send` and `broadcast`. Larger changes go in fragments, or
     /// by exchange.
     package var maxMessageBytes = 1_200
-    /// The versions of the replication channel that this node speaks. With fewer than the program has, the node acts
-    /// like one of another release. Its member tags must tell the same versions.
-    package var versions = WireVersion.supported
     /// Time between heartbeats. Half of it shows a silent loss twice as soon, and doubles idle traffic.
     package var heartbeatInterval: Duration = .seconds(1)
     /// The longest time between heartbeats that say nothing new, in whole seconds; `nil`: none is left out. A node keeps to
@@ -110,7 +107,7 @@ package struct ReplicationConfiguration: Hashable, Sendable {
         case floorDoubt, witnesses, copyWatch, toldHeads, firstPeer, emptyStart, bulkLoad, resume, loneLoad
         case backfill, storeBackoff
         case tokenWait, tokenWalks, catchUp, confirmations, sweep, sweepProof, clockHold, comparedUntil
-        case knownCluster, wholeLoad, earlierStarts, commonVersion, fragments, confirmingWalks, relayedConfirmations
+        case knownCluster, wholeLoad, earlierStarts, fragments, confirmingWalks, relayedConfirmations
         case hubForwarding, hubDoubts, hubFallback, hubBypass, batchCommits, repeatedHeads, overdueBatches
     }
 

@@ -5,9 +5,9 @@ package import Transport
 package enum ReplicationEffect: Hashable, Sendable {
     case broadcast([UInt8], BroadcastOptions)
     /// Broadcast this heartbeat in this version, with the reading of the wall clock added.
-    case heartbeat(ReplicationMessage.Heartbeat, version: UInt8)
+    case heartbeat(ReplicationMessage.Heartbeat)
     /// The same for each of these peers alone.
-    case addressedHeartbeat(ReplicationMessage.Heartbeat, version: UInt8, to: [PeerAddress])
+    case addressedHeartbeat(ReplicationMessage.Heartbeat, to: [PeerAddress])
     /// A peer's heartbeat has just shown the reading of its clock.
     case clockRead(ReplicationMessage.Heartbeat)
     /// Send to one peer, best effort.

@@ -38,13 +38,11 @@ extension ReplicationEngine {
     }
 
     private mutating func broadcast(_ forms: ChangesForms, skipping: [PeerAddress], isOwn: Bool) -> [Effect] {
-        let mayShorten: Bool = forms.deltas != nil && sendsDeltas
         return own.sender.broadcast(
-            forms, skipping: skipping, isOwn: isOwn, mayShorten: mayShorten, table, &stats, using: &generator)
+            forms, skipping: skipping, isOwn: isOwn, table, &stats, using: &generator)
     }
 
     @inline(__always)  // A call would copy the whole engine.
-    var sendsDeltas: Bool { isCommon(WireVersion.deltas) && configuration.uses(.deltas) }
 
     // MARK: Arrivals
 
@@ -55,7 +53,7 @@ extension ReplicationEngine {
         for var arrival in arrivals where !isDuplicate(arrival.message) {
             do throws(ReplicationMessage.Failure) {
                 let message: ReplicationMessage? = try streams.decode(
-                    &arrival, isFresh: areFresh, isDiscarding: awaitsDonor, speaking: table.versions.own, at: now)
+                    &arrival, isFresh: areFresh, isDiscarding: awaitsDonor, at: now)
                 if let message { effects += receive(message, in: arrival, isFresh: areFresh, at: now) }
             } catch { effects += note(error, from: arrival.sender) }
         }
@@ -72,10 +70,10 @@ extension ReplicationEngine {
     {
         let sender: PeerAddress? = table[push.sender]?.address
         do throws(ReplicationMessage.Failure) {
-            guard case .changes(let changes) = try ReplicationMessage.decode(push.changes[...], speaking: versions)
+            guard case .changes(let changes) = try ReplicationMessage.decode(push.changes[...])
             else { throw .malformed }
             let delivery: Arrival.Delivery = .broadcast(reachedEveryone: push.reachedEveryone)
-            take(changes, as: ChangesForms(changes, whole: push.changes), delivery, from: sender, at: now)
+            take(changes, as: ChangesForms(whole: push.changes), delivery, from: sender, at: now)
         } catch { return (note(error, from: sender), ReconciliationError(error)) }
         return (streams.beginMerge(), nil)
     }
@@ -101,7 +99,7 @@ extension ReplicationEngine {
         case .changes(let changes) where awaitsDonor: discard(changes, at: now)
         case .changes(let changes):
             take(
-                changes, as: ChangesForms(changes, whole: arrival.message), arrival.delivery, from: arrival.sender,
+                changes, as: ChangesForms(whole: arrival.message), arrival.delivery, from: arrival.sender,
                 at: now)
         case .deltas(let deltas) where awaitsDonor: discard(deltas.changes, at: now)
         case .deltas(let deltas): if admit(deltas.changes) { stats.duplicateMessages += 1 }
@@ -197,7 +195,7 @@ extension ReplicationEngine {
                 continue
             }
             take(
-                changes, as: ChangesForms(changes, whole: changes.encoded(), deltas: item.arrival.message),
+                changes, as: ChangesForms(whole: changes.encoded(), deltas: item.arrival.message),
                 item.arrival.delivery, from: item.arrival.sender, at: now)
         }
         return effects

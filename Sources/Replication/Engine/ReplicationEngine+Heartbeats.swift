@@ -37,21 +37,18 @@ extension ReplicationEngine {
 
     private mutating func broadcast(_ heartbeat: ReplicationMessage.Heartbeat, at now: EngineInstant) -> [Effect] {
         own.heartbeats.noteBroadcast(heartbeat, configuration, at: now)
-        let version: UInt8 = table.versions.spoken
         if table.star.isAttached, let hub = table.star.hub {
             forwarding.noteTold(heartbeat.summary)
             if heartbeat.summary == table[report: hub.nodeID].summary { forwarding.agreedAt = now }
         }
         let addressees: [PeerAddress] = table.star.addressees
-        guard !addressees.isEmpty else { return [.heartbeat(heartbeat, version: version)] }
-        return [
-            .heartbeat(heartbeat, version: version), .addressedHeartbeat(heartbeat, version: version, to: addressees),
-        ]
+        guard !addressees.isEmpty else { return [.heartbeat(heartbeat)] }
+        return [.heartbeat(heartbeat), .addressedHeartbeat(heartbeat, to: addressees)]
     }
 
     /// A heartbeat for one peer. It carries no clock reading.
     private mutating func heartbeat(for peer: ReplicationPeer, at now: EngineInstant) -> Effect {
-        .send(ReplicationMessage.encode(describeSelf(at: now), version: table.versions.spoken), to: peer.address)
+        .send(ReplicationMessage.encode(describeSelf(at: now)), to: peer.address)
     }
 
     private mutating func describeSelf(at now: EngineInstant) -> ReplicationMessage.Heartbeat {
@@ -68,8 +65,13 @@ extension ReplicationEngine {
         ReplicationMessage.Heartbeat(
             stream: own.id, head: own.head, summary: store.summary, isReady: lifecycle.isActive, isSynced: isSynced,
             isBlank: lifecycle.isBlank, missesNodes: !lifecycle.isProved && ledger.misses(.unreached),
-            versionClaim: table.versionClaim(store, ledger), witness: isWitness(at: now) ? table.membersSum : nil,
+            replicaSum: toldReplicaSum, witness: isWitness(at: now) ? table.membersSum : nil,
             cluster: own.cluster.unfounded, others: others, mark: store.gc.mark, report: hubReport(at: now))
+    }
+
+    /// While all replicas run, each one sees for itself who they are.
+    private var toldReplicaSum: UInt64? {
+        store.gc.hasKnownCluster && ledger.replicas.count > table.count ? ledger.replicaSum : nil
     }
 
     func isWitness(at now: EngineInstant) -> Bool { isSynced && table.hearsAll(ledger, streams.followed, at: now) }

@@ -33,9 +33,9 @@ extension ReplicationEngine {
             of: Array(origins.prefix(HubOutbox.maxHeads)), ledger, using: &generator, at: now)
         forwarding.noteTold(heartbeat.summary)
         stats.relayedMessages += batch.entries.count
-        let changes: [Effect] = own.sender.forward(batch.entries, mayShorten: sendsDeltas, table)
+        let changes: [Effect] = own.sender.forward(batch.entries, table)
         return changes + [
-            .addressedHeartbeat(heartbeat, version: table.versions.spoken, to: table.star.spokes.map(\.address))
+            .addressedHeartbeat(heartbeat, to: table.star.spokes.map(\.address))
         ]
     }
 

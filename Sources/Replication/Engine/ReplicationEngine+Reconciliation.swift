@@ -69,12 +69,10 @@ extension ReplicationEngine {
         let led: ActiveReconciliation? = reconciliations[peer.nodeID]
         var plan = ReconciliationPlan(
             purpose: led?.request.purpose ?? .repair, seniority: lifecycle.copies.seniority,
-            donor: led?.namesDonor == true ? peer.nodeID : nil, version: versions.upperBound,
+            donor: led?.namesDonor == true ? peer.nodeID : nil,
             mayResume: lifecycle.isDonor(peer.nodeID) && configuration.uses(.resume),
             asksForEdits: led?.baseline.isComparison == true && configuration.awaitsEdits)
         plan.backfillKey = reconciliations.backfill.key(for: peer.nodeID)
-        plan.readsStarts = configuration.uses(.offlineStarts)
-        plan.expectsWholeRoster = peer.versions.upperBound >= WireVersion.deltas
         return plan
     }
 
@@ -117,6 +115,9 @@ extension ReplicationEngine {
             let hasForked: Bool = reconciliations[peer]?.hasForked == true
             let keeps: Bool = lifecycle.keepsRowsRefused(by: peer, hasForked: hasForked, ledger, table, at: now)
             return keeps ? .collect(.dispute(rows)) : question
+        case .collect(.meet(var state)) where !configuration.uses(.offlineStarts):
+            state.offlineStarts = nil
+            return .collect(.meet(state))
         default: return question
         }
     }

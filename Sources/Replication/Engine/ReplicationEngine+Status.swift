@@ -25,18 +25,6 @@ extension ReplicationEngine {
     package var unshared: UnsharedWrites { ledger.unshared }
     /// See `WallReading.confirmedMilliseconds`.
     package var confirmedMilliseconds: Int64 { store.confirmedMilliseconds }
-    /// The versions of the replication channel that this node speaks.
-    package var versions: ClosedRange<UInt8> { table.versions.own }
-
-    /// Whether the cluster uses this version, which is above 4. This takes constant time.
-    @inline(__always)  // A call would copy the whole engine.
-    package func isCommon(_ version: UInt8) -> Bool {
-        table.versions.isCommon(version, by: store.gc.versions.common, replicaSum: ledger.replicaSum)
-    }
-
-    /// `isCommon` for the engine's owner: see `nextDeadline(of:)`.
-    @inline(never)
-    package static func isCommon(_ version: UInt8, in engine: inout Self) -> Bool { engine.isCommon(version) }
 
     /// Whether another node with this node's id runs, even one that has never served.
     package func seesCopy(at now: EngineInstant) -> Bool { lifecycle.copies.hasCopy(at: now) }
@@ -82,11 +70,11 @@ extension ReplicationEngine {
         return lifecycle.isActive && ledger.expectsOthers && !hasContact
     }
 
-    /// Whether the store has this node, all members and their versions, so that a restart knows them.
+    /// Whether the store has this node and all members, so that a restart knows them.
     package var isRosterStored: Bool {
         let roster: Roster = store.gc.roster
         let hasMembers: Bool = roster.knows(table.id) && ledger.members.complete(roster) == roster
-        return hasMembers && store.gc.versions == table.seenVersions(store, ledger, isOpen: lifecycle.isOpen)
+        return hasMembers && (store.gc.hasKnownCluster || !lifecycle.servesKnownCluster(ledger))
     }
 
     /// Why the replica with this name is no peer, as far as this node can tell.

@@ -122,10 +122,6 @@ package struct ReplicationEngine: Sendable {
         return state.base == old.base ? effects : effects + noteRosterAndWatermark(after: old, at: now)
     }
 
-    /// The store has held a record of this `wireVersion`. Returns whether `versions` has changed; tell the members, and
-    /// set the peers anew then.
-    package mutating func noteRecords(of version: UInt8) -> Bool { table.versions.noteRecords(of: version) }
-
     /// How far the rows have the writes of other programs.
     package var edits: EditBarrier { store.edits }
 
@@ -156,9 +152,6 @@ package struct ReplicationEngine: Sendable {
         ledger.setMembers(members, local: local)
         ledger.relist(under: store.gc.roster, table, at: now)
     }
-
-    /// Sets the members whose tags are known, also those that have failed or left.
-    package mutating func setVersions(of members: [ReplicationPeer]) { table.versions.noteTags(of: members) }
 
     /// Sets the replicating members that membership knows now, without this node. `isInRush`: many more peers are
     /// about to come.

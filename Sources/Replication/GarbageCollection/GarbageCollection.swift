@@ -19,15 +19,14 @@ struct GarbageCollection: Sendable {
     /// See `GarbageCollector.isHalfClosed`.
     var isHalfClosed: Bool { collector.isHalfClosed }
 
-    /// What the store should note of members, absences, versions and comparisons; `nil`: nothing.
+    /// What the store should note of members, absences and comparisons; `nil`: nothing.
     mutating func amendment(
         _ store: StoreState, _ lifecycle: Lifecycle, _ ledger: Ledger, _ table: PeerTable, at now: EngineInstant
     ) -> GCRequest? {
         let standing = RosterKeeper.Standing(
-            isSynced: lifecycle.hasRowsOfAll(ledger, table), hasCompared: lifecycle.awaitsOnlyAbsent(ledger))
-        return keeper.amendment(
-            standing, versions: table.seenVersions(store, ledger, isOpen: lifecycle.isOpen), store, ledger, table,
-            at: now)
+            isSynced: lifecycle.hasRowsOfAll(ledger, table), hasCompared: lifecycle.awaitsOnlyAbsent(ledger),
+            servesKnownCluster: lifecycle.servesKnownCluster(ledger))
+        return keeper.amendment(standing, store, ledger, table, at: now)
     }
 
     // MARK: Rounds

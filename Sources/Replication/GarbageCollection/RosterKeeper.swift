@@ -9,6 +9,8 @@ struct RosterKeeper: Sendable {
         let isSynced: Bool
         /// It knows its cluster, and has the rows of all peers.
         let hasCompared: Bool
+        /// See `Lifecycle.servesKnownCluster`.
+        let servesKnownCluster: Bool
     }
 
     private static let interval: Duration = .milliseconds(500)
@@ -25,23 +27,23 @@ struct RosterKeeper: Sendable {
 
     init(retention: Duration?) { self.retention = retention }
 
-    /// What the store should note; `nil`: nothing. Only a new common version cannot wait for the interval.
+    /// What the store should note; `nil`: nothing. Only that the node knows its cluster cannot wait for the interval.
     mutating func amendment(
-        _ standing: Standing, versions: SeenVersions, _ store: StoreState, _ ledger: Ledger, _ table: PeerTable,
+        _ standing: Standing, _ store: StoreState, _ ledger: Ledger, _ table: PeerTable,
         at now: EngineInstant
     ) -> GCRequest? {
         let state: GCState = store.gc
-        let isDue: Bool = now >= notBefore || versions.common.version != state.commonVersion
-        guard isDue, let local = ledger.members.local else { return nil }
+        let hasLearntCluster: Bool = standing.servesKnownCluster && !state.hasKnownCluster
+        guard now >= notBefore || hasLearntCluster, let local = ledger.members.local else { return nil }
         notBefore = now + Self.interval
         var roster: Roster = ledger.members.complete(state.roster)
         admit(local, to: &roster, isSynced: standing.isSynced, hasPeers: !table.isEmpty, at: now)
         let absences: VersionVector = judgeAbsent(in: &roster, standing, store, ledger.members, table, at: now)
         let comparisons: SavedComparisons = ledger.saved(under: state.roster)
         let hasSameReplicas: Bool = roster == state.roster && absences == state.absences
-        let hasSameEvidence: Bool = versions == state.versions && comparisons == state.comparisons
+        let hasSameEvidence: Bool = !hasLearntCluster && comparisons == state.comparisons
         guard !hasSameReplicas || !hasSameEvidence else { return nil }
-        return .amend(roster, absences: absences, versions: versions, comparisons: comparisons)
+        return .amend(roster, absences: absences, hasKnownCluster: hasLearntCluster, comparisons: comparisons)
     }
 
     private mutating func admit(

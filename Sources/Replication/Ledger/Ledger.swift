@@ -79,7 +79,6 @@ struct Ledger: Sendable {
             || isMissed(.nonPeerReplica, if: list.ids.contains { accounts[$0]?.standing != .peer })
             || isMissed(.unknownReplica, if: mayLackReplicas && configuration.uses(.knownCluster))
             || isMissed(.unmetSeed, if: surroundings.seeds != .met)
-            || isMissed(.oldMember, if: !members.awaitedOld.isEmpty)
             || isMissed(.expectedPeer, if: surroundings.isAsking)
             || isMissed(.uncoveredPeer, if: accounts.values.contains { $0.standing == .peer && !meets($0, .coverage) })
             || isMissed(.nodeOfPeer, if: !configuration.isBootstrap && accounts.keys.contains(where: missesNodes))
@@ -154,10 +153,9 @@ struct Ledger: Sendable {
 
     /// Call this when the roster, the members or the peers have changed.
     mutating func relist(under roster: Roster, _ table: PeerTable, at now: EngineInstant) {
-        members.tooOld = table.versions.tooOld
         let replicas: [Roster.Replica] = members.complete(roster).replicas.filter { $0.nodeID != members.id }
         setList(replicas, peers: table.peers.map(\.nodeID), hasVisits: !table.isLarge, at: now) { [members] in
-            if $0.isNameless || members.tooOld.contains($0.nodeID) { return .excluded }
+            if $0.isNameless { return .excluded }
             return members.isRunning($0.name, table) ? .replaced : .absent
         }
         guard !configuration.uses(.comparedUntil) else { return }
@@ -246,8 +244,7 @@ struct Ledger: Sendable {
         let both: Int64 = led.donorEpoch.map { min(own, $0 + until.wholeMilliseconds) } ?? .min
         let wall: Int64 = configuration.uses(.clockHold) ? both : own
         // A donor that misses a seed, or has not stored a member, may know of writers that this node does not wait for.
-        // Its comparison has no wall time, and counts only for catching up. A donor of 0.5.0 cannot say that its
-        // roster names all, so its comparison neither counts for the proof nor is saved.
+        // Its comparison has no wall time, and counts only for catching up.
         let comparison = PeerComparison(
             until: until, wallMilliseconds: outcome.lacksRoster ? .min : wall, namesAll: outcome.namesAll,
             informedMilliseconds: outcome.isHandedOver ? led.baseline.offeredMilliseconds : .min,
@@ -264,7 +261,7 @@ struct Ledger: Sendable {
         guard let toldAt = accounts[node]?.stay?.toldAt, toldAt < cutoffs.roster else { return false }
         guard !table.isLarge, configuration.uses(.knownCluster) else { return false }
         let hearsAllReplicas: Bool = heartbeat.witness == table.membersSum && !misses(.absentReplica)
-        let isKnown: Bool = hearsAllReplicas || heartbeat.versionClaim?.replicaSum == list.sum
+        let isKnown: Bool = hearsAllReplicas || heartbeat.replicaSum == list.sum
         if isKnown { note(.roster(since: now), from: node) }
         return !isKnown && now - cutoffs.roster >= Self.rosterPatience
     }

@@ -10,12 +10,7 @@ struct Members: Sendable {
     var others: [Roster.Replica] = []
     /// The cluster of the store.
     var cluster: ClusterIdentity?
-    /// See `PeerVersions.tooOld`.
-    var tooOld: Set<NodeID> = []
     var surroundings = Surroundings()
-
-    /// See `Missing.oldMember`.
-    var awaitedOld: Set<NodeID> { cluster?.isFounded == false ? tooOld : [] }
 
     /// The stored roster with the members that it lacks.
     func complete(_ roster: Roster) -> Roster {

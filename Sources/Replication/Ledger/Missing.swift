@@ -15,9 +15,6 @@ struct Missing: OptionSet, Sendable {
     /// A seed that leads to no member. Seeds stop counting with `bootstrap`, or once the node has the roster of a founded
     /// cluster, unless they lead to another cluster.
     static let unmetSeed = Missing(rawValue: 1 << 3)
-    /// A member that cannot carry this node's records, while the cluster is not founded. This node may be the late one,
-    /// which has taken a record alone, and the old members may have the cluster's data.
-    static let oldMember = Missing(rawValue: 1 << 4)
     /// A member that membership has heard of, and that may become a peer at any moment.
     static let expectedPeer = Missing(rawValue: 1 << 5)
     /// A peer that neither an equal root hash nor a complete reconciliation has covered.
@@ -26,7 +23,7 @@ struct Missing: OptionSet, Sendable {
     static let nodeOfPeer = Missing(rawValue: 1 << 7)
 
     /// A node that this one knows of, and does not reach. This node's heartbeats report whether there is one.
-    static let unreached: Missing = [.absentReplica, .unmetSeed, .oldMember]
+    static let unreached: Missing = [.absentReplica, .unmetSeed]
     /// A node that the ledger has no account of. Without one, comparisons with all replicas prove the whole cluster.
-    static let unlisted: Missing = [.unknownReplica, .unmetSeed, .oldMember]
+    static let unlisted: Missing = [.unknownReplica, .unmetSeed]
 }

@@ -94,6 +94,10 @@ struct Lifecycle: Sendable {
     /// The only definition of "synced": the node has proved that it has the cluster's data, and that data keeps coming.
     func isSynced(_ table: PeerTable) -> Bool { isServing && isProved && !table.hasObstacle }
 
+    /// Whether the node is open, and its roster names all replicas. The file remembers that, so that no later start depends
+    /// on its seeds.
+    func servesKnownCluster(_ ledger: Ledger) -> Bool { isOpen && !ledger.misses(.unknownReplica) }
+
     /// Whether the node has the data of all peers, and only replicas that are out of reach keep it from the proof.
     func awaitsOnlyAbsent(_ ledger: Ledger) -> Bool {
         guard isServing, !isProved else { return false }

@@ -17,7 +17,6 @@ struct PeerReport: Hashable, Sendable {
     private(set) var isSynced = false
     /// All its data came from other nodes.
     private(set) var isBlank = false
-    private var versionClaim: SeenVersions.Claim?
     /// For which members the peer is a witness, as in `ReplicationMessage.Heartbeat`; `nil`: it is none.
     private(set) var witness: UInt32?
     /// Since when `witness` has had this value.
@@ -58,7 +57,6 @@ struct PeerReport: Hashable, Sendable {
         lastSign = now
         (summary, mark) = (heartbeat.summary, heartbeat.mark)
         (isReady, isSynced, isBlank) = (heartbeat.isReady, heartbeat.isSynced, heartbeat.isBlank)
-        versionClaim = heartbeat.versionClaim
         if witness != heartbeat.witness { witnessSince = now }
         witness = heartbeat.witness
         unequalSince = heartbeat.summary == own ? nil : unequalSince ?? now
@@ -68,11 +66,6 @@ struct PeerReport: Hashable, Sendable {
             // A peer that is syncing differs for good reason. A peer whose changes are under way will soon agree.
             differsSince = differsSince ?? now
         }
-    }
-
-    /// The version that the replicas with this sum of ids speak, by the peer's word; 0: it names none.
-    func commonVersion(ofReplicas sum: UInt64) -> UInt8 {
-        versionClaim.flatMap { $0.replicaSum == sum ? $0.version : nil } ?? 0
     }
 
     /// Whether the peer's last heartbeat has shown the same state as `own`, apart from its rows.

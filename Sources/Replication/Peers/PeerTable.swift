@@ -14,7 +14,7 @@ struct PeerTable: Sendable {
     struct Change {
         /// Peers with the id of this node or of another peer, since a database was copied. They are left out.
         var copies: [ReplicationPeer] = []
-        /// Peers that do not speak the chosen version and were not noted before. They are left out.
+        /// Members of another version that were not noted before. They are left out.
         var leftOut: [ReplicationPeer] = []
         var gone: Set<NodeID> = []
         /// Peers with another address. Another disk may have that id there, if a database was copied.
@@ -43,9 +43,9 @@ struct PeerTable: Sendable {
     @Shared var configuration: ReplicationConfiguration
     /// This node's id, which no peer has.
     let id: NodeID
-    /// Sorted by node id, each id once. All of them speak `versions.spoken`.
+    /// Sorted by node id, each id once.
     private(set) var peers: [ReplicationPeer] = []
-    var versions: PeerVersions
+    var versions = PeerVersions()
     private(set) var star: Star
     private var states: [NodeID: State] = [:]
     private var contact = Contact()
@@ -56,7 +56,6 @@ struct PeerTable: Sendable {
     init(id: NodeID, _ configuration: ReplicationConfiguration) {
         _configuration = Shared(wrappedValue: configuration)
         self.id = id
-        versions = PeerVersions(own: configuration.versions)
         star = Star(configuration.place)
     }
 
@@ -109,7 +108,7 @@ struct PeerTable: Sendable {
                 originals.append(peer)
             }
         }
-        (peers, change.leftOut) = versions.choose(among: originals)
+        (peers, change.leftOut) = versions.admit(originals)
         contact.since = peers.isEmpty ? nil : contact.since ?? now
         contact.isInRush = isInRush
         if contact.heardAt == .zero, !newPeers.isEmpty { contact.heardAt = now }
@@ -208,7 +207,7 @@ struct PeerTable: Sendable {
 
     subscript(watch node: NodeID) -> ObstacleWatch { states[node]?.watch ?? ObstacleWatch() }
 
-    /// A member without a common version is an obstacle at once, since it may have data.
+    /// A member of another version is an obstacle at once, since it may have data.
     var hasObstacle: Bool { obstructedCount > 0 || versions.leftOutCount > 0 }
 
     /// All data of the peer is here.

@@ -45,7 +45,14 @@ struct DonorGC: Sendable {
     func greeting(_ state: GCState) -> ReconciliationMessage {
         var state: GCState = state
         if terms?.digest == state.digest { state.offlineStarts = nil }
-        return .gc(state, withStarts: terms?.readsStarts == true)
+        return .gc(meeting: state)
+    }
+
+    /// The state that ends a visit. The initiator reads no offline starts from it.
+    func report(_ state: GCState) -> ReconciliationMessage {
+        var state: GCState = state
+        state.offlineStarts = nil
+        return .gc(state)
     }
 
     /// Whether the donor accepts. Otherwise it tells its state, and the initiator opens again.
@@ -54,7 +61,7 @@ struct DonorGC: Sendable {
         (self.terms, own) = (terms, (top.gc.watermark, top.ticket))
         if buried.map(top.gc.buried.includes) == true { buried = nil }
         // The initiator has to list the offline starts that this meeting has released, before it gets their rows.
-        if meeting == .met, terms.readsStarts, top.gc.awaitsMeeting, !exchange(&hasToldAgain, with: true) {
+        if meeting == .met, top.gc.awaitsMeeting, !exchange(&hasToldAgain, with: true) {
             meeting = .told
             return false
         }

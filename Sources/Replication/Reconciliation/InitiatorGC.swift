@@ -10,7 +10,6 @@ struct InitiatorGC: Sendable {
     private var buried: VersionVector?
     private var meetingCount: Int = 0
     private var toldCount: Int = 0
-    private var hasDonorStarts: Bool = false
     /// The ticket at the opening, if this node rejoins.
     private var ticket: Fence.Ticket?
 
@@ -28,11 +27,10 @@ struct InitiatorGC: Sendable {
     /// The donor has told its state at the end of a round's visit.
     mutating func noteReport(_ state: GCState) { buried = state.buried }
 
-    /// The donor has told its state in place of accepting. A donor with offline starts does so twice.
+    /// The donor has told its state in place of accepting. It does so again if the meeting has released offline starts.
     mutating func meet(_ state: GCState) throws(ReconciliationError) -> GCRequest {
-        guard meetingCount < (hasDonorStarts ? 2 : 1) else { throw .malformed }
+        guard meetingCount < 2 else { throw .malformed }
         (meetingCount, donorWatermark, buried) = (meetingCount + 1, state.watermark, state.buried)
-        hasDonorStarts = state.offlineStarts != nil
         return .meet(state)
     }
 
@@ -45,13 +43,8 @@ struct InitiatorGC: Sendable {
         var messages: [ReconciliationMessage] = []
         if toldCount < meetingCount {
             toldCount = meetingCount
-            messages.append(.gc(top.gc, withStarts: hasDonorStarts))
-            // Release 0.7.0 would take the watermark of an empty list, and keep all tombstones. Without it, it rejoins.
-            if case .propose(let proposal) = plan.purpose, toldCount == 1,
-                hasDonorStarts || !proposal.tombstones.isEmpty
-            {
-                messages.append(.proposal(proposal))
-            }
+            messages.append(.gc(meeting: top.gc))
+            if case .propose(let proposal) = plan.purpose, toldCount == 1 { messages.append(.proposal(proposal)) }
         }
         return (ReconciliationTerms(plan, digest: top.gc.digest, isRejoining: isRejoining), messages)
     }

@@ -76,6 +76,7 @@ package struct ReconciliationDonor: Reconciliation {
     package mutating func received(_ message: ReconciliationMessage) throws(ReconciliationError) -> ReconciliationTurn {
         switch (state, message) {
         case (.waiting, .open(let open)):
+            guard !open.terms.isOutdated else { return refuse(.otherVersion) }
             guard open.node != node else { return refuse(.sameNode) }
             guard open.terms.donor ?? node == node else { return refuse(.busy) }
             state = .summing(open)
@@ -122,7 +123,7 @@ package struct ReconciliationDonor: Reconciliation {
             state = .waiting
             return ReconciliationTurn(then: .receive)
         case (.ending, .topSums(let top)):
-            return finish(after: [ReconciliationMessage.gc(top.gc, withStarts: false).encoded()])
+            return finish(after: [gc.report(top.gc).encoded()])
         case (.ending, .collect): return done()
         case (.summing(let open), .topSums(let top)):
             guard try gc.accepts(open.terms, top) else {

@@ -202,7 +202,7 @@ package struct ReconciliationInitiator: Reconciliation {
         leadingRow = top.leadingRow
         let (terms, messages) = gc.open(top)
         let open = ReconciliationMessage.Open(
-            highestVersion: gc.plan.version, node: node, cluster: top.cluster,
+            node: node, cluster: top.cluster,
             summary: top.summary, topSums: isEmpty ? [] : top.sums, terms: terms, resumeKey: resumeKey)
         return ReconciliationTurn(sending: (messages + [.open(open)]).map { $0.encoded() }, then: .receive)
     }
@@ -231,8 +231,8 @@ package struct ReconciliationInitiator: Reconciliation {
     private mutating func end(_ done: ReconciliationMessage.Done) -> ReconciliationTurn {
         (outcome.isPeerSynced, outcome.hasPeerAll) = (done.isSynced, done.hasAll)
         (outcome.isPeerBehind, outcome.hasPeerRoster) = (done.isBehind, done.hasRoster)
-        if gc.plan.expectsWholeRoster, !done.rosterNamesAll { outcome.lacksRoster = true }
-        outcome.namesAll = done.rosterNamesAll && !outcome.lacksRoster
+        if !done.rosterNamesAll { outcome.lacksRoster = true }
+        outcome.namesAll = !outcome.lacksRoster
         outcome.peerEditLagMilliseconds = done.editLagMilliseconds
         outcome.hasPeerSkipped = done.hasSkipped
         outcome.isBehind = gc.isRejoining

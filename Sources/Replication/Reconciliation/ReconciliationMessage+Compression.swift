@@ -8,13 +8,6 @@ internal import Transport
 ///
 /// An empty bucket has the sum 0. With some thousand rows, most of the up to 525 kB of sums are therefore zeros.
 extension ReconciliationMessage {
-    /// The messages that a donor may compress.
-    package enum Compression: Hashable, Sendable {
-        case rows
-        /// See `ReconciliationTerms.readsCompressedSums`.
-        case rowsAndSums
-    }
-
     /// The first version that has this form.
     package static let compressionVersion: UInt8 = 4
     static let compressedRowsKind: UInt8 = 15
@@ -23,9 +16,9 @@ extension ReconciliationMessage {
     /// A smaller message fits into a packet anyway. A larger one would exceed what every transport takes.
     private static let compressedSizes: ClosedRange<Int> = 1_024...(1_024 * 1_024)
 
-    /// Any encoded message. It comes back unchanged, unless it is of these kinds and shrinks by an eighth.
-    package static func compressed(_ message: [UInt8], _ kinds: Compression = .rows) -> [UInt8] {
-        let isSums: Bool = kinds == .rowsAndSums && message.starts(with: sums([]).encoded())
+    /// Any encoded message. It comes back unchanged, unless it has rows or sums, and shrinks by an eighth.
+    package static func compressed(_ message: [UInt8]) -> [UInt8] {
+        let isSums: Bool = message.starts(with: sums([]).encoded())
         let header: [UInt8] = (isSums ? sums([]) : rows([])).encoded()
         let size: Int = message.count - header.count
         guard message.starts(with: header), compressedSizes.contains(size) else { return message }

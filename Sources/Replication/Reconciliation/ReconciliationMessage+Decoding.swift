@@ -2,10 +2,10 @@ internal import ACSReplicatedData
 internal import Transport
 
 extension ReconciliationMessage {
-    /// Decodes one message of an exchange, for a node that speaks `own`.
-    package static func decode(_ bytes: [UInt8], speaking own: ClosedRange<UInt8> = versions) throws(Failure) -> Self {
+    /// Decodes one message of an exchange.
+    package static func decode(_ bytes: [UInt8]) throws(Failure) -> Self {
         do {
-            return try read(ByteReader(bytes), own)
+            return try read(ByteReader(bytes))
         } catch RowCodec.Failure.unknownKind {
             throw .unknownRecord
         } catch let failure as Failure {
@@ -15,14 +15,14 @@ extension ReconciliationMessage {
         }
     }
 
-    private static func read(_ initial: ByteReader, _ own: ClosedRange<UInt8>) throws -> Self {
+    private static func read(_ initial: ByteReader) throws -> Self {
         var reader = initial
         let version = try reader.integer(UInt8.self)
         let kind = try reader.integer(UInt8.self)
         // The layout of `open` (1) and `refusal` (8) is the same in every version.
-        let isKnown = ReplicationMessage.layouts.contains(version) && version <= own.upperBound
+        let isKnown = ReplicationMessage.layouts.contains(version)
         guard isKnown || kind == 1 || kind == 8 else { throw Failure.unknownVersion(version) }
-        if kind == 1 { return try readOpen(version: version, own, &reader) }
+        if kind == 1 { return try readOpen(version: version, &reader) }
         if kind == 9 {
             let flags = try reader.integer(UInt8.self)
             let sender = NodeID(try reader.integer())
@@ -43,7 +43,7 @@ extension ReconciliationMessage {
                 buckets.append(BucketDigests(bucket: bucket, entries: entries, span: span))
             }
             message = .digests(buckets)
-        case 4: message = .rows(try readRows(&reader, own))
+        case 4: message = .rows(try RowCodec.decodeAll(from: &reader))
         case 5:
             var wants: [BucketWant] = []
             while !reader.isAtEnd {
@@ -82,11 +82,11 @@ extension ReconciliationMessage {
             message = .gc(state)
         case 13:
             message = .proposal(
-                Proposal(watermark: try Watermark(from: &reader), tombstones: try readRows(&reader, own)))
-        case 14: message = .refused(try readRows(&reader, own))
+                Proposal(watermark: try Watermark(from: &reader), tombstones: try RowCodec.decodeAll(from: &reader)))
+        case 14: message = .refused(try RowCodec.decodeAll(from: &reader))
         case compressedRowsKind where version >= compressionVersion:
             var rows = ByteReader(try decompress(&reader))
-            message = .rows(try readRows(&rows, own))
+            message = .rows(try RowCodec.decodeAll(from: &rows))
         case compressedSumsKind where version >= compressionVersion:
             var tops = ByteReader(try decompress(&reader))
             message = .sums(try readTops(&tops))
@@ -96,18 +96,14 @@ extension ReconciliationMessage {
         return message
     }
 
-    private static func readRows(_ reader: inout ByteReader, _ own: ClosedRange<UInt8>) throws -> [EncodedRow] {
-        let rows = try RowCodec.decodeAll(from: &reader)
-        guard rows.allSatisfy({ $0.wireVersion <= own.upperBound }) else { throw Failure.unknownRecord }
-        return rows
-    }
-
-    private static func readOpen(version: UInt8, _ own: ClosedRange<UInt8>, _ reader: inout ByteReader) throws -> Self {
+    private static func readOpen(version: UInt8, _ reader: inout ByteReader) throws -> Self {
         let lowest = try reader.integer(UInt8.self)
         let highest = try reader.integer(UInt8.self)
         guard lowest <= highest, version == lowest else { throw Failure.malformed }
         // Other versions may lay out the rest in another way.
-        guard lowest > 1, own.overlaps(lowest...highest) else { return .foreignOpen(lowest...highest) }
+        guard lowest > 1, (lowest...highest).contains(WireVersion.current) else {
+            return .foreignOpen(lowest...highest)
+        }
         let node = NodeID(try reader.integer())
         _ = try reader.integer(UInt64.self)
         let cluster = try ClusterIdentity(from: &reader)

@@ -4,7 +4,7 @@ package import Transport
 /// Messages of a reconciliation: the exchange in which two replicas find and repair their differences. Integers are
 /// big-endian. Each message begins with the version u8 and the kind u8:
 ///
-///     open      1, its version again u8, highest version u8, node u64, unused u64 (up to 0.6.0 a clock), cluster (33
+///     open      1, its version again u8, highest version u8, node u64, unused u64, cluster (33
 ///               bytes, see `ClusterIdentity`), root u128, count u64, 256 x u64 sums if count > 0, `ReconciliationTerms`
 ///     sums      2, then per differing top: top u8, 256 x u64
 ///     digests   3, then per bucket: bucket u16, count u32, count x (key hash u64, row hash u64). With bit 31 of count
@@ -30,8 +30,8 @@ package import Transport
 /// A donor may compress `rows` and `sums`: see `ReconciliationMessage+Compression`.
 ///
 /// If the terms ask for edits and some still wait, `done` has bit 4, and ends with their lag: u32 in ms. Bit 5 says that
-/// the donor has left a row out, and bit 6 that its roster has every node that it waits for. Releases up to 0.5.0 neither
-/// set nor read these bits. An initiator that has left a row out sends empty `digests`, which all releases answer.
+/// the donor has left a row out, and bit 6 that its roster has every node that it waits for.
+/// An initiator that has left a row out sends empty `digests`.
 ///
 /// Each message has the first version with its layout. `refusal`, and `open` up to its highest version, have this layout in
 /// every version.
@@ -53,7 +53,7 @@ package import Transport
 /// A push is no reconciliation. It brings changes that are too large for a broadcast, and its sender waits for `done`.
 package enum ReconciliationMessage: Hashable, Sendable {
     case open(Open)
-    /// The `open` of a node that speaks none of this node's versions. The rest of it is not read.
+    /// The `open` of a node that does not speak this node's version. The rest of it is not read.
     case foreignOpen(ClosedRange<UInt8>)
     case sums([TopSums])
     case digests([BucketDigests])
@@ -76,7 +76,7 @@ package enum ReconciliationMessage: Hashable, Sendable {
     /// Opens a reconciliation.
     package struct Open: Hashable, Sendable {
         /// The highest version that the sender speaks.
-        package var highestVersion = ReconciliationMessage.versions.upperBound
+        package var highestVersion: UInt8 = WireVersion.current
         package var node: NodeID
         /// The cluster whose key the sums were made with.
         package var cluster: ClusterIdentity
@@ -111,10 +111,10 @@ package enum ReconciliationMessage: Hashable, Sendable {
     /// `done` of a donor that has stored all rows that it was sent.
     package static func done(isSynced: Bool) -> ReconciliationMessage { .done(Done(isSynced: isSynced, hasAll: true)) }
 
-    /// The message for a stored state. Only a peer that has asked for the offline starts can read them.
-    static func gc(_ state: GCState, withStarts: Bool) -> ReconciliationMessage {
+    /// The state for a meeting. It always has a list of offline starts, even an empty one.
+    static func gc(meeting state: GCState) -> ReconciliationMessage {
         var state: GCState = state
-        state.offlineStarts = withStarts ? state.offlineStarts ?? OfflineStarts() : nil
+        state.offlineStarts = state.offlineStarts ?? OfflineStarts()
         return .gc(state)
     }
 
@@ -150,8 +150,6 @@ package enum ReconciliationMessage: Hashable, Sendable {
     /// Why a message cannot be decoded.
     package typealias Failure = ReplicationMessage.Failure
 
-    /// The versions that this program has: those of the replication channel.
-    package static let versions = WireVersion.supported
     /// The layout of an `open` with a key. That of any other is 2.
     static let resumeVersion: UInt8 = 3
     /// Heads in one `accepted`, at most: those of all followed streams, and the donor's own.

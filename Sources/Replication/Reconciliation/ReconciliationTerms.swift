@@ -6,7 +6,7 @@ package enum ReconciliationPurpose: Hashable, Sendable {
     case repair
     /// A visit of a `Round` that proposes nothing. The donor tells its GC state at the end.
     case gather
-    /// A visit that also leaves a proposal with the donor. Releases up to 0.7.0 then tell their state only at the start.
+    /// A visit that also leaves a proposal with the donor.
     case propose(Proposal)
 }
 
@@ -17,25 +17,20 @@ package struct ReconciliationPlan: Hashable, Sendable {
     let seniority: UInt64
     /// The node that has to answer; `nil`: any member will do. An address may have changed hands.
     let donor: NodeID?
-    /// The highest version that the leader speaks.
-    let version: UInt8
     /// Whether to ask for the rest of an interrupted bulk load.
     let mayResume: Bool
     /// The rows after this key are fetched in key order before the comparison: see `Backfill`.
     var backfillKey: RowKey?
     /// See `ReconciliationTerms.asksForEdits`.
     let asksForEdits: Bool
-    /// Whether the donor knows `ReconciliationMessage.Done.rosterNamesAll`.
-    var expectsWholeRoster: Bool = false
-    /// See `ReconciliationTerms.readsStarts`.
-    var readsStarts: Bool = true
 
     /// By default an ordinary reconciliation.
     package init(
         purpose: ReconciliationPurpose = .repair, seniority: UInt64 = 0, donor: NodeID? = nil,
-        version: UInt8 = WireVersion.supported.upperBound, mayResume: Bool = false, asksForEdits: Bool = false
+        mayResume: Bool = false, asksForEdits: Bool = false
     ) {
-        (self.donor, self.version, self.mayResume) = (donor, version, mayResume)
+        self.donor = donor
+        self.mayResume = mayResume
         self.purpose = purpose
         self.asksForEdits = asksForEdits
         self.seniority = seniority
@@ -45,7 +40,7 @@ package struct ReconciliationPlan: Hashable, Sendable {
 /// The part of `open` for garbage collection, copies and edits.
 ///
 ///     seniority u64, digest of the GC state u64, step u8, flags u8 (1: rejoins, 2: donor u64 follows, 4: asks for edits,
-///     8: reads offline starts and compressed sums)
+///     8: runs release 0.8.0 or a later one)
 package struct ReconciliationTerms: Hashable, Sendable {
     /// The purpose, without its proposal.
     enum Step: UInt8, Sendable { case repair, gather, propose }
@@ -55,20 +50,17 @@ package struct ReconciliationTerms: Hashable, Sendable {
     let step: Step
     /// The initiator lacks the donor's watermark, and wants to know which of its rows the donor refuses.
     let isRejoining: Bool
-    /// The donor is to take over its waiting edits first, or else to tell their lag. Releases up to 0.5.0 ignore this.
+    /// The donor is to take over its waiting edits first, or else to tell their lag.
     package let asksForEdits: Bool
-    /// The donor may append its `OfflineStarts` to its state. Releases up to 0.7.0 ignore this.
-    let readsStarts: Bool
+    /// The initiator runs a release before 0.8.0. Some of those speak this wire version, and yet lack rules of this one.
+    var isOutdated: Bool = false
     let donor: NodeID?
-
-    /// The same releases can read both, so one flag tells both.
-    package var readsCompressedSums: Bool { readsStarts }
 
     init(_ plan: ReconciliationPlan, digest: UInt64, isRejoining: Bool) {
         (seniority, donor) = (plan.seniority, plan.donor)
         self.digest = digest
         self.isRejoining = isRejoining
-        (asksForEdits, readsStarts) = (plan.asksForEdits, plan.readsStarts)
+        asksForEdits = plan.asksForEdits
         step =
             switch plan.purpose {
             case .repair: .repair
@@ -80,7 +72,7 @@ package struct ReconciliationTerms: Hashable, Sendable {
     func append(to bytes: inout [UInt8]) {
         bytes.append(bigEndian: seniority)
         bytes.append(bigEndian: digest)
-        bytes += [step.rawValue, UInt8(bits: isRejoining, donor != nil, asksForEdits, readsStarts)]
+        bytes += [step.rawValue, UInt8(bits: isRejoining, donor != nil, asksForEdits, !isOutdated)]
         if let donor { bytes.append(bigEndian: donor.rawValue) }
     }
 
@@ -92,7 +84,7 @@ package struct ReconciliationTerms: Hashable, Sendable {
         let flags = try reader.integer(UInt8.self)
         isRejoining = flags & 1 != 0
         asksForEdits = flags & 4 != 0
-        readsStarts = flags & 8 != 0
+        isOutdated = flags & 8 == 0
         donor = flags & 2 != 0 ? NodeID(try reader.integer()) : nil
     }
 }

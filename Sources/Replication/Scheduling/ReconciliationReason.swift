@@ -105,8 +105,7 @@ extension ReconciliationReason {
             ReconciliationRule(
                 maxReconciliations: limit, isBackground: true, pause: .milliseconds(20),
                 backoff: .seconds(2) ... .seconds(2))
-        // Reconciliations with peers that have just died may take all places in the background. An old release may miss
-        // for ever.
+        // Reconciliations with peers that have just died may take all places in the background.
         case .visit:
             ReconciliationRule(
                 maxReconciliations: 2, pause: .milliseconds(20), backoff: .milliseconds(250) ... .seconds(600))

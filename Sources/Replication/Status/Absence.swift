@@ -18,7 +18,7 @@ package enum Absence: Hashable, Sendable, CaseIterable {
     case unmet
     /// A node with another database runs under its name.
     case replaced
-    /// It runs a release before 0.4.0.
+    /// It runs a release before 0.8.0.
     case outdated
 
     /// The advice for the operator. `names`: those of the absent replicas.
@@ -32,7 +32,7 @@ package enum Absence: Hashable, Sendable, CaseIterable {
         case .unmet: "start \(names), which this node has not met yet, or check the network"
         case .replaced:
             "the old database of \(names) counts as a replica until another node has compared its data with the new one"
-        case .outdated: "upgrade \(names) to 0.6.0, and then to this release: see docs/upgrading.md"
+        case .outdated: "upgrade \(names) to 0.8.0, and then to this release: see docs/upgrading.md"
         }
     }
 }

@@ -25,9 +25,7 @@ package enum Awaited: Hashable, Sendable {
             if needsComparison || uncovered.contains(peer.nodeID) { return .comparison(with: name) }
             return ledger.missesNodes(peer.nodeID) ? .nodesKnown(to: name) : nil
         }
-        let old: [String] = members.awaitedOld.map { members.name(of: $0) ?? "\($0)" }.sorted()
         let absent: [String] = ledger.absent.filter { open.contains($0.nodeID) }.map(\.name)
         return (absent + outdated.filter { !absent.contains($0) }).map(Awaited.replica) + running
-            + old.map { .comparison(with: $0) }
     }
 }

@@ -15,23 +15,21 @@ struct ChangesSender: Sendable {
     }
 
     /// Sends a message to all peers that this node talks to, but those in `skipping`. `isOwn`: this node has written it, and does
-    /// not merely relay it. `mayShorten`: all peers understand deltas.
+    /// not merely relay it.
     func broadcast(
-        _ forms: ChangesForms, skipping: [PeerAddress], isOwn: Bool, mayShorten: Bool, _ table: PeerTable,
+        _ forms: ChangesForms, skipping: [PeerAddress], isOwn: Bool, _ table: PeerTable,
         _ stats: inout ReplicationStats, using generator: inout SeededGenerator
     ) -> [ReplicationEffect] {
         // A node that joins later begins with a reconciliation.
         guard !table.isEmpty else { return [] }
         let addressees: [PeerAddress] = table.star.changesAddressees(isOwn: isOwn, skipping: skipping)
-        var short: [[UInt8]]?
-        if let deltas = forms.deltas, mayShorten { short = pieces(of: deltas, table) }
+        let short: [[UInt8]]? = deltaPieces(of: forms, table)
         if let pieces = short ?? pieces(of: forms.whole, table) {
             stats.sentMessages += 1
             // Repetitions would multiply the bytes of large changes. A lost fragment is a gap like any other.
             var options = BroadcastOptions(skipping: skipping, isRepeated: pieces.count == 1)
-            if pieces.count == 1 {
-                options.forListeners = forms.forListeners(besideDeltas: short != nil, maxBytes: maxMessageBytes)
-            }
+            // Listeners read whole rows only.
+            if short?.count == 1, forms.whole.count <= maxMessageBytes { options.forListeners = forms.whole }
             var effects: [ReplicationEffect] = pieces.map { .broadcast($0, options) }
             for peer in addressees { effects += pieces.map { .send($0, to: peer) } }
             return effects
@@ -51,9 +49,9 @@ struct ChangesSender: Sendable {
     }
 
     /// Sends a hub's batch to the attached peers. Each is spared the changes of its own site, which it has got directly.
-    func forward(_ entries: [HubOutbox.Entry], mayShorten: Bool, _ table: PeerTable) -> [ReplicationEffect] {
+    func forward(_ entries: [HubOutbox.Entry], _ table: PeerTable) -> [ReplicationEffect] {
         let messages: [(entry: HubOutbox.Entry, place: StarPlace?, pieces: [[UInt8]]?)] = entries.map { entry in
-            let short: [[UInt8]]? = mayShorten ? entry.forms.deltas.flatMap { pieces(of: $0, table) } : nil
+            let short: [[UInt8]]? = deltaPieces(of: entry.forms, table)
             return (entry, table[entry.origin]?.place, short ?? pieces(of: entry.forms.whole, table))
         }
         var effects: [ReplicationEffect] = []
@@ -85,6 +83,10 @@ struct ChangesSender: Sendable {
     /// In a large cluster each fragment would go to other peers, and few would get all.
     private func sendsFragments(_ table: PeerTable) -> Bool {
         !table.isEpidemic && table.configuration.uses(.fragments)
+    }
+
+    private func deltaPieces(of forms: ChangesForms, _ table: PeerTable) -> [[UInt8]]? {
+        forms.deltas.flatMap { table.configuration.uses(.deltas) ? pieces(of: $0, table) : nil }
     }
 
     /// A changes message as messages of the transport; `nil`: it needs an exchange.

@@ -40,10 +40,7 @@ struct OwnStream: Sendable {
             var message: [UInt8] = ReplicationMessage.changesHeader(
                 stream: id, sequence: head, cluster: cluster.mark, version: version, rowBytes: bytes)
             for row in rest.prefix(count) { message += row.bytes }
-            messages.append(
-                ChangesForms(
-                    .init(stream: id, sequence: head, cluster: cluster.mark, rows: Array(rest.prefix(count))),
-                    whole: message, deltas: DeltaMessage.encode(rest.prefix(count), of: message)))
+            messages.append(ChangesForms(whole: message, deltas: DeltaMessage.encode(rest.prefix(count), of: message)))
             rest.removeFirst(count)
         }
         // An update may be later than the delete that ends it, so the time of its create counts.

@@ -60,14 +60,14 @@ struct Streams: Sendable {
     /// The message to handle now; `nil`: it lacks fragments, or waits for the store to rebuild deltas. Later changes and
     /// heartbeats wait behind those, since they would show a gap. `isDiscarding`: no change is merged, so none is rebuilt.
     mutating func decode(
-        _ arrival: inout Arrival, isFresh: Bool, isDiscarding: Bool, speaking versions: ClosedRange<UInt8>,
+        _ arrival: inout Arrival, isFresh: Bool, isDiscarding: Bool,
         at now: EngineInstant
     ) throws(ReplicationMessage.Failure) -> ReplicationMessage? {
-        var message: ReplicationMessage = try .decode(arrival.message[...], speaking: versions)
+        var message: ReplicationMessage = try .decode(arrival.message[...])
         if case .fragment(let fragment) = message {
             guard let whole = reassembly.add(fragment) else { return nil }
             arrival.message = whole
-            message = try .decode(whole[...], speaking: versions)
+            message = try .decode(whole[...])
             switch message {
             case .changes, .deltas: break
             case .heartbeat, .pull, .question, .answer, .fragment: throw .malformed

@@ -6,14 +6,14 @@ internal import Transport
 ///     origin u64, start, head, root u128, count, wall clock in ms since 1970
 ///                     The wall clock is sent as its exclusive or with `start`, which is a time too.
 ///     flags u8        bit 0: ready, bit 1: synced, bit 2: blank, bit 6: misses nodes
-///                     Bit 7 is set. Releases 0.4.0 to 0.6.0 read it as "all replicas speak version 4".
+///                     Bit 7 is set, and means nothing.
 ///     witness u32     with bit 3
 ///     cluster         with bit 4: see `ClusterIdentity`
 ///     mark u32        with bit 5; otherwise the mark is 0
-///     claim           in version 5: the common version u8, the sum of its replicas u64; see `SeenVersions.Claim`
+///     replicas        in version 5: the wire version u8, `replicaSum` u64
 ///     to the end      heads of others: origin u64, start, head. The core puts a `ClockClaim` first, and a `HubReport` is last.
 extension ReplicationMessage.Heartbeat {
-    func append(to bytes: inout [UInt8], version: UInt8) {
+    func append(to bytes: inout [UInt8]) {
         func append(_ numbers: UInt64...) { for number in numbers { bytes.append(varint: number) } }
         bytes.append(bigEndian: stream.origin.rawValue)
         append(stream.start, head)
@@ -24,9 +24,9 @@ extension ReplicationMessage.Heartbeat {
         if let witness { bytes.append(bigEndian: witness) }
         cluster?.append(to: &bytes)
         if mark != 0 { bytes.append(bigEndian: mark) }
-        if version >= WireVersion.deltas, let versionClaim {
-            bytes.append(versionClaim.version)
-            bytes.append(bigEndian: versionClaim.replicaSum)
+        if let replicaSum {
+            bytes.append(WireVersion.current)
+            bytes.append(bigEndian: replicaSum)
         }
         for other in report.map({ others + $0.heads }) ?? others {
             bytes.append(bigEndian: other.stream.origin.rawValue)
@@ -49,7 +49,8 @@ extension ReplicationMessage.Heartbeat {
         if flags & 16 != 0 { cluster = try ClusterIdentity(from: &reader) }
         if flags & 32 != 0 { mark = try reader.integer() }
         if version >= WireVersion.deltas {
-            versionClaim = SeenVersions.Claim(version: try reader.integer(), replicaSum: try reader.integer())
+            _ = try reader.integer(UInt8.self)
+            replicaSum = try reader.integer(UInt64.self)
         }
         while !reader.isAtEnd { others.append(try streamHead()) }
         report = HubReport(takingFrom: &others)

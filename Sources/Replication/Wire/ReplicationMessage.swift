@@ -59,8 +59,8 @@ package enum ReplicationMessage: Hashable, Sendable {
         package var isBlank = false
         /// The sender is not synced, and knows of a node that it has not met.
         package var missesNodes = false
-        /// Only a heartbeat of version 5 has it.
-        package var versionClaim: SeenVersions.Claim?
+        /// The exclusive or of the ids of all replicas that the sender knows, while some of them are away.
+        package var replicaSum: UInt64?
         /// The members for which the sender is a witness: all data that each of them had a few seconds ago is at the
         /// sender, by their own messages. The value is the lower half of the exclusive or of their ids and the
         /// sender's; `nil`: it is no witness.
@@ -119,7 +119,7 @@ package enum ReplicationMessage: Hashable, Sendable {
     }
 
     /// The first bytes of known messages. A message keeps the version in which its layout began.
-    static let layouts: ClosedRange<UInt8> = 1...WireVersion.supported.upperBound
+    static let layouts: ClosedRange<UInt8> = 1...WireVersion.current
 
     /// The size of `changesHeader`.
     static let changesHeaderBytes: Int = 34
@@ -138,10 +138,9 @@ package enum ReplicationMessage: Hashable, Sendable {
     }
 
     /// The bytes of a heartbeat.
-    package static func encode(_ heartbeat: Heartbeat, version: UInt8 = WireVersion.supported.upperBound) -> [UInt8] {
-        let layout: UInt8 = version >= WireVersion.deltas && heartbeat.versionClaim != nil ? WireVersion.deltas : 2
-        var bytes = [layout, Kind.heartbeat.rawValue]
-        heartbeat.append(to: &bytes, version: layout)
+    package static func encode(_ heartbeat: Heartbeat) -> [UInt8] {
+        var bytes = [heartbeat.replicaSum == nil ? 2 : WireVersion.deltas, Kind.heartbeat.rawValue]
+        heartbeat.append(to: &bytes)
         return bytes
     }
 
@@ -186,12 +185,8 @@ package enum ReplicationMessage: Hashable, Sendable {
         return (stream, sequence)
     }
 
-    /// Decodes a message of any kind, for a node that speaks `own`. Later versions keep layouts of earlier ones, so only
-    /// the highest version counts.
-    package static func decode(
-        _ bytes: ArraySlice<UInt8>, speaking own: ClosedRange<UInt8> = WireVersion.supported
-    ) throws(Failure) -> Self {
-        if let version = bytes.first, version > own.upperBound { throw .unknownVersion(version) }
+    /// Decodes a message of any kind.
+    package static func decode(_ bytes: ArraySlice<UInt8>) throws(Failure) -> Self {
         do {
             return try read(ByteReader(bytes))
         } catch let failure as Failure {

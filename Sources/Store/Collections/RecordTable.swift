@@ -275,6 +275,7 @@ extension RecordTable {
             \(EditTimes.install)
             \(HistoryTables.install)
             """)
+        try markFormat(connection)
     }
 
     /// Whether the file has all tables that `install` makes.
@@ -284,8 +285,8 @@ extension RecordTable {
         return try connection.integer("SELECT count(*) FROM sqlite_schema WHERE name IN (\(names))") == 7
     }
 
-    /// The greatest `wireVersion` of a record that the file has ever held; 0: none. Another program may have changed the
-    /// header, so the rows count too.
+    /// The greatest `wireVersion` that a record of the file may have; 0: it is of an earlier release, and has never held one.
+    /// Another program may have changed the header, so the rows count too.
     static func recordVersion(_ connection: borrowing Connection) throws(StoreError) -> UInt8 {
         if (try? connection.integer("SELECT 1 FROM collection WHERE part = '\(GCRecord.formatMark)'")) == 1 {
             return WireVersion.deltas
@@ -303,10 +304,12 @@ extension RecordTable {
         return has("substr(bytes, 2, 1) >= x'02'") ? WireVersion.lives : WireVersion.records
     }
 
-    static func noteRecords(of version: UInt8, _ connection: borrowing Connection) throws(StoreError) {
-        try connection.execute("PRAGMA user_version = \(Schema.version(withRecordsOf: version))")
-        guard version >= WireVersion.deltas else { return }
-        try connection.execute("REPLACE INTO collection VALUES ('\(GCRecord.formatMark)', x'', 0)")
+    /// Gives the file the latest format, which keeps out the releases that cannot read every record.
+    static func markFormat(_ connection: borrowing Connection) throws(StoreError) {
+        if try connection.integer("PRAGMA user_version") < Schema.latestVersion {
+            try connection.execute("PRAGMA user_version = \(Schema.latestVersion)")
+        }
+        try connection.execute("INSERT OR IGNORE INTO collection VALUES ('\(GCRecord.formatMark)', x'', 0)")
     }
 }
 

@@ -5,7 +5,7 @@ extension Transaction {
     /// One transaction ends at either limit.
     private static let compactionStep: (recordCount: Int, bytes: Int) = (256, 1 << 20)
 
-    var compaction: Compaction { state.admitsDeltasVersion(context) ? context.configuration.compaction() : .off }
+    var compaction: Compaction { context.configuration.compaction() }
 
     var limits: RecordLimits { context.configuration.compaction().limits }
 

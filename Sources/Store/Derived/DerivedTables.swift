@@ -12,7 +12,7 @@ enum DerivedTables: DerivedData {
     }
 
     static func verify(_ inspection: Inspection) throws(StoreError) -> [DerivedPart] {
-        // Before the first record, the tables have only edits that wait.
+        // A file of an earlier release has no record yet, and its tables have only edits that wait.
         guard try RecordTable.recordVersion(inspection.connection) > 0 else { return [] }
         var parts: [DerivedPart] = []
         for name in try inspection.connection.texts("SELECT name FROM acs_tables") {

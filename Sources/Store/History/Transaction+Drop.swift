@@ -34,8 +34,6 @@ extension Transaction {
     mutating func drop(_ collection: String, after last: RowKey?) throws(StoreError)
         -> [RowKey]
     {
-        // The marker would raise the format of a file that has nothing to drop.
-        guard state.recordVersion > 0 || state.tableWork.editCount > 0 else { return [] }
         let end: RowKey? = try takeEdits(of: collection, after: last)
         let keys: [RowKey] = try database.connection.items(
             of: .collection(collection), after: last, maxBytes: dropPageBytes

@@ -73,7 +73,6 @@ struct DamagedPages {
             let tables = try RowTables(on: connection)
             // The latest version of each key waits in the tables of rows.
             var waiting: Set<RowKey> = []
-            var recordVersion: UInt8 = try RecordTable.recordVersion(connection)
             for space in spaces {
                 try found.scan(space) { (row) throws(StoreError) in
                     guard !row.key.isBookkeeping else { return }
@@ -83,10 +82,9 @@ struct DamagedPages {
                     }
                     _ = try tables.storage(of: space.kind).store(row, replacing: known)
                     waiting.insert(row.key)
-                    if space.kind == .record { recordVersion = max(recordVersion, row.wireVersion) }
                 }
             }
-            if recordVersion > 0 { try RecordTable.noteRecords(of: recordVersion, connection) }
+            try RecordTable.markFormat(connection)
             for key in waiting {
                 guard let row = try tables.load(key) else { continue }
                 if !row.encoded.header.isDeleted { try tables.storage(of: key.kind).rescue(row.reference) }

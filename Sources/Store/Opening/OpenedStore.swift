@@ -72,7 +72,7 @@ struct OpenedStore {
         if opening.loaded.changes.damaged > 0 { gc.forgetProofs() }
         var state = WriterState(
             cluster: opening.cluster, fence: Fence(gc),
-            recordVersion: try RecordTable.recordVersion(connection), tree: opening.keeper,
+            tree: opening.keeper,
             tables: try CollectionTables(on: connection))
         let source: String? = try connection.source()
         let sourced: [CollectionLayout]? = source.flatMap(configuration.layoutsOfSource)
@@ -80,7 +80,6 @@ struct OpenedStore {
         let shared = SharedIndex(
             opening.loaded, cluster: opening.cluster, fence: state.fence,
             rescuedCount: try connection.rescuedCount())
-        shared.noteRecords(of: state.recordVersion)
         state.receiptCount = connection.receiptCount()
         shared.receiptCount.value = state.receiptCount
         shared.asideTables = try AsideTables.names(connection)

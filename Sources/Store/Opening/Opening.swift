@@ -91,6 +91,7 @@ struct Opening {
         configuration.newCluster = { _ in cluster }
         try connection.transaction { () throws(StoreError) in
             _ = try ClusterRecord.open(connection, configuration)
+            try RecordTable.markFormat(connection)
             try note(streamStart: streamStart, connection)
         }
         if configuration.needsSyncOfPromises { try connection.syncLog() }

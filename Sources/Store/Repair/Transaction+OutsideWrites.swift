@@ -79,9 +79,8 @@ extension Transaction {
 
     private mutating func readAllRows() throws(StoreError) {
         context.readingCount += 1
-        let stored: UInt8 = try RecordTable.recordVersion(database.connection)
-        if stored < state.recordVersion { try RecordTable.noteRecords(of: state.recordVersion, database.connection) }
-        state.recordVersion = max(state.recordVersion, stored)
+        // A backup of an earlier format may have been restored over the file.
+        try RecordTable.markFormat(database.connection)
         context.shareWriter = context.configuration.newShareWriter()
         try reload(at: context.wallForEdits, checksIndexes: true)
     }

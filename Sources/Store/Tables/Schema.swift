@@ -8,7 +8,7 @@ enum Schema {
     static let applicationID: Int32 = 0x6163_7379
     /// The number of the last migration (PRAGMA user_version).
     static let version: Int32 = 6
-    /// The highest version that this program opens.
+    /// The format of each file that this program has opened. It has the tables of `version`.
     static let latestVersion: Int32 = version(withRecordsOf: WireVersion.deltas)
 
     /// Brings a blank database, the seed's, or an older one of this program to `version`. Runs within the caller's

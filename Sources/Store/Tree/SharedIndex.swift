@@ -15,7 +15,6 @@ final class SharedIndex: @unchecked Sendable {
     private var damage: (first: Int, last: Int)
     private var fence: Fence
     private var rescued: Int
-    private var heldVersion: UInt8 = 0
     private var mistyped: [String: Int] = [:]
     private var aside: [String] = []
     private var earliestExpiry: Int64?
@@ -58,7 +57,6 @@ final class SharedIndex: @unchecked Sendable {
     }
 
     var cluster: ClusterIdentity { lock.withLock { ownCluster } }
-    var recordVersion: UInt8 { lock.withLock { heldVersion } }
     var rowCount: Int { lock.withLock { index.tree.count } }
     var rescuedCount: Int { lock.withLock { rescued } }
 
@@ -96,7 +94,7 @@ final class SharedIndex: @unchecked Sendable {
         lock.withLock {
             Store.ReplicaState(
                 summary: index.tree.summary, cluster: ownCluster, gc: fence.state, tombstoneCount: tombstoneCount,
-                rescuedCount: rescued, damageCount: damage.last - damage.first, recordVersion: heldVersion,
+                rescuedCount: rescued, damageCount: damage.last - damage.first,
                 nextSweep: earliestSweep)
         }
     }
@@ -112,8 +110,6 @@ final class SharedIndex: @unchecked Sendable {
     var outsideChanges: OutsideChanges { lock.withLock { changes } }
     var damageCount: Int { lock.withLock { damage.last - damage.first } }
     var spoiltCount: Int { lock.withLock { spoilt } }
-
-    func noteRecords(of version: UInt8) { lock.withLock { heldVersion = max(heldVersion, version) } }
 
     func count(_ found: OutsideChanges) { lock.withLock { changes += found } }
 

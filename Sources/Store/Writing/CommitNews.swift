@@ -8,7 +8,6 @@ struct CommitNews {
     struct Item {
         var cluster: ClusterIdentity
         var fence: Fence
-        var recordVersion: UInt8
         var tableWork: TableWork
         /// `nil`: it has not changed.
         var rescuedCount: Int?
@@ -52,7 +51,6 @@ struct CommitNews {
                 onOutsideChanges(reloaded.changes)
             }
         }
-        if item.recordVersion > 0 { shared.noteRecords(of: item.recordVersion) }
         shared.conflicts.add(item.changes.conflictCount)
         if let counts = item.mistypedCounts { shared.mistypedCounts = counts }
         if let tables = item.changes.asideTables { shared.asideTables = tables }

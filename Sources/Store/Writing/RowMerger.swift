@@ -102,8 +102,7 @@ extension RowMerger {
         if let old, let stored, fence.rescues(stored, endedBy: plan.theirs, in: merged, on: nodeID, at: wall) {
             try rescue(old)
         }
-        let broadcasts: Bool = isWritten || merged.joinsSums(of: stored, and: plan.theirs)
-        try store(merged: merged, over: old, from: header.latestStamp.origin, broadcasts: broadcasts)
+        try store(merged: merged, over: old, from: header.latestStamp.origin, broadcasts: isWritten)
         return isOutlived ? .outlived(isNews: true) : .news(over: stored?.header.latestStamp)
     }
 

@@ -205,11 +205,8 @@ extension Transaction {
         }
     }
 
-    /// Notes a change for the file's format, the tree and the sweep.
+    /// Notes a change for the tree and the sweep.
     private mutating func noteStored(_ new: StoredRow?, over old: StoredRow?) {
-        if state.recordVersion < WireVersion.deltas, let record = new?.encoded.record {
-            state.recordVersion = max(state.recordVersion, record.wireVersion)
-        }
         func entry(_ row: StoredRow) -> TreeIndex.Entry {
             TreeIndex.Entry(digest: state.cluster.hasher.digest(row.encoded), reference: row.reference)
         }

@@ -78,9 +78,6 @@ struct Transaction {
 
     /// Stores what differs from the `committed` state, and makes the transaction durable.
     mutating func commit(over committed: WriterState, _ shared: SharedIndex) throws(StoreError) -> CommitNews.Item {
-        if state.recordVersion > committed.recordVersion {
-            try RecordTable.noteRecords(of: state.recordVersion, database.connection)
-        }
         try state.tree.note(changes.tree, of: state.cluster, database)
         try GCRecord.write(state.fence.state, over: committed.fence.state, database.connection)
         var news: CommitNews.Item = try news(shared)
@@ -119,7 +116,7 @@ struct Transaction {
             changes.undeclared = try database.connection.undeclaredCollections(besides: collections)
         }
         return CommitNews.Item(
-            cluster: state.cluster, fence: state.fence, recordVersion: state.recordVersion, tableWork: state.tableWork,
+            cluster: state.cluster, fence: state.fence, tableWork: state.tableWork,
             rescuedCount: changes.hasRescuedChanged || isReloaded ? try database.connection.rescuedCount() : nil,
             mistypedCounts: mistypedCounts,
             nextExpiry: changes.hasExpiryChanged || isReloaded

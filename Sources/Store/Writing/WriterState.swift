@@ -8,8 +8,6 @@ struct WriterState {
 
     var cluster: ClusterIdentity
     var fence: Fence
-    /// See `Store.recordVersion`.
-    var recordVersion: UInt8
     var tree: TreeKeeper
     var tables: CollectionTables
     var search = SearchIndexes()
@@ -20,15 +18,6 @@ struct WriterState {
     var mayHaveRepeats: Bool = true
 
     var hasManyColumns: Bool { tables.declared.reduce(0) { $0 + $1.fields.count + 2 } > Self.manyColumns }
-
-    /// Whether the node may write records of version 5. No write needs them, so a member's file waits for its replicas
-    /// even while it runs standalone.
-    func admitsDeltasVersion(_ context: WriterContext) -> Bool {
-        if recordVersion >= WireVersion.deltas { return true }
-        guard context.configuration.commonVersion() >= WireVersion.deltas else { return false }
-        return fence.state.commonVersion >= WireVersion.deltas
-            || fence.state.roster.replicas.allSatisfy { $0.nodeID == context.nodeID }
-    }
 
     /// Lets go of the statements of the old connection. The next transaction has to reconcile the collections.
     mutating func move(to connection: borrowing Connection) throws(StoreError) {

@@ -61,7 +61,7 @@ extension FuzzTarget {
                     try require(encoded[1...] == input[1...], "changes have two forms")
                 case .heartbeat(let heartbeat):
                     let again = try ReplicationMessage.decode(
-                        ReplicationMessage.encode(heartbeat, version: input[0])[...])
+                        ReplicationMessage.encode(heartbeat)[...])
                     try require(again == message, "a heartbeat is read as another")
                 case .question(let heads):
                     try require(ReplicationMessage.encode(heads, as: .question)[1...] == input[1...], "two forms")
@@ -167,7 +167,7 @@ extension RandomValues {
             return ReplicationMessage.encode(
                 .init(
                     stream: stream, head: number(), summary: summary, isReady: bool(), isSynced: bool(),
-                    versionClaim: bool() ? SeenVersions.Claim(version: UInt8(int(8)), replicaSum: number()) : nil,
+                    replicaSum: bool() ? number() : nil,
                     witness: bool() ? number() : nil, others: others)
             )
         }

@@ -65,8 +65,7 @@ extension RandomValues {
         let lowest = UInt8(1 + int(255))
         return Hello(
             versions: lowest...UInt8(Int(lowest) + int(256 - Int(lowest))), stream: max(1, number()), port: number(),
-            publishPort: number(), publishHost: maybe(address().host), cluster: pick(clusters), sharesLinks: bool(),
-            hasNodesChannel: bool())
+            publishPort: number(), publishHost: maybe(address().host), cluster: pick(clusters), features: number())
     }
 
     fileprivate mutating func linkMessage() -> LinkMessage {

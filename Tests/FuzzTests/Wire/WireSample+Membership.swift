@@ -13,7 +13,7 @@ extension WireSample {
         typealias Key = MemberTags.Key
         let tags = MemberTags([
             Key.http: "http://192.0.2.1:8080", Key.version: "0.7.0", Key.channels: "mr",
-            Key.replication: VersionChoice.tag(of: 4...5), Key.node: "\(nodeA)", Key.role: "node",
+            Key.replication: "4-5", Key.node: "\(nodeA)", Key.role: "node",
             Key.cluster: ClusterTag(name: "shops", id: 0xabc, stage: .founded).text, Key.transport: "udp",
             Key.rpc: "1", Key.declaration: "0123abcd", Key.idle: "30",
         ])

@@ -33,7 +33,7 @@ extension WireSample {
         WireSample("replication/\(name)", message) { message in
             switch message {
             case .changes(let changes): changes.encoded()
-            case .heartbeat(let heartbeat): ReplicationMessage.encode(heartbeat, version: 5)
+            case .heartbeat(let heartbeat): ReplicationMessage.encode(heartbeat)
             case .pull(let pull): ReplicationMessage.encode(pull)
             case .question(let heads): ReplicationMessage.encode(heads, as: .question)
             case .answer(let heads): ReplicationMessage.encode(heads, as: .answer)
@@ -58,7 +58,7 @@ extension WireSample {
         ]
         var whole = plain
         for (_, change) in variants { change(&whole) }
-        whole.versionClaim = SeenVersions.Claim(version: 5, replicaSum: nodeA.rawValue ^ nodeB.rawValue)
+        whole.replicaSum = nodeA.rawValue ^ nodeB.rawValue
         whole.others = heads
         let beats = variants.map { name, change in
             var heartbeat = plain
@@ -76,7 +76,7 @@ extension WireSample {
             return WireSample("replication/clock-\(name)", claim) { claim in
                 var heartbeat = plain
                 heartbeat.others = [claim.head]
-                return ReplicationMessage.encode(heartbeat, version: 5)
+                return ReplicationMessage.encode(heartbeat)
             } decode: { bytes in
                 guard case .heartbeat(let heartbeat) = try ReplicationMessage.decode(bytes[...]) else { return nil }
                 return heartbeat.others.first.flatMap(ClockClaim.init)

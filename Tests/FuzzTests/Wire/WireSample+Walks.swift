@@ -53,14 +53,14 @@ extension WireSample {
     }
 
     private static func opens(_ proposal: Proposal) -> [WireSample] {
-        func open(_ errand: ReconciliationPlan, isRejoining: Bool = false, readsStarts: Bool = false)
+        func open(_ errand: ReconciliationPlan, isRejoining: Bool = false, isOutdated: Bool = true)
             -> ReconciliationMessage.Open
         {
-            var errand = errand
-            errand.readsStarts = readsStarts
+            var terms = ReconciliationTerms(errand, digest: 0x00d1_6e57, isRejoining: isRejoining)
+            terms.isOutdated = isOutdated
             return ReconciliationMessage.Open(
                 highestVersion: 5, node: nodeA, cluster: cluster, summary: .empty, topSums: [],
-                terms: ReconciliationTerms(errand, digest: 0x00d1_6e57, isRejoining: isRejoining))
+                terms: terms)
         }
         var filled = open(ReconciliationPlan(seniority: 12, donor: nodeB))
         filled.summary = TreeSummary(root: UInt128(7) << 100 | 9, count: 3)
@@ -71,7 +71,7 @@ extension WireSample {
             return walk("open-resume-\(kind)", .open(resuming))
         }
         return resumed + [
-            walk("open-starts", .open(open(ReconciliationPlan(), readsStarts: true))),
+            walk("open-starts", .open(open(ReconciliationPlan(), isOutdated: false))),
             walk("open", .open(filled)), walk("open-guest", .open(open(ReconciliationPlan(), isRejoining: true))),
             walk("open-edits", .open(open(ReconciliationPlan(asksForEdits: true)))),
             walk("open-gather", .open(open(ReconciliationPlan(purpose: .gather)))),
@@ -106,7 +106,7 @@ extension WireSample {
     private static var compressedSums: WireSample {
         let sums = ReconciliationMessage.sums([.init(top: 7, sums: (0..<256).map { $0 == 9 ? 0xABCD : 0 })])
         return WireSample("walk/compressed-sums", sums, isReproducible: false) { sums in
-            ReconciliationMessage.compressed(sums.encoded(), .rowsAndSums)
+            ReconciliationMessage.compressed(sums.encoded())
         } decode: { bytes in
             bytes.starts(with: [4, 16]) ? try ReconciliationMessage.decode(bytes) : nil
         }

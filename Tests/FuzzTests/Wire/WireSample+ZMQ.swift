@@ -11,8 +11,8 @@ extension WireSample {
         let cluster = try clusterName()
         let hello = Hello(
             versions: 2...2, stream: publisher, port: 7946, publishPort: 7947, publishHost: addressV6.host,
-            cluster: cluster, sharesLinks: true, hasNodesChannel: true)
-        let welcome = Hello(versions: 2...3, stream: publisher, port: 7946, publishPort: 0, sharesLinks: true)
+            cluster: cluster, features: Hello.allFeatures)
+        let welcome = Hello(versions: 2...3, stream: publisher, port: 7946, publishPort: 0, features: 1)
         let messages: [(String, LinkMessage)] = [
             ("hello", .hello(hello)), ("welcome", .welcome(welcome)),
             ("refusal", .refusal(versions: 2...3, cluster: cluster)),

@@ -10,8 +10,6 @@ package struct Violation: Hashable, Sendable, CustomStringConvertible {
         case guest = "needless guest"
         /// Tombstones stay although all replicas are well.
         case tombstones
-        /// An old node has got a record that its release cannot read.
-        case version
         /// A replica holds something that no client wrote.
         case inventedWrite = "invented write"
         /// Replicas still differ although everything has been well for long enough.

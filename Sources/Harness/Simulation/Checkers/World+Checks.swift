@@ -295,7 +295,6 @@ extension World {
                 donor.index != node.index && !donor.isCopy && donor.hasBeenWell(since: since)
                     && (!node.replica.isBulkLoading || donor.process?.unsyncedAt ?? now <= ago(Self.longestDial))
                     && (reachesPeers && !hasLostPeer || donor.process?.unsyncedAt ?? now <= ago(Self.longestDial))
-                    && node.carries(donor.replica) && donor.carries(node.replica)
                     && donor.process?.openSince.map { $0 <= since } == true
                     && network.hasConnected(node.index, donor.index, since: since)
                     && (isSeed(donor.index) || node.process?.core.membership.member(named: donor.name) != nil)

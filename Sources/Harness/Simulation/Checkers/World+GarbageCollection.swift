@@ -260,7 +260,6 @@ extension World {
     /// ahead wait for their time, and a long retention outlasts the run.
     func checkTombstones() {
         guard hasQuickGC, tombstoneRetention ?? .zero < .seconds(30) else { return }
-        upgradeAll()
         let limit = present.map { min(reading($0).milliseconds, $0.clock.milliseconds(at: now)) }.min() ?? 0
         func isCollected() -> Bool {
             areEqual && areSynced && isQuiet

@@ -62,8 +62,6 @@ extension World {
             node.replica.summary != other.replica.summary,
             let process = node.process, couldKnow(node, of: other)
         else { return }
-        // What an old node takes beside a cluster with records counts from its upgrade.
-        if node.replica.recordVersion > 0, other.upgradedAt ?? .zero > ago(Self.longestIgnorance) { return }
         let isSynced = process.withCore { $0.replication.isSynced }
         guard isPeer(other, of: process),
             isSynced || (hasKnown(other, for: Self.longestIgnorance, at: node) && lag(of: other, at: process) == .zero)
@@ -79,8 +77,7 @@ extension World {
     }
 
     func isPeer(_ other: SimulatedNode, of process: SimulatedProcess) -> Bool {
-        let versions = other.process?.core.replication.versions ?? other.versions
-        let peer = ReplicationPeer(nodeID: other.nodeID, address: other.address, versions: versions)
+        let peer = ReplicationPeer(nodeID: other.nodeID, address: other.address)
         return process.withCore { $0.replication.peers }.contains { listed in
             var listed: ReplicationPeer = listed
             listed.place = nil

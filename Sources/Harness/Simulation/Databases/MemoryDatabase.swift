@@ -33,15 +33,15 @@ final class MemoryDatabase: NodeDatabase {
 
     func open(_ wall: WallReading, shareWriter: UInt64, forgetsBound: Bool) -> UInt64 {
         committed = Self.makeQueue()
-        (replica.knowledge, replica.keepsHistory) = (.none, true)
+        replica.compaction = .standard
+        replica.keepsHistory = true
         return replica.restart(wall, shareWriter: shareWriter, forgetsBound: forgetsBound)
     }
 
     var damageCount: Int { 0 }
-    var recordVersion: UInt8 { replica.recordVersion }
-    var knowledge: StoreKnowledge {
-        get { replica.knowledge }
-        set { replica.knowledge = newValue }
+    var compaction: Compaction {
+        get { replica.compaction }
+        set { replica.compaction = newValue }
     }
     var historyMilliseconds: Int64 {
         get { replica.historyMilliseconds }

@@ -54,10 +54,8 @@ protocol NodeDatabase: Replica, AnyObject {
     var gc: (state: GCState, tombstoneCount: Int) { get }
     /// See `Moment.damageCount`.
     var damageCount: Int { get }
-    /// See `Moment.recordVersion`.
-    var recordVersion: UInt8 { get }
-    /// What the process has told its store.
-    var knowledge: StoreKnowledge { get set }
+    /// See `StoreConfiguration.compaction`.
+    var compaction: Compaction { get set }
     /// How long the next process keeps versions and conflicts.
     var historyMilliseconds: Int64 { get set }
     /// See `Moment.nextExpiry`.
@@ -105,15 +103,6 @@ protocol NodeDatabase: Replica, AnyObject {
     func copy(seed: UInt64) -> any NodeDatabase
     /// A copy with a new id, as `restore` makes it from a backup.
     func restored(as id: NodeID, seed: UInt64) -> any NodeDatabase
-}
-
-/// See `StoreConfiguration.commonVersion` and `compaction`.
-struct StoreKnowledge: Sendable {
-    var commonVersion: UInt8 = WireVersion.supported.upperBound
-    var compaction: Compaction = .standard
-
-    /// At the start of a process.
-    static let none: StoreKnowledge = StoreKnowledge(commonVersion: 0)
 }
 
 /// The result of a read.

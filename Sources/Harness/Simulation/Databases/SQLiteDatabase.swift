@@ -31,8 +31,7 @@ final class SQLiteDatabase: NodeDatabase {
     /// The time that a step of `NodeCore.Effect.takeEdits` takes on a quick disk.
     var editStepTime: Duration = .milliseconds(1)
     private var store: SteppedStore?
-    private var heldVersion: UInt8 = 0
-    private let told: LockedBox<StoreKnowledge> = LockedBox(StoreKnowledge())
+    private let told: LockedBox<Compaction> = LockedBox(.standard)
     private let shareWriter: LockedBox<UInt64> = LockedBox(0)
     /// The keys of the conflicts that the store has written or merged since the last look at its rows.
     private let conflictKeys: LockedBox<[ByteString]> = LockedBox([])
@@ -75,7 +74,7 @@ final class SQLiteDatabase: NodeDatabase {
         self.wall.value = wall
         contents.forget()
         contents.isKept = true
-        (outside.counts, told.value) = (nil, .none)
+        (outside.counts, told.value) = (nil, .standard)
         if without.contains(.checksums) { forgetChecksums() }
         do throws(StoreError) {
             // A failed start may have changed the table.
@@ -150,12 +149,11 @@ final class SQLiteDatabase: NodeDatabase {
         configuration.synchronous = synchronous
         configuration.syncsPromises = !without.contains(.syncedPromises)
         configuration.collections = declaration.next.layouts(historyMilliseconds: historyMilliseconds)
-        configuration.commonVersion = { [told] in told.value.commonVersion }
         configuration.newShareWriter = { [shareWriter] in
             defer { shareWriter.update { $0 &+= 1 } }
             return shareWriter.value
         }
-        configuration.compaction = { [told] in told.value.compaction }
+        configuration.compaction = { [told] in told.value }
         configuration.onChanges = { [conflictKeys] changes in
             let keys: [RowKey] = changes[.record]?.compactMap(\.new?.key).filter(Conflict.isKey) ?? []
             conflictKeys.update { $0 += keys.map(\.text) }
@@ -210,12 +208,8 @@ final class SQLiteDatabase: NodeDatabase {
     var isBulkLoading: Bool { store?.isBulkLoading == true }
     /// See `VirtualDisk.writtenBytes`.
     var writtenBytes: Int { disk.writtenBytes }
-    var recordVersion: UInt8 {
-        heldVersion = store?.recordVersion ?? rows.values.reduce(heldVersion) { max($0, $1.record?.wireVersion ?? 0) }
-        return heldVersion
-    }
 
-    var knowledge: StoreKnowledge {
+    var compaction: Compaction {
         get { told.value }
         set { told.value = newValue }
     }

@@ -25,7 +25,6 @@ struct Chaos {
     /// Faults that exist before the first node starts.
     func beginEarly(in world: World) {
         if world.chance(faults.earlySplits) { split(world) }
-        if world.chance(faults.oldVersions) { beginOld(world) }
     }
 
     /// The time until the next fault has an exponential distribution, so that faults may also strike close together.
@@ -100,8 +99,6 @@ struct Chaos {
             Fault(name: "lonely start", perMinute: faults.lonelyStarts, strike: startAlone),
             Fault(name: "eviction", perMinute: faults.evictions, strike: evict),
             Fault(name: "retirement", perMinute: faults.retirements, strike: retire),
-            Fault(name: "upgrade", perMinute: faults.upgrades, strike: upgrade),
-            Fault(name: "old node", perMinute: faults.oldNodes, strike: bringOldNodeBack),
             Fault(name: "snapshot", perMinute: faults.snapshots, strike: revert),
             Fault(name: "silent seeds", perMinute: faults.silentSeeds, strike: silenceSeeds),
             Fault(name: "replacement", perMinute: faults.replacements, strike: replaceAll),

@@ -6,7 +6,7 @@ extension Faults {
         "pauses": pauses, "distant": distant, "clocks": clocks, "tills": tills, "turns": turns, "images": images,
         "donors": donors, "bridges": bridges,
         "disks": disks, "names": names, "farewells": farewells, "moves": moves, "guests": guests,
-        "hangs": hangs, "versions": versions, "procedures": procedures, "outside": outside, "records": records,
+        "hangs": hangs, "procedures": procedures, "outside": outside, "records": records,
         "sessions": sessions, "loads": loads, "repeats": repeats, "unsynced": unsynced, "chaos": chaos,
     ]
 
@@ -130,14 +130,11 @@ extension Faults {
         $0.badDisks = 1
     }
 
-    /// Declarations change at many starts, while other programs write and old nodes come and go.
+    /// Declarations change at many starts, while other programs write.
     private static let records = Faults {
         $0.records = 0.8
         $0.sets = 0.5
         $0.outsideWrites = 60
-        $0.oldVersions = 0.3
-        $0.upgrades = 12
-        $0.oldNodes = 1
         $0.quickGC = 0.5
         $0.crashes = 10
         $0.powerLosses = 1
@@ -194,18 +191,6 @@ extension Faults {
         $0.lateChanges = 0.1
         $0.loss = 0.02
         $0.slowDisks = 1
-    }
-
-    /// A cluster is upgraded node by node, and old nodes return.
-    private static let versions = Faults {
-        $0.oldVersions = 0.9
-        $0.upgrades = 8
-        $0.oldNodes = 2
-        $0.quickGC = 0.7
-        $0.crashes = 1
-        $0.splits = 0.5
-        $0.bridgeCuts = 0.5
-        $0.loss = 0.02
     }
 
     /// Operators replace all nodes, put machines back to snapshots, and start empty nodes behind a firewall.
@@ -273,8 +258,6 @@ extension Faults {
         $0.records = 0.5
         $0.sets = 0.5
         $0.quickGC = 0.5
-        $0.oldVersions = 0.2
-        $0.upgrades = 2
         $0.fullDisks = 1
         $0.badDisks = 1
         $0.powerLosses = 0.5
@@ -287,9 +270,6 @@ extension Faults {
         $0.sets = 0.5
         $0.sessions = 180
         $0.repeats = 120
-        $0.oldVersions = 0.15
-        $0.upgrades = 4
-        $0.oldNodes = 0.15
         $0.snapshots = 0.5
         $0.silentSeeds = 0.3
         $0.replacements = 0.3

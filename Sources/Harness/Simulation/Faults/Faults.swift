@@ -137,12 +137,6 @@ package struct Faults: Hashable, Sendable {
     /// Share of changes that arrive once more, up to 20 s late.
     package var lateChanges = 0.0
 
-    /// Probability for each run that most nodes begin with an older version of the replication channel.
-    package var oldVersions = 0.0
-    /// A node of an older version is restarted with the present one.
-    package var upgrades = 0.0
-    /// A node of an older version returns: it has missed the upgrade, is rolled back, or is set up from an old image.
-    package var oldNodes = 0.0
     /// A machine is put back to a snapshot, with its old node id. It starts alone, and evicts the others.
     package var snapshots = 0.0
     /// Some nodes lose their disks, and start together while the seeds with the data are silent.
@@ -226,7 +220,6 @@ package struct Faults: Hashable, Sendable {
         "host-names": \.hostNames, "quick-collection": \.quickGC, "short-retention": \.shortRetention,
         "kept-deletes": \.keptDeletes,
         "evictions": \.evictions, "retirements": \.retirements, "late-changes": \.lateChanges,
-        "old-versions": \.oldVersions, "upgrades": \.upgrades, "old-nodes": \.oldNodes,
         "snapshots": \.snapshots, "silent-seeds": \.silentSeeds, "replacements": \.replacements,
         "key-rotations": \.keyRotations, "records": \.records, "sessions": \.sessions, "repeats": \.repeats,
         "small-pages": \.smallPages, "load-crashes": \.loadCrashes, "sets": \.sets, "small-limits": \.smallLimits,
@@ -236,7 +229,7 @@ package struct Faults: Hashable, Sendable {
     /// Names of rates that are shares or probabilities. The other rates are per minute and cluster.
     package static let shares: Set<String> = [
         "loss", "duplication", "corruption", "tails", "donor-deaths", "early-splits", "host-names", "short-memory",
-        "gone-seeds", "old-versions", "records", "small-pages", "load-crashes", "sets", "small-limits",
+        "gone-seeds", "records", "small-pages", "load-crashes", "sets", "small-limits",
         "closing-times", "wrong-clocks", "any-clock", "quick-collection", "short-retention", "late-changes",
         "kept-deletes", "unsynced-commits",
     ]

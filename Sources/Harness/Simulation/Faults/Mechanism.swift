@@ -164,8 +164,6 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case keyRetries
     /// A member that has missed a new key is told its name.
     case keyWatch
-    /// A node that has held a record leaves out the nodes that cannot carry one.
-    case recordVersion
     /// A merge drops the fields that are older than a record's create, with `StoreKind.memory`.
     case fieldDrop
     /// A write keeps the fields that its node does not declare.
@@ -208,8 +206,6 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case startLimit
     /// A comparison with one start of a node proves the tokens of all its earlier starts.
     case earlierStarts
-    /// The nodes remember which version all replicas speak.
-    case commonVersion
     /// All writes of a batch get one stamp.
     case batchStamp
     /// `ttl=never` is written even where the record has no end, with `StoreKind.memory`.

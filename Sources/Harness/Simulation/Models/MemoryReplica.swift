@@ -12,10 +12,8 @@ package struct MemoryReplica: Replica, Sendable {
     package internal(set) var nodeID: NodeID
     /// All rows by the text of their keys, tombstones included. No todo may have the text of a record's key.
     package private(set) var rows: [ByteString: EncodedRow] = [:]
-    /// See `Store.recordVersion`.
-    package private(set) var recordVersion: UInt8 = 0
-    /// What the process has told the store.
-    var knowledge: StoreKnowledge = StoreKnowledge()
+    /// See `StoreConfiguration.compaction`.
+    var compaction: Compaction = .standard
     /// Whether the process declares history.
     var keepsHistory: Bool = false
     var historyMilliseconds: Int64 = Things.historyMilliseconds
@@ -71,7 +69,7 @@ package struct MemoryReplica: Replica, Sendable {
         get { rows[key.text] }
         set {
             if Receipt.isKey(key) { repeatNews.note(receipt: key, from: rows[key.text]?.record, to: newValue?.record) }
-            (rows[key.text], recordVersion) = (newValue, max(recordVersion, newValue?.record?.wireVersion ?? 0))
+            rows[key.text] = newValue
             if key.kind == .record { expiries[key] = newValue?.record?.expiresAtMilliseconds }
             let place = CompactionQueue.Place(of: newValue?.record, for: key, terms.compaction)
             compactions.note([place])
@@ -182,8 +180,7 @@ package struct MemoryReplica: Replica, Sendable {
         WriteTerms(
             writer: shareWriter, collectedUpTo: fence.state.watermark.time,
             keepsHistory: keepsHistory,
-            compaction: max(recordVersion, knowledge.commonVersion) >= WireVersion.deltas
-                ? knowledge.compaction.applied(to: fence.state.roster) : .off, limits: limits)
+            compaction: compaction.applied(to: fence.state.roster), limits: limits)
     }
 
     /// The write without the stamps of the mechanisms that are off.
@@ -348,7 +345,7 @@ extension MemoryReplica: RowMerger {
     /// A full disk fails whole transactions instead.
     package var hasRoomForMerges: Bool { true }
     /// See `RowMerger`.
-    package var limits: RecordLimits { knowledge.compaction.limits }
+    package var limits: RecordLimits { compaction.limits }
 
     /// The plan without the mechanisms that are off.
     package func plan(merging row: EncodedRow, over stored: EncodedRow?, _ trust: Fence.Trust, at wall: WallReading)

@@ -58,7 +58,7 @@ extension ReplicationEvent {
         case .retirementEnded(let end): "retirement: \(end)"
         case .handedOver(let end): "hand-over: \(end)"
         case .unknownVersion(let version, let peer): "version \(version) from \(peer.map { "\($0)" } ?? "somebody")"
-        case .versionLeftOut(let peer): "\(peer.nodeID) does not speak the version that is spoken"
+        case .versionLeftOut(let peer): "\(peer.nodeID) is of another version"
         }
     }
 }

@@ -86,7 +86,6 @@ package struct Run {
                 world.checkTime(of: node)
                 world.checkOneTime(of: node)
             }
-            world.checkVersions()
             world.checkViews()
         }
         let healedAfter = heal()
@@ -117,7 +116,6 @@ package struct Run {
         if plan.options.faults.clockBoots > 0 { world.run(until: start + .seconds(1)) }
         var nextLook = start + World.operatorPatience
         while world.now < start + plan.healTime {
-            world.upgradeIfExcluded()
             world.run(until: world.now + .milliseconds(50))
             if world.now >= nextLook {
                 world.followStatus()

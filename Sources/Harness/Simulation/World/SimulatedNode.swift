@@ -12,18 +12,14 @@ final class SimulatedNode {
     private var names: NodeNames
     /// The cluster that the node's configuration names.
     var clusterName = ClusterTag.defaultName
-    /// The versions of replication that the executable on this machine speaks.
-    var versions = WireVersion.supported
     /// The profile of its next start; `nil`: the settings of the world.
     var profile: NetworkProfile?
-    /// The hub and the site that its next start names. An old release knows neither.
+    /// The hub and the site that its next start names.
     var hub: String?
     var site: String?
     var link = LinkLoad()
     /// Those of all its databases.
     var commitCount: Int = 0
-    /// When an old release was last replaced here.
-    var upgradedAt: EngineInstant?
     /// What the present process declares.
     var declaration = Things.Declaration.whole
     private(set) var address: PeerAddress

@@ -14,7 +14,6 @@ extension World {
             time: now, clockMilliseconds: node.clock.milliseconds(at: now), summary: node.replica.summary,
             cluster: node.replica.cluster, gc: gc, tombstoneCount: tombstoneCount,
             rescuedCount: node.rescuedCount, damageCount: node.replica.damageCount,
-            recordVersion: options.without.contains(.recordVersion) ? 0 : node.replica.recordVersion,
             nextExpiry: node.replica.nextExpiry)
     }
 

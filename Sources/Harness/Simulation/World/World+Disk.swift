@@ -69,12 +69,6 @@ extension World {
         return node.declaration != .none
     }
 
-    /// See `StoreConfiguration.commonVersion`.
-    private func commonVersion(on node: SimulatedNode) -> UInt8 {
-        let isCommon: Bool? = node.process?.withCore { $0.replication.isCommon(WireVersion.deltas) }
-        return isCommon == true ? WireVersion.deltas : WireVersion.lives
-    }
-
     /// `false` when the database refuses the work at once.
     @discardableResult
     func commit(_ work: DatabaseWork, on index: Int) -> Bool {
@@ -121,8 +115,7 @@ extension World {
         node.disk.isCommitting = false
         stats.commits += 1
         node.commitCount += 1
-        node.replica.knowledge.commonVersion = commonVersion(on: node)
-        node.replica.knowledge.compaction = compaction(on: node)
+        node.replica.compaction = compaction(on: node)
         let results = node.replica.commitTransaction(at: reading(node))
         noteOutsideWrites(on: node)
         for result in results where options.hasCheckers {

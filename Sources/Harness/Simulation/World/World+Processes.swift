@@ -101,24 +101,22 @@ extension World {
         let tag = ClusterTag(name: node.clusterName, id: cluster.id, stage: cluster.stage)
         return try? LocalMember(
             name: node.name, nodeID: node.nodeID, address: node.address,
-            tags: .node(speaking: node.versions).announcing(replicationConfiguration(of: node)),
+            tags: .node.announcing(replicationConfiguration(of: node)),
             cluster: options.tellsClusters ? tag : nil)
     }
 
     private func replicationConfiguration(of node: SimulatedNode) -> ReplicationConfiguration {
         var configuration: ReplicationConfiguration =
             node.profile.map { ReplicationConfiguration($0) } ?? options.replication
-        if let hub = node.hub, node.versions.upperBound == WireVersion.supported.upperBound {
+        if let hub = node.hub {
             configuration.place = StarPlace(of: node.name, hub: hub, site: node.site)
         }
         return configuration
     }
 
     private func makeProcess(_ node: SimulatedNode, _ start: UInt64) -> SimulatedProcess? {
-        upgradeIfFileIsNewer(node)
         guard let local = localMember(node) else { return nil }
         var replication: ReplicationConfiguration = replicationConfiguration(of: node)
-        replication.versions = node.versions
         replication.retirementLimit = .seconds(4)
         replication.disabled = disabledRules()
         replication.awaitsEdits = node.files != nil && !options.without.contains(.editBarrier)
