@@ -30,14 +30,14 @@ struct GuestTests {
         let outcome = try WalkPair.run(&guest, &donor).initiator
         #expect(outcome.isProof && outcome.rescuedCount == 1)
         #expect(guest.sortedRows.map(\.key.text) == ["kept", "old"] && guest.summary == donor.summary)
-        #expect(guest.fence.state.watermark == donor.fence.state.watermark)
+        #expect(guest.gc.state.watermark == donor.gc.state.watermark)
     }
 
     @Test("the side with the floor refuses old rows when it leads")
     mutating func refuses() throws {
         donor.collectAll()
         #expect(try WalkPair.run(&donor, &guest).initiator.isPeerBehind)
-        #expect(donor.sortedRows.map(\.key.text) == ["kept"] && guest.fence.state.watermark.isEmpty)
+        #expect(donor.sortedRows.map(\.key.text) == ["kept"] && guest.gc.state.watermark.isEmpty)
     }
 
     @Test("between equal floors a missing row is a loss, and is repaired")
@@ -66,11 +66,11 @@ struct GuestTests {
     mutating func arrivalDuringWalk() throws {
         let stale = try #require(guest.rows["deleted"])
         donor.collectAll()
-        _ = guest.collect(.meet(donor.fence.state), at: later)
-        let ticket = guest.fence.ticket
+        _ = guest.collect(.meet(donor.gc.state), at: later)
+        let generation = guest.gc.generation
         _ = guest.collect(.forget([stale]), at: later)
         _ = guest.merge([stale], at: later)
-        #expect(guest.collect(.enter(donor.fence.state.watermark, ticket), at: later) == .outdated)
+        #expect(guest.collect(.enter(donor.gc.state.watermark, generation), at: later) == .outdated)
     }
 
     @Test("a guest keeps a refused tombstone until it has the floor")
@@ -78,21 +78,21 @@ struct GuestTests {
         let (stale, tombstone) = (try #require(guest.rows["deleted"]), try #require(donor.rows["deleted"]))
         _ = guest.merge([tombstone], at: later)
         donor.collectAll()
-        _ = guest.collect(.meet(donor.fence.state), at: later)
+        _ = guest.collect(.meet(donor.gc.state), at: later)
         _ = guest.collect(.forget([tombstone]), at: later)
         _ = guest.merge([stale], at: later)
         #expect(guest.visible("deleted") == nil)
     }
 
-    @Test("a node learns of buried creates only with the rows that are still alive")
-    mutating func buriedWithRows() throws {
+    @Test("a node learns of superseded creates only with the rows that are still alive")
+    mutating func supersededWithRows() throws {
         var (joiner, roster) = (MemoryReplica(nodeID: NodeID(3)), Roster())
         roster.admit(Roster.Replica(nodeID: donor.nodeID, name: "donor"))
         _ = donor.collect(.amend(roster), at: later)
         var broken = joiner
-        _ = broken.collect(.meet(donor.fence.state), at: later)
+        _ = broken.collect(.meet(donor.gc.state), at: later)
         _ = try WalkPair.run(&joiner, &donor)
-        #expect(broken.fence.state.buried.isEmpty && joiner.fence.state.buried == donor.fence.state.buried)
+        #expect(broken.gc.state.superseded.isEmpty && joiner.gc.state.superseded == donor.gc.state.superseded)
     }
 
     @Test("a full roster still fits into a message")
@@ -119,10 +119,10 @@ struct GuestTests {
     mutating func lapsedProposal() throws {
         let proposal = try endRound()
         var changed = guest
-        changed.fence.noteReload(buried: VersionVector())
-        #expect(changed.collect(.meet(donor.fence.state), at: later) == .done(removed: []))
-        #expect(!changed.fence.pendingWatermark.isEmpty)
-        #expect(guest.collect(.meet(donor.fence.state), at: later) == .done(removed: proposal.tombstones.map(\.header)))
+        changed.gc.noteReload(superseded: VersionVector())
+        #expect(changed.collect(.meet(donor.gc.state), at: later) == .done(removed: []))
+        #expect(!changed.gc.pendingWatermark.isEmpty)
+        #expect(guest.collect(.meet(donor.gc.state), at: later) == .done(removed: proposal.tombstones.map(\.header)))
     }
 
     @Test("a replica that has restarted since its visit gives up the tombstones, and no living row")
@@ -151,10 +151,10 @@ struct GuestTests {
     @Test("a member that was away at the founding keeps the watermark of another leader, also after an eviction")
     func foundedMeanwhile() throws {
         var state = GCState()
-        state.watermark = try #require(Watermark().collecting([], buried: VersionVector(), by: donor.nodeID))
+        state.watermark = try #require(Watermark().collecting([], superseded: VersionVector(), by: donor.nodeID))
         state.roster.admit(Roster.Replica(nodeID: NodeID(3), name: "evicted"))
         state.roster.evict(NodeID(3))
-        var (member, leader) = (Fence(state), Fence(state))
+        var (member, leader) = (ReplicaGC(state), ReplicaGC(state))
         member.noteAdoption(of: guest.cluster.founded, after: guest.cluster, on: guest.nodeID)
         leader.noteAdoption(of: guest.cluster.founded, after: guest.cluster, on: donor.nodeID)
         #expect(member.state.watermark == state.watermark && leader.state.watermark.isEmpty)
@@ -168,10 +168,10 @@ struct GuestTests {
         _ = donor.create("offline", text: "x", at: later)
         _ = donor.openRound(at: later)
         _ = donor.collect(.noteVisits([guest.nodeID]), at: later)
-        let state = donor.fence.state
+        let state = donor.gc.state
         var read = GCState()
         for part in GCState.Part.allCases.reversed() { try read.decode(part, from: state.stored(part)) }
-        read = Fence(read).state
+        read = ReplicaGC(read).state
         #expect(read.round?.visited == [guest.nodeID] && read.round == state.round && read.digest == state.digest)
         #expect(read.awaitsMeeting && read.offlineWrites == state.offlineWrites)
     }
@@ -195,7 +195,7 @@ struct GuestTests {
         if !leadsFirst { _ = try WalkPair.run(&donor, &image) }
         for _ in 0..<3 { _ = try WalkPair.run(&image, &donor) }
         #expect(donor.sortedRows.map(\.key.text) == ["first", "kept", "second"] && image.summary == donor.summary)
-        #expect(!image.fence.state.awaitsMeeting && image.fence.state.digest == donor.fence.state.digest)
+        #expect(!image.gc.state.awaitsMeeting && image.gc.state.digest == donor.gc.state.digest)
     }
 
     @Test("a start that later ones have pushed out of the list counts as known")
@@ -219,9 +219,9 @@ struct GuestTests {
         let opened = donor.openRound(at: later)
         let high = try #require(opened)
         for proposal in [high, Proposal(watermark: Watermark(), tombstones: [])] {
-            _ = guest.collect(.prepare(proposal, guest.fence.ticket), at: later)
+            _ = guest.collect(.prepare(proposal, guest.gc.generation), at: later)
         }
-        #expect(guest.fence.timeBeforeCreate(by: guest.nodeID, at: reading(0)) == high.watermark.time)
+        #expect(guest.gc.timeBeforeCreate(by: guest.nodeID, at: reading(0)) == high.watermark.time)
     }
 
     @Test("a create under a slow clock wins over the collected tombstone of its key")

@@ -113,7 +113,7 @@ struct TimekeeperTests {
     @Test(
         "tills that boot with wrong clocks take the time of an office that has run on",
         arguments: [2, 3], [-1_800_000_000_000, -400 * day, -14 * hour, 2 * hour, 365 * day])
-    func witness(count: Int, offset: Int64) {
+    func source(count: Int, offset: Int64) {
         let site = Site.founded(count)
         site.stop(1..<count)
         site.run(14 * hour, step: minute)

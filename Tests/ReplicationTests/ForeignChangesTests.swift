@@ -10,7 +10,7 @@ struct ForeignChangesTests {
     private static let other = ClusterIdentity(madeAt: 1, key0: 3, key1: 4)
 
     /// Whether node 2, a node of `cluster` that knows node 1, merges changes of `sender` that carry `mark`.
-    private func merges(_ mark: ClusterMark, from sender: UInt64, as cluster: ClusterIdentity) -> Bool {
+    private func merges(_ mark: ClusterHash, from sender: UInt64, as cluster: ClusterIdentity) -> Bool {
         var engine = readyEngine(node: 2, peers: [1])
         engine.engine.enter(cluster, at: .zero)
         let stream = StreamID(origin: NodeID(sender), start: 1)
@@ -26,8 +26,8 @@ struct ForeignChangesTests {
     @Test("a founded cluster does not merge them, from any sender")
     func founded() {
         for sender in [1, 9] as [UInt64] {
-            #expect(!merges(Self.other.founded.mark, from: sender, as: Self.own.founded))
-            #expect(merges(Self.own.founded.mark, from: sender, as: Self.own.founded))
+            #expect(!merges(Self.other.founded.shortHash, from: sender, as: Self.own.founded))
+            #expect(merges(Self.own.founded.shortHash, from: sender, as: Self.own.founded))
         }
     }
 
@@ -35,9 +35,9 @@ struct ForeignChangesTests {
         "a cluster that is not founded merges them from members only: others may be recorded, or meant for another node"
     )
     func begun() {
-        #expect(!merges(Self.other.founded.mark, from: 9, as: Self.own))
-        #expect(merges(Self.other.founded.mark, from: 1, as: Self.own))
-        #expect(merges(Self.own.founded.mark, from: 9, as: Self.own))
-        #expect(merges(Self.other.mark, from: 9, as: Self.own))
+        #expect(!merges(Self.other.founded.shortHash, from: 9, as: Self.own))
+        #expect(merges(Self.other.founded.shortHash, from: 1, as: Self.own))
+        #expect(merges(Self.own.founded.shortHash, from: 9, as: Self.own))
+        #expect(merges(Self.other.shortHash, from: 9, as: Self.own))
     }
 }

@@ -46,16 +46,16 @@ struct OfflineWritesTests {
     func ahead(isClockAhead: Bool) throws {
         var state = GCState()
         for id in [node, NodeID(2)] { state.roster.admit(Roster.Replica(nodeID: id, name: "node-\(id.rawValue)")) }
-        var fence = Fence(state)
+        var gc = ReplicaGC(state)
         let (far, tag) = (
             time(3_600_000, counter: 40_000),
-            try #require(fence.tag(of: 7, on: node, at: WallReading(milliseconds: 1_000)))
+            try #require(gc.tag(of: 7, on: node, at: WallReading(milliseconds: 1_000)))
         )
         var clock = HybridClock(bound: isClockAhead ? far : .zero)
         let stamped = clock.next(WallReading(milliseconds: 1_000), after: isClockAhead ? .zero : far, tag: tag)
         #expect(stamped > far && tag.marks(stamped))
-        fence.noteWrite(Stamp(time: stamped, origin: node), clock: clock.latest, tag: tag)
-        #expect(fence.hasOfflineWrites)
+        gc.noteWrite(Stamp(time: stamped, origin: node), clock: clock.latest, tag: tag)
+        #expect(gc.hasOfflineWrites)
     }
 
     @Test("A write that is ahead makes no older write before it an offline one")

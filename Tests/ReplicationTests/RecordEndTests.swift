@@ -28,7 +28,7 @@ struct RecordEndTests {
     }
 
     private func isRescued(_ record: UserRecord, from other: UserRecord) -> Bool {
-        Fence().rescues(
+        ReplicaGC().rescues(
             EncodedRow(record), endedBy: EncodedRow(other), in: EncodedRow(record.merged(with: other)), on: NodeID(1),
             at: wall)
     }

@@ -118,7 +118,7 @@ struct RecordWritingTests {
         let lost = try Writer(1, at: 3).write(.name("lost"), to: start)
         let winner = try Writer(2, at: 4).create(over: Writer(2, at: 2).delete(start))
         let collected = EncodedRow(Writer(1, at: 5).delete(start))
-        let floor = try #require(Watermark().collecting([collected], buried: VersionVector(), by: NodeID(1)))
+        let floor = try #require(Watermark().collecting([collected], superseded: VersionVector(), by: NodeID(1)))
         let merged = lost.merged(with: winner)
         #expect(lost.conflicts(with: winner, in: merged, floor).map(\.lost) == [lost[Product.name]])
         #expect(winner.conflicts(with: lost, in: merged, floor) == [], "an arriving copy may be of a collected record")

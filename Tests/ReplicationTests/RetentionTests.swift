@@ -6,7 +6,7 @@ import Transport
 @Suite("The retention of deletes, and old lives")
 struct RetentionTests {
     /// A million copies of one row.
-    private final class Copies: FencedRows {
+    private final class Copies: CollectableRows {
         let row: EncodedRow
         var readCount: Int = 0
 
@@ -38,18 +38,18 @@ struct RetentionTests {
         new = try Writer(2, at: 8_500).create(.add(1))
         let deleted = EncodedRow(Writer(1, at: 5).delete(old))
         tombstone = deleted
-        floor = try #require(Watermark().collecting([deleted], buried: VersionVector(), by: NodeID(1)))
+        floor = try #require(Watermark().collecting([deleted], superseded: VersionVector(), by: NodeID(1)))
     }
 
     private func verdict(on row: UserRecord, over stored: UserRecord?, own: Watermark, sender: Watermark)
-        -> Fence.Verdict
+        -> ResurrectionFilter.Verdict
     {
         var state = GCState()
         state.watermark = own
-        let fence = Fence(state)
-        return fence.judge(
+        let gc = ReplicaGC(state)
+        return gc.judge(
             EncodedRow(row), over: stored.map { EncodedRow($0) }, in: EncodedRow(stored?.merged(with: row) ?? row),
-            fence.trust(in: sender), at: wall)
+            gc.trust(in: sender), at: wall)
     }
 
     @Test("a member refuses a deleted life, also within a new one, and takes a second create of a living record")
@@ -76,11 +76,11 @@ struct RetentionTests {
         var donor = GCState()
         donor.watermark = floor
         var rows = Copies(EncodedRow(old.merged(with: new)))
-        var fence = Fence()
-        _ = fence.carryOut(.meet(donor), on: &rows, at: wall)
-        let ticket: Fence.Ticket = fence.ticket
-        _ = fence.carryOut(.forget([EncodedRow(naming: old.header)]), on: &rows, at: wall)
-        let answer: GCAnswer = fence.carryOut(.enter(floor, ticket), on: &rows, at: wall)
+        var gc = ReplicaGC()
+        _ = gc.carryOut(.meet(donor), on: &rows, at: wall)
+        let generation: ResurrectionFilter.Generation = gc.generation
+        _ = gc.carryOut(.forget([EncodedRow(naming: old.header)]), on: &rows, at: wall)
+        let answer: GCAnswer = gc.carryOut(.enter(floor, generation), on: &rows, at: wall)
         #expect(answer == .outdated)
     }
 
@@ -91,9 +91,9 @@ struct RetentionTests {
         let again = try writer.create(.add(1))
         var state = GCState()
         state.watermark = floor
-        let fence = Fence(state)
+        let gc = ReplicaGC(state)
         func isOutlived(_ row: UserRecord, sender: Watermark) -> Bool {
-            fence.isOutlived(EncodedRow(row), by: EncodedRow(again), fence.trust(in: sender))
+            gc.isOutlived(EncodedRow(row), by: EncodedRow(again), gc.trust(in: sender))
         }
         #expect(verdict(on: old, over: again, own: floor, sender: Watermark()) == .merge)
         #expect(isOutlived(old, sender: Watermark()))
@@ -108,36 +108,36 @@ struct RetentionTests {
         let renewed = EncodedRow(try Writer(2, at: 50).write(FieldChanges([(UserRecord.expiryName, .null)]), to: old))
         let swept = EncodedRow(old.swept(by: NodeID(1)))
         var rows = Copies(renewed)
-        var fence = Fence()
-        #expect(!fence.rescues(renewed, endedBy: swept, in: swept, on: NodeID(2), at: wall))
-        _ = fence.carryOut(.meet(GCState()), on: &rows, at: wall)
-        #expect(fence.rescues(renewed, endedBy: swept, in: swept, on: NodeID(2), at: wall))
+        var gc = ReplicaGC()
+        #expect(!gc.rescues(renewed, endedBy: swept, in: swept, on: NodeID(2), at: wall))
+        _ = gc.carryOut(.meet(GCState()), on: &rows, at: wall)
+        #expect(gc.rescues(renewed, endedBy: swept, in: swept, on: NodeID(2), at: wall))
     }
 
     @Test("a search reads few young tombstones, and one overdue one")
     func search() {
         var rows = Copies(tombstone)
-        var fence = Fence()
-        _ = fence.carryOut(.open(Round.Plan(leader: NodeID(1), age: .seconds(60))), on: &rows, at: wall)
-        #expect(rows.readCount == TombstoneSearch.maxYoungCount && !fence.state.hasOverdueTombstones)
-        _ = fence.carryOut(.survey(age: .seconds(1)), on: &rows, at: wall)
-        #expect(rows.readCount == TombstoneSearch.maxYoungCount + 1 && fence.state.hasOverdueTombstones)
+        var gc = ReplicaGC()
+        _ = gc.carryOut(.open(Round.Plan(leader: NodeID(1), age: .seconds(60))), on: &rows, at: wall)
+        #expect(rows.readCount == TombstoneSearch.maxYoungCount && !gc.state.hasOverdueTombstones)
+        _ = gc.carryOut(.survey(age: .seconds(1)), on: &rows, at: wall)
+        #expect(rows.readCount == TombstoneSearch.maxYoungCount + 1 && gc.state.hasOverdueTombstones)
     }
 
     @Test("a nearly full disk selects young tombstones, before the node with the lowest id", arguments: [false, true])
     func fullDisk(isNearlyFull: Bool) {
         var rows = Copies(tombstone)
-        var fence = Fence()
-        fence.noteDisk(isNearlyFull: isNearlyFull)
-        _ = fence.carryOut(.survey(age: .seconds(3_600)), on: &rows, at: WallReading(milliseconds: 20_000))
-        #expect(fence.state.hasOverdueTombstones == isNearlyFull)
+        var gc = ReplicaGC()
+        gc.noteDisk(isNearlyFull: isNearlyFull)
+        _ = gc.carryOut(.survey(age: .seconds(3_600)), on: &rows, at: WallReading(milliseconds: 20_000))
+        #expect(gc.state.hasOverdueTombstones == isNearlyFull)
         var collector = GarbageCollector(node: NodeID(2), interval: .seconds(10))
         var ledger = Ledger(id: NodeID(2), .init())
         ledger.setList(
             [Roster.Replica(nodeID: NodeID(1), name: "first")], peers: [NodeID(1)], hasVisits: false, at: .zero
         ) { _ in .absent }
         let step = collector.advance(
-            Round.Plan(leader: NodeID(2), age: .seconds(3_600)), mayLead: true, fence.state, ledger,
+            Round.Plan(leader: NodeID(2), age: .seconds(3_600)), mayLead: true, gc.state, ledger,
             PeerTable(id: NodeID(2), .init()), at: .zero + .seconds(9))
         #expect({ if case .ask = step { true } else { false } }() == isNearlyFull)
     }
@@ -145,9 +145,9 @@ struct RetentionTests {
     @Test("a new node counts the retention from its first sync")
     func newNode() {
         let day: Int64 = 86_400_000
-        var fence = Fence()
-        fence.noteMerge(of: tombstone, over: nil, fence.trust(in: Watermark()), at: WallReading(milliseconds: 10 * day))
-        #expect(fence.state.delays.dueAge(retention: .milliseconds(7 * day), at: 11 * day) > .milliseconds(11 * day))
+        var gc = ReplicaGC()
+        gc.noteMerge(of: tombstone, over: nil, gc.trust(in: Watermark()), at: WallReading(milliseconds: 10 * day))
+        #expect(gc.state.delays.dueAge(retention: .milliseconds(7 * day), at: 11 * day) > .milliseconds(11 * day))
     }
 
     @Test("a long delay outlasts many short ones and a restart, and ends with its retention")

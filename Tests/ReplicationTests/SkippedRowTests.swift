@@ -6,7 +6,7 @@ import Transport
 
 @Suite("A walk that has left a row out proves nothing")
 struct SkippedRowTests {
-    private struct NoRows: FencedRows {
+    private struct NoRows: CollectableRows {
         func tombstones(
             of kind: RowKey.Kind, upTo: HybridTime, arrivals: ClosedRange<Int64>, _: (EncodedRow, Int64) -> Bool
         ) {}
@@ -18,7 +18,7 @@ struct SkippedRowTests {
     private func walk(initiatorSkips: Bool, donorSkips: Bool, donor: GCState = GCState()) throws
         -> [ReconciliationOutcome]
     {
-        var fences: [Fence] = [Fence(), Fence(donor)]
+        var collectors: [ReplicaGC] = [ReplicaGC(), ReplicaGC(donor)]
         var rows = NoRows()
         var sides: [any Reconciliation] = [
             ReconciliationInitiator(node: NodeID(1)), ReconciliationDonor(node: NodeID(2), isSynced: true),
@@ -36,10 +36,10 @@ struct SkippedRowTests {
             case .ask(.topSums):
                 let top = TopSums(
                     summary: TreeSummary(root: UInt128(side + 1), count: 1), sums: sums,
-                    cluster: ClusterIdentity(madeAt: 1, key0: 1, key1: 2), fence: fences[side])
+                    cluster: ClusterIdentity(madeAt: 1, key0: 1, key1: 2), replicaGC: collectors[side])
                 turns[side] = try sides[side].answered(.topSums(top))
             case .ask(.collect(let request)):
-                let answer = fences[side].carryOut(request, on: &rows, at: WallReading(milliseconds: 9_000))
+                let answer = collectors[side].carryOut(request, on: &rows, at: WallReading(milliseconds: 9_000))
                 turns[side] = try sides[side].answered(.collect(answer))
             case .ask(.bucketSums): turns[side] = try sides[side].answered(.bucketSums([sums]))
             case .ask(.digests):
@@ -69,7 +69,7 @@ struct SkippedRowTests {
     func floor(donorSkips: Bool) throws {
         let tombstone = EncodedRow(Writer(2, at: 5).delete(try Writer(2, at: 1).create(.add(1))))
         var donor = GCState()
-        donor.watermark = try #require(Watermark().collecting([tombstone], buried: VersionVector(), by: NodeID(2)))
+        donor.watermark = try #require(Watermark().collecting([tombstone], superseded: VersionVector(), by: NodeID(2)))
         let outcome = try #require(try walk(initiatorSkips: false, donorSkips: donorSkips, donor: donor).first)
         #expect(outcome.isBehind == donorSkips)
     }

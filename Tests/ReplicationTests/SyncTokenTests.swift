@@ -110,7 +110,8 @@ struct SyncTokenTests {
         #expect(questionCount == 4)
     }
 
-    @Test("a write that the fence refuses, or that is given up, is not held", arguments: [true, false], [true, false])
+    @Test(
+        "a write that the filter refuses, or that is given up, is not held", arguments: [true, false], [true, false])
     func fenced(isRefused: Bool, isGivenUp: Bool) {
         var (origin, receiver) = (engine(node: 1, peers: [2]), engine(node: 2, peers: [1]))
         for case .broadcast(let message, _) in origin.committed([row("a")], at: .zero) {

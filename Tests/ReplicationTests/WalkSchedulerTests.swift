@@ -88,7 +88,7 @@ struct WalkSchedulerTests {
         for (reason, node) in [(.gap, 2), (.comparison, 2), (.gap, 3), (.gap, 4)] as [(ReconciliationReason, UInt64)] {
             scheduler.enqueue(reason, with: peer(node), .init(), using: &generator, at: .zero)
         }
-        #expect(begin(.mark, [2], at: 0) == [2])
+        #expect(begin(.gcDigest, [2], at: 0) == [2])
         scheduler.handle(PeerTable.Change(gone: [NodeID(3)]))
         #expect(scheduler.queue.map(\.candidates) == [[peer(4)]])
     }

@@ -83,7 +83,7 @@ struct HistoryTests {
         try scene.deleteAndCollect(on: [0, 1, 2])
         scene.skip(days: 1)
         let header = ReplicationMessage.changesHeader(
-            stream: StreamID(origin: writer.nodeID, start: 1), sequence: 1, cluster: writer.replica.cluster.mark)
+            stream: StreamID(origin: writer.nodeID, start: 1), sequence: 1, cluster: writer.replica.cluster.shortHash)
         scene.world.deliver(changes: header + row.bytes, from: writer.address, to: 1)
         try scene.until { $0.nodes[1].process?.core.replication.stats.fencedRows == 1 }
         scene.ends(with: ["kept"])
@@ -110,7 +110,7 @@ struct HistoryTests {
         scene.world.mend([2])
         scene.ends(with: ["kept"])
         let header = ReplicationMessage.changesHeader(
-            stream: StreamID(origin: writer.nodeID, start: 1), sequence: 1, cluster: writer.replica.cluster.mark)
+            stream: StreamID(origin: writer.nodeID, start: 1), sequence: 1, cluster: writer.replica.cluster.shortHash)
         scene.world.deliver(changes: header + row.bytes, from: writer.address, to: 1)
         try scene.until { $0.nodes[1].process?.core.replication.stats.fencedRows == 1 }
         scene.ends(with: ["kept"])

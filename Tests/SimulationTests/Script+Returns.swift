@@ -5,7 +5,8 @@ import Transport
 /// Node 2 is away while the others change, and then returns.
 extension Script {
     static let returns: [Script] = [
-        Script(.fence, nodes: 3, "an evicted node brings back no todo whose delete is collected") { world in
+        Script(.resurrectionFilter, nodes: 3, "an evicted node brings back no todo whose delete is collected") {
+            world in
             world.collectWithoutLastNode()
             world.start(2)
             return world.holds(seconds: 15) { world in (0..<2).allSatisfy { world.nodes[$0].replica.rows.isEmpty } }
@@ -14,6 +15,21 @@ extension Script {
             world.collectWithoutLastNode()
             world.start(2)
             return world.reach(within: .seconds(30)) { $0.areSynced && $0.nodes[2].replica.rows.isEmpty }
+        },
+        Script(.secondPass, nodes: 4, "replicas that rejoin together do not hand a deleted record back and forth") {
+            world in
+            world.found(0..<4)
+            world.cut([1])
+            for index in 0..<2 { world.write(.create(text: "x"), key: "things/twice", on: index) }
+            world.mend([1])
+            world.require("both creates") { $0.areSynced && $0.areEqual && $0.haveAll("things/twice") }
+            world.cut([1, 2, 3])
+            world.run(seconds: 15)
+            for index in 1...3 { world.evict(world.nodes[index].nodeID, on: 0) }
+            world.write(.delete, key: "things/twice", on: 0)
+            world.require("a round") { $0.nodes[0].replica.rows["things/twice"] == nil }
+            world.mend([1, 2, 3])
+            return world.reach(within: .seconds(20)) { $0.areSynced && $0.areEqual }
         },
         Script(.startWait, nodes: 3, "two empty nodes are not synced while the node with the data is cut off") {
             world in

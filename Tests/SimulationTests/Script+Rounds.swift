@@ -10,7 +10,7 @@ extension Script {
         Script(.savedVisits, nodes: 3, "it also does if the office restarts between any two visits") { world in
             world.collectsInTurns(restartsOffice: true)
         },
-        Script(.fence, nodes: 3, "an evicted node brings no row back whose delete is collected") { world in
+        Script(.resurrectionFilter, nodes: 3, "an evicted node brings no row back whose delete is collected") { world in
             world.found(0..<3)
             world.kill(2)
             world.evict(world.nodes[2].nodeID, on: 0)

@@ -22,7 +22,7 @@ struct GarbageCollectionTests {
         return (store, rows[0])
     }
 
-    @Test("The fence outlives a restart, also for a tombstone of version 4", arguments: ["", toVersionFour])
+    @Test("The filter outlives a restart, also for a tombstone of version 4", arguments: ["", toVersionFour])
     func durable(downgrade: String) async throws {
         var (store, row) = try await withTombstone()
         await store.close()
@@ -124,7 +124,7 @@ struct GarbageCollectionTests {
         await store.close()
     }
 
-    @Test("The delete of another program fences the todo too", arguments: [false, true])
+    @Test("The delete of another program keeps the todo out too", arguments: [false, true])
     func foreignDelete(isRestarted: Bool) async throws {
         var store = try Store.open(.test(path))
         let row = Row.created(

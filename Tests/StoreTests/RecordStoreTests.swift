@@ -85,7 +85,7 @@ struct RecordStoreTests {
         #expect(check.faults == [] && check.rows?.fingerprint == model.summary.fingerprint)
     }
 
-    @Test("tombstones of records are collected, and the fence keeps the old record out")
+    @Test("tombstones of records are collected, and the filter keeps the old record out")
     func garbageCollection() async throws {
         let shop = try Shop()
         guard case .created(let old) = try await shop.write(.create, "a") else { throw TestFailure("not created") }

@@ -8,7 +8,7 @@ struct MachineClock: Sendable {
 
     /// Its reading at the engines' zero.
     private(set) var epoch: Int64
-    /// Whether the node keeps to this clock, whatever other nodes say. Only a witness overrules it.
+    /// Whether the node keeps to this clock, whatever other nodes say. Only a time source overrules it.
     private(set) var isTrusted: Bool
     /// Whether it has stepped since the start. Somebody has probably set it.
     private(set) var hasStepped: Bool = false

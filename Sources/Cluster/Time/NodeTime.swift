@@ -11,7 +11,7 @@ struct NodeTime: Sendable {
     private static let resumedMilliseconds: Int64 = savingMilliseconds + 300_000
     /// A time server sets such a clock within this time after the start.
     static let settingMilliseconds: Int64 = 3_600_000
-    /// A witness overrules no smaller lead, which a link that is full from the start may feign.
+    /// A time source overrules no smaller lead, which a link that is full from the start may feign.
     private static let overruledLeadMilliseconds: Int64 = 120_000
     /// A leap that has lasted so long is confirmed.
     private static let probationMilliseconds: Int64 = 86_400_000
@@ -26,7 +26,7 @@ struct NodeTime: Sendable {
     /// See `SavedTime`.
     private(set) var agreed: Int64
     private(set) var probation: Int64 = 0
-    private(set) var witnesses: Witnesses
+    private(set) var sources: TimeSources
     /// A peer that is ahead of this node's resumed time. Either may be right. The file does not name it.
     private var later: (node: NodeID?, epoch: Int64)?
     /// Whether the node heeds the later time of a peer. Only the simulator switches that off.
@@ -48,7 +48,7 @@ struct NodeTime: Sendable {
         agreed = saved.agreed
         judgedAt = now
         isNewFile = saved.confirmed == 0 && stamps == .zero
-        witnesses = isNewFile ? .seniors : saved.timeline == 0 ? .none : .timeline(saved.timeline, agreed: saved.agreed)
+        sources = isNewFile ? .seniors : saved.timeline == 0 ? .none : .timeline(saved.timeline, agreed: saved.agreed)
         // Stamps follow those of peers, which may be ahead by the skew.
         let isBehind: Bool = downtime < -2 * Self.skew
         line = Timeline(epoch: isBehind ? confirmedEpoch : clock.epoch, isResumed: isResumed, at: now)
@@ -71,14 +71,14 @@ struct NodeTime: Sendable {
     mutating func advance(_ clockMilliseconds: Int64, peers: [PeerClock], replicaCount: Int, at now: EngineInstant) {
         let isAlone: Bool = replicaCount == 0
         if clock.note(clockMilliseconds, at: now) {
-            // A step before the first confirmed time counts as a start, so a witness still overrules it.
-            if peakEpoch != nil { witnesses = .none }
+            // A step before the first confirmed time counts as a start, so a time source still overrules it.
+            if peakEpoch != nil { sources = .none }
             line.source = nil
         }
-        if let witness = overrulingWitness(among: peers, at: now) {
+        if let source = overrulingSource(among: peers, at: now) {
             clock.noteWrong()
-            follow(witness, at: now)
-            witnesses = .timeline(witness.claim.timeline, agreed: line.epoch + now.wholeMilliseconds)
+            follow(source, at: now)
+            sources = .timeline(source.claim.timeline, agreed: line.epoch + now.wholeMilliseconds)
         } else if clock.isTrusted || isClockProved(by: peers, isAlone: isAlone, at: now) {
             clock.trust()
             takeClock(at: now)
@@ -116,18 +116,18 @@ struct NodeTime: Sendable {
         peer.isSettled && !peer.claim.isResumed && !peer.isEarlier(than: time - now.wholeMilliseconds)
     }
 
-    private mutating func overrulingWitness(among peers: [PeerClock], at now: EngineInstant) -> PeerClock? {
-        if case .none = witnesses { return nil }
-        let present: [PeerClock] = peers.filter { witnesses.include($0, beside: line, at: now) }
+    private mutating func overrulingSource(among peers: [PeerClock], at now: EngineInstant) -> PeerClock? {
+        if case .none = sources { return nil }
+        let present: [PeerClock] = peers.filter { sources.include($0, beside: line, at: now) }
         if present.contains(where: { $0.agrees(with: clock.epoch) }) {
-            witnesses = .none
+            sources = .none
             return nil
         }
         return present.first { peer in
-            let drift: Int64 = witnesses.drift(of: peer.epoch, at: now)
+            let drift: Int64 = sources.drift(of: peer.epoch, at: now)
             return peer.isLater(than: clock.epoch + drift)
                 || (peer.epoch < clock.epoch - drift - Self.overruledLeadMilliseconds
-                    && mayGoBack(to: peer, notBehind: witnesses.agreed, at: now))
+                    && mayGoBack(to: peer, notBehind: sources.agreed, at: now))
         }
     }
 

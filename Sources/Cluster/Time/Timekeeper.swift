@@ -26,7 +26,7 @@ package struct Timekeeper: Sendable {
     private var clocks = PeerClocks()
     private var expiries: SlowExpiries
     private var saved: SavedTime
-    /// A peer on this timeline has another time, so it is no witness for the next start.
+    /// A peer on this timeline has another time, so it is no time source for the next start.
     private var isDisputed: Bool = false
 
     /// `saved`, `stamps`: what the file has at the start; `stamps` is the durable bound of the node's stamps.
@@ -147,7 +147,7 @@ package struct Timekeeper: Sendable {
         memory.agreed = time.agreed
         // Two clocks that agree behind a third are no reason to forget the timeline on which a peer may still run.
         let hasNewTimeline: Bool = line.isShared && time.lead == 0
-        memory.timeline = !hasNewTimeline ? time.witnesses.timeline : isDisputed ? 0 : line.id
+        memory.timeline = !hasNewTimeline ? time.sources.timeline : isDisputed ? 0 : line.id
         memory.lead = expiries.lead
         memory.probation = time.probation
         memory.slowSince = line.isResumed || pending != nil ? expiries.since : 0

@@ -24,7 +24,7 @@ struct Timeline: Sendable {
 }
 
 /// The peers that know better than a trusted clock. They were running while this node was off, and had its time before.
-enum Witnesses: Sendable {
+enum TimeSources: Sendable {
     /// Nodes that start within this time of each other are equally old.
     private static let marginMilliseconds: Int64 = 1_000
 
@@ -37,7 +37,7 @@ enum Witnesses: Sendable {
     /// The timeline that the next start should still look for; 0: none.
     var timeline: Int64 { if case .timeline(let id, _) = self { id } else { 0 } }
 
-    /// No witness has an earlier time.
+    /// No time source has an earlier time.
     var agreed: Int64 { if case .timeline(_, let time) = self { time } else { 0 } }
 
     func include(_ peer: PeerClock, beside own: Timeline, at now: EngineInstant) -> Bool {
@@ -52,7 +52,7 @@ enum Witnesses: Sendable {
         }
     }
 
-    /// How far a witness's clock may have drifted since it agreed with this node's, if its time has this epoch.
+    /// How far a time source's clock may have drifted since it agreed with this node's, if its time has this epoch.
     func drift(of epoch: Int64, at now: EngineInstant) -> Int64 {
         guard case .timeline(_, let agreed) = self else { return 0 }
         return max(epoch + now.wholeMilliseconds - agreed, 0) / PeerClock.driftDivisor

@@ -116,7 +116,7 @@ extension Conflict {
 extension UserRecord {
     /// The values of both versions that are lost in their merge. This version is the stored one, and `watermark` is
     /// that of its node. The node has applied all deletes under its watermark, so none of those ends the stored version.
-    /// Those under `missed` may; the version is rescued then. See `Fence.pendingWatermark`.
+    /// Those under `missed` may; the version is rescued then. See `ResurrectionFilter.pendingWatermark`.
     package func conflicts(
         with other: UserRecord, in merged: UserRecord, _ watermark: Watermark, missed: Watermark = Watermark()
     )

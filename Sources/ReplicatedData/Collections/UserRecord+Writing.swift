@@ -4,7 +4,7 @@ internal import Transport
 package struct WriteTerms: Sendable {
     /// The share that this node's increments go to. The node must have the latest version of each such share.
     package var writer: UInt64
-    /// See `Fence.collectedUpTo`.
+    /// See `ReplicaGC.collectedUpTo`.
     package var collectedUpTo: HybridTime
     /// Whether the collection keeps history. A record that has marks keeps getting them in any case.
     package var keepsHistory: Bool

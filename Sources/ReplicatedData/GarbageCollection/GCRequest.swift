@@ -1,6 +1,6 @@
 package import Transport
 
-/// What garbage collection asks of a store. `Fence.carryOut` has the rules. Each request is part of one transaction.
+/// What garbage collection asks of a store. `ReplicaGC.carryOut` has the rules. Each request is part of one transaction.
 package enum GCRequest: Hashable, Sendable {
     /// Join this roster with the stored one. Replace the other parts, if they are given. See `GCState.hasKnownCluster`.
     case amend(
@@ -9,8 +9,8 @@ package enum GCRequest: Hashable, Sendable {
     case keep(SavedTime)
     /// A reconciliation has brought the state of a peer. Collect, if its watermark is the prepared one.
     case meet(GCState)
-    /// A whole reconciliation has brought all rows of a peer. Join its buried creates with the stored ones.
-    case bury(VersionVector)
+    /// A whole reconciliation has brought all rows of a peer. Join its superseded creates with the stored ones.
+    case noteSuperseded(VersionVector)
     /// A heartbeat has shown that a peer has this replica's watermark.
     case confirmWatermark
     /// Begin a round if a tombstone is due, or go on with the stored one.
@@ -22,21 +22,21 @@ package enum GCRequest: Hashable, Sendable {
     /// Only note whether a tombstone has this age.
     case survey(age: Duration)
     /// This replica has all that the leader had. Keep the proposal until the leader has collected.
-    case prepare(Proposal, Fence.Ticket)
+    case prepare(Proposal, ResurrectionFilter.Generation)
     /// A donor has refused the rows with these keys and these stamps of presence. Rescue the todos now, and remove
     /// the tombstones when the watermark is here.
     case forget([EncodedRow])
     /// The same refusal from a donor whose watermark this node doubts. If it names todos of this replica, all rows stay.
     case dispute([EncodedRow])
-    /// A whole reconciliation has ended that began at this ticket. Take over the donor's watermark.
-    case enter(Watermark, Fence.Ticket)
+    /// A whole reconciliation has ended that began at this generation. Take over the donor's watermark.
+    case enter(Watermark, ResurrectionFilter.Generation)
 }
 
 /// The answer to a `GCRequest`.
 package enum GCAnswer: Hashable, Sendable {
     /// The request is carried out, and has removed these rows.
     case done(removed: [RowHeader])
-    /// The replica has changed since the ticket. Nothing was done.
+    /// The replica has changed since the generation. Nothing was done.
     case outdated
     /// The donor has refused this many todos, and they stay.
     case kept(Int)

@@ -6,7 +6,8 @@ package struct GCState: Hashable, Sendable {
     package enum Part: String, CaseIterable, Sendable {
         case roster
         case watermark = "floor"
-        case buried, absences, proposed
+        case superseded = "buried"
+        case absences, proposed
     }
 
     /// The replicas that a garbage collection waits for.
@@ -14,7 +15,7 @@ package struct GCState: Hashable, Sendable {
     /// What was collected.
     package internal(set) var watermark = Watermark() { didSet { rehash() } }
     /// Covers every create that a delete or a later create has ended. A tombstone does not name the create that it ends.
-    package var buried = VersionVector()
+    package var superseded = VersionVector()
     /// Since when each absent replica is away, by this node's wall clock. A peer takes over the times of replicas that
     /// are new to it.
     package var absences = VersionVector()
@@ -47,7 +48,7 @@ package struct GCState: Hashable, Sendable {
     package var digest: UInt64 { listedDigest ^ offlineWrites.salt }
     private var listedDigest: UInt64 = 0
     /// A hash of the watermark and the roster's amendments, for heartbeats; 0: there are none.
-    package private(set) var mark: UInt32 = 0
+    package private(set) var shortDigest: UInt32 = 0
 
     /// The state of a new database.
     package init() {}
@@ -58,7 +59,7 @@ package struct GCState: Hashable, Sendable {
     }
 
     /// Whether so many nodes are named that no round can add more. Garbage collection has stopped then.
-    package var isFull: Bool { roster.isFull || buried.isFull }
+    package var isFull: Bool { roster.isFull || superseded.isFull }
 
     /// Whether this node has created rows without peers, and has yet to tell one of them.
     package var awaitsMeeting: Bool { offlineWrites.awaitsMeeting }
@@ -72,7 +73,7 @@ package struct GCState: Hashable, Sendable {
     /// For a file whose stamps were all moved in the same way.
     package mutating func moveTimes(_ move: (HybridTime) -> HybridTime) {
         watermark.moveTimes(move)
-        (buried, proposed) = (buried.mapTimes(move), move(proposed))
+        (superseded, proposed) = (superseded.mapTimes(move), move(proposed))
         (time, offlineWrites) = (SavedTime(), OfflineWrites())
         forgetProofs()
     }
@@ -82,7 +83,7 @@ package struct GCState: Hashable, Sendable {
         switch part {
         case .roster: roster != other.roster
         case .watermark: watermark != other.watermark
-        case .buried: buried != other.buried
+        case .superseded: superseded != other.superseded
         case .absences:
             absences != other.absences || hasKnownCluster != other.hasKnownCluster || comparisons != other.comparisons
         case .proposed:
@@ -98,7 +99,7 @@ package struct GCState: Hashable, Sendable {
         switch part {
         case .roster: roster.append(to: &bytes)
         case .watermark: watermark.append(to: &bytes)
-        case .buried: buried.append(to: &bytes)
+        case .superseded: superseded.append(to: &bytes)
         case .absences: absences.append(to: &bytes)
         case .proposed: bytes.append(bigEndian: proposed.rawValue)
         }
@@ -109,7 +110,7 @@ package struct GCState: Hashable, Sendable {
     /// proposed time. In the files of earlier releases, a part may end before any of these.
     package func stored(_ part: Part) -> [UInt8] {
         switch part {
-        case .roster, .watermark, .buried: encoded(part)
+        case .roster, .watermark, .superseded: encoded(part)
         case .absences: encoded(part) + encodedKnowledge + comparisons.encoded
         case .proposed: encoded(part) + delays.encoded + time.encoded + encodedProgress
         }
@@ -158,7 +159,7 @@ package struct GCState: Hashable, Sendable {
         switch part {
         case .roster: roster = try Roster(from: &reader)
         case .watermark: watermark = try Watermark(from: &reader)
-        case .buried: buried = try VersionVector(from: &reader)
+        case .superseded: superseded = try VersionVector(from: &reader)
         case .absences: absences = try VersionVector(from: &reader)
         case .proposed:
             proposed = HybridTime(rawValue: try reader.integer())
@@ -173,7 +174,7 @@ package struct GCState: Hashable, Sendable {
             roster.append(to: &bytes)
             return UInt64(truncatingIfNeeded: SipHash(key0: 0, key1: 0).hash(bytes)) | 1
         }
-        (base, mark) = (hash(roster), UInt32(truncatingIfNeeded: hash(roster.amendments)))
+        (base, shortDigest) = (hash(roster), UInt32(truncatingIfNeeded: hash(roster.amendments)))
         listedDigest = base
         guard let offlineStarts, !offlineStarts.isEmpty else { return }
         var bytes: [UInt8] = []

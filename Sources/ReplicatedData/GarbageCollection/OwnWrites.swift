@@ -19,6 +19,8 @@ struct OwnWrites: Sendable {
     /// The `OfflineStarts` of this process. Mostly there is one at most.
     private var starts: [HybridTime] = []
     private var shared = OfflineWrites()
+    /// The offline creates whose other lives have all come from replicas with the awaited watermark.
+    private var vouched: Set<RowKey> = []
 
     /// Whether a write of `node` gets a tag now.
     static func areTagged(on node: NodeID, _ state: GCState, at wall: WallReading) -> Bool {
@@ -28,7 +30,7 @@ struct OwnWrites: Sendable {
 
     func isEmpty(_ state: GCState) -> Bool { state.offlineWrites.isEmpty && shared.isEmpty }
 
-    func contains(_ stamp: Stamp, _ state: GCState) -> Bool {
+    private func contains(_ stamp: Stamp, _ state: GCState) -> Bool {
         state.offlineWrites.contains(stamp) || shared.contains(stamp)
     }
 
@@ -36,9 +38,29 @@ struct OwnWrites: Sendable {
         state.offlineWrites.contains(entry) || shared.contains(entry)
     }
 
-    func contains(_ row: EncodedRow, _ state: GCState) -> Bool {
-        state.offlineWrites.contains(row) || shared.contains(row)
+    /// Whether the row has the life of an offline create, and no other one that the `awaited` watermark may have ended.
+    ///
+    /// A merge may have joined such a create with a deleted record of its id. The row would then bring the deleted values back,
+    /// so it is given up like any other. That is not so if each further life has come from a replica with the watermark.
+    func isSafe(_ row: EncodedRow, under awaited: Watermark, _ state: GCState) -> Bool {
+        guard state.offlineWrites.contains(row) || shared.contains(row) else { return false }
+        let lives: Set<Stamp> = (row.record?.earlierLives ?? []).union([row.header.presenceStamp])
+        return vouched.contains(row.key) || lives.allSatisfy { !awaited.covers($0) || contains($0, state) }
     }
+
+    /// Notes where a further life of a row has come from. `isTrusted`: its sender has the `awaited` watermark.
+    mutating func noteMerge(
+        of row: EncodedRow, over stored: EncodedRow?, isTrusted: Bool, under awaited: Watermark, _ state: GCState
+    ) {
+        if !isTrusted {
+            if !vouched.isEmpty, row.addsLife(under: awaited, to: stored, in: row) { vouched.remove(row.key) }
+        } else if !isEmpty(state), let stored, isSafe(stored, under: awaited, state) {
+            if row.addsLife(under: awaited, to: stored, in: row) { vouched.insert(row.key) }
+        }
+    }
+
+    /// The senders of the lives so far may lack it.
+    mutating func noteFurtherWatermark() { vouched = [] }
 
     /// `isAhead`: see `OfflineWrites.note`.
     mutating func note(_ write: Stamp, isAhead: Bool, _ state: inout GCState) {

@@ -3,7 +3,7 @@ package import Transport
 /// A round of garbage collection, as its leader's file has it. See DESIGN.md of `Replication`, "A round".
 ///
 /// The leader visits each replica once, which may take days and many starts. A round does two jobs. It brings the leader's
-/// tombstones to all replicas, and gathers their rows and buried creates. And it proposes the due tombstones for which
+/// tombstones to all replicas, and gathers their rows and superseded creates. And it proposes the due tombstones for which
 /// the previous round has done that.
 ///
 ///     leader u64, digest u64, stage u8, four `Arrivals`, latest u64, count u16, count x node u64, then 0 u8, or
@@ -60,7 +60,7 @@ package struct Round: Hashable, Sendable {
 
     /// Adds a page of due tombstones, and begins the visits after the last one. Returns whether further ones are due.
     /// `propose`: a watermark that stands for these tombstones too.
-    mutating func choose<Rows: FencedRows>(
+    mutating func choose<Rows: CollectableRows>(
         _ search: TombstoneSearch, isBounded: Bool, in rows: Rows,
         propose: (_ earlier: Watermark?, [EncodedRow]) -> Watermark?
     ) throws(Rows.Failure) -> Bool {
@@ -77,14 +77,16 @@ package struct Round: Hashable, Sendable {
     }
 
     /// What the visits propose. It lists no tombstone unless it can list all.
-    func proposal<Rows: FencedRows>(_ limit: TombstoneSearch.Limit, in rows: Rows) throws(Rows.Failure) -> Proposal? {
+    func proposal<Rows: CollectableRows>(_ limit: TombstoneSearch.Limit, in rows: Rows) throws(Rows.Failure)
+        -> Proposal?
+    {
         guard let watermark else { return nil }
         let page: TombstoneSearch.Page = try nextPage(under: watermark, limit, in: rows)
         return Proposal(watermark: watermark, tombstones: isLast(page) ? page.tombstones : [])
     }
 
     /// All replicas have had their visit. Returns the next tombstones to remove, and ends the round with the last ones.
-    mutating func collect<Rows: FencedRows>(_ limit: TombstoneSearch.Limit, in rows: Rows) throws(Rows.Failure)
+    mutating func collect<Rows: CollectableRows>(_ limit: TombstoneSearch.Limit, in rows: Rows) throws(Rows.Failure)
         -> Proposal?
     {
         var proposal: Proposal?
@@ -106,7 +108,9 @@ package struct Round: Hashable, Sendable {
         chosen[kind] = min(chosen[kind], arrival - 1)
     }
 
-    private func nextPage<Rows: FencedRows>(under watermark: Watermark, _ limit: TombstoneSearch.Limit, in rows: Rows)
+    private func nextPage<Rows: CollectableRows>(
+        under watermark: Watermark, _ limit: TombstoneSearch.Limit, in rows: Rows
+    )
         throws(Rows.Failure) -> TombstoneSearch.Page
     {
         try TombstoneSearch(upTo: latest, under: watermark, limit).page(after: removed, upTo: chosen, in: rows)

@@ -65,7 +65,9 @@ struct TombstoneSearch {
         takes = { watermark.covers($0) }
     }
 
-    func page<Rows: FencedRows>(after start: Arrivals, upTo end: Arrivals, in rows: Rows) throws(Rows.Failure) -> Page {
+    func page<Rows: CollectableRows>(after start: Arrivals, upTo end: Arrivals, in rows: Rows) throws(Rows.Failure)
+        -> Page
+    {
         var page = Page(end: start)
         var (bytes, count): (Int, Int) = (0, 0)
         for kind in [RowKey.Kind.todo, .record] where !page.isFull && start[kind] < end[kind] {

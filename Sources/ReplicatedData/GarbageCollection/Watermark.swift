@@ -68,14 +68,16 @@ package struct Watermark: Hashable, Sendable {
 
     /// The watermark after a round of `leader` that collects `tombstones`; `nil`: it would name too many nodes.
     /// `now` tells the round from one that its leader has given up.
-    func collecting(_ tombstones: [EncodedRow], buried: VersionVector, by leader: NodeID, at now: HybridTime = .zero)
+    func collecting(
+        _ tombstones: [EncodedRow], superseded: VersionVector, by leader: NodeID, at now: HybridTime = .zero
+    )
         -> Self?
     {
         let latest = tombstones.reduce(HybridTime.zero) { max($0, $1.header.latestStamp.time) }
         var watermark = self
         watermark.time = max(time, latest)
         watermark.rounds.raise(to: Stamp(time: max(latest, now, rounds[leader]?.successor ?? .zero), origin: leader))
-        watermark.stamps.join(buried.mapTimes { min($0, latest) })
+        watermark.stamps.join(superseded.mapTimes { min($0, latest) })
         for tombstone in tombstones { watermark.stamps.raise(to: tombstone.header.presenceStamp) }
         return watermark.rounds.isFull || watermark.stamps.isFull ? nil : watermark
     }

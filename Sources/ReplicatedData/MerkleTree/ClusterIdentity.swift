@@ -83,8 +83,8 @@ package struct ClusterIdentity: Hashable, Sendable {
     }
 
     /// The short form in messages that shows which cluster they belong to.
-    package var mark: ClusterMark {
-        ClusterMark(name: UInt32(truncatingIfNeeded: name), id: isFounded ? UInt32(truncatingIfNeeded: id) : 0)
+    package var shortHash: ClusterHash {
+        ClusterHash(name: UInt32(truncatingIfNeeded: name), id: isFounded ? UInt32(truncatingIfNeeded: id) : 0)
     }
 
     /// Whether a replica with this identity takes over `other`. A founded identity never gives way. It gives way to a
@@ -122,13 +122,13 @@ package struct ClusterIdentity: Hashable, Sendable {
 }
 
 /// The cluster of a message, in eight bytes: a hash of the cluster's name, and one of its id if it is founded, else 0.
-package struct ClusterMark: Hashable, Sendable {
+package struct ClusterHash: Hashable, Sendable {
     /// A hash of the cluster's name.
     package var name: UInt32
     /// A hash of the id of a founded cluster, else 0.
     package var id: UInt32
 
-    /// The default is the mark of a node that stands alone.
+    /// The default is that of a node that stands alone.
     package init(name: UInt32 = 0, id: UInt32 = 0) {
         self.name = name
         self.id = id

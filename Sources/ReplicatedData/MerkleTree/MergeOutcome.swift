@@ -5,7 +5,7 @@ package struct MergeOutcome: Hashable, Sendable {
         /// The row has changed something. `over`: the greatest stamp of the row that it replaced.
         case news(over: Stamp?)
         case known, passedOver, refused, postponed
-        /// The row is merged, but see `Fence.isOutlived`.
+        /// The row is merged, but see `ResurrectionFilter.isOutlived`.
         case outlived(isNews: Bool)
         /// The row is news and no delete, and the disk is nearly full.
         case lacksRoom
@@ -19,11 +19,11 @@ package struct MergeOutcome: Hashable, Sendable {
     package var furthestAhead: Stamp?
     /// Rows left out, since they break a rule of the table or another program has spoilt the row here.
     package var passedOverCount: Int
-    /// Rows that the `Fence` has kept out.
+    /// Rows that the `ResurrectionFilter` has kept out.
     package var refused: [RowHeader] = []
-    /// Rows that a later reconciliation has to bring again: see `Fence.Verdict.postpone`.
+    /// Rows that a later reconciliation has to bring again: see `ResurrectionFilter.Verdict.postpone`.
     package var postponedCount: Int = 0
-    /// Rows whose sender needs the stored version: see `Fence.isOutlived`.
+    /// Rows whose sender needs the stored version: see `ResurrectionFilter.isOutlived`.
     package var outlivedCount: Int = 0
 
     /// Creates a result, by default without rows that are ahead or were left out.

@@ -3,7 +3,7 @@
 ///
 /// The first five change the store, and are durable before the answer.
 package enum StoreQuestion: Hashable, Sendable {
-    /// Rows, and the watermark of their sender: see `Fence.trust(in:)`. After a failure some rows may be merged.
+    /// Rows, and the watermark of their sender: see `ResurrectionFilter.trust`. After a failure some rows may be merged.
     case merge([EncodedRow], from: Watermark)
     /// Like `merge`, and answered like it, for rows in key order. The store begins a bulk load or goes on with it: it keeps
     /// no indexes for lists, and notes the last key. After the end of a bulk load this is a `merge` until the next start.

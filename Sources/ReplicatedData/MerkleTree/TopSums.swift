@@ -8,8 +8,8 @@ package struct TopSums: Hashable, Sendable {
     package let cluster: ClusterIdentity
     /// Roster and watermark.
     package let gc: GCState
-    /// The ticket of the fence.
-    package let ticket: Fence.Ticket
+    /// See `ReplicaGC.generation`.
+    package let generation: ResurrectionFilter.Generation
     /// The last key of the bulk load that is under way; `nil`: none is.
     package let resumeKey: RowKey?
     /// `nil`: the store has no such row. It may be of a later moment than the sums.
@@ -17,9 +17,10 @@ package struct TopSums: Hashable, Sendable {
 
     /// Creates the top of a tree. All parts must be of one moment.
     package init(
-        summary: TreeSummary, sums: [UInt64], cluster: ClusterIdentity, fence: Fence = Fence(), resumeKey: RowKey? = nil
+        summary: TreeSummary, sums: [UInt64], cluster: ClusterIdentity, replicaGC: ReplicaGC = ReplicaGC(),
+        resumeKey: RowKey? = nil
     ) {
-        (gc, ticket, self.resumeKey) = (fence.state, fence.ticket, resumeKey)
+        (gc, generation, self.resumeKey) = (replicaGC.state, replicaGC.generation, resumeKey)
         self.summary = summary
         self.sums = sums
         self.cluster = cluster

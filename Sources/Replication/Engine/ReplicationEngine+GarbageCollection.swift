@@ -20,7 +20,7 @@ extension ReplicationEngine {
     /// The store has another roster or watermark than in `old`.
     mutating func noteRosterAndWatermark(after old: GCState, at now: EngineInstant) -> [Effect] {
         let new: GCState = store.gc
-        if new.mark != old.mark { hastenHeartbeat(at: now) }
+        if new.shortDigest != old.shortDigest { hastenHeartbeat(at: now) }
         if new.watermark != old.watermark {
             gc.watermarkRose()
             own.forget(under: new.watermark)
@@ -32,7 +32,7 @@ extension ReplicationEngine {
 
     /// Tells the store that a peer has its watermark, since no reconciliation has to exchange equal ones. See `OwnWrites`.
     func noteWatermark(in heartbeat: ReplicationMessage.Heartbeat) -> [Effect] {
-        let isEqual: Bool = !heartbeat.isBlank && heartbeat.mark == store.gc.mark
+        let isEqual: Bool = !heartbeat.isBlank && heartbeat.gcDigest == store.gc.shortDigest
         return isEqual && !store.gc.knowsWatermark ? [.collect(.confirmWatermark)] : []
     }
 
@@ -43,13 +43,14 @@ extension ReplicationEngine {
     ) -> [Effect] {
         let areBothOpen: Bool = lifecycle.isActive && heartbeat.isReady
         guard areBothOpen, !reconciliations.isActive(with: peer.nodeID) else { return [] }
-        let differs: Bool = heartbeat.mark != store.gc.mark || ledger.mustTellRoster(after: heartbeat, table, at: now)
+        let differs: Bool =
+            heartbeat.gcDigest != store.gc.shortDigest || ledger.mustTellRoster(after: heartbeat, table, at: now)
         guard differs || lifecycle.seeksReadmission(ledger) || store.gc.awaitsMeeting else {
-            reconciliations.resetBackoff(of: .mark, with: peer.nodeID)
+            reconciliations.resetBackoff(of: .gcDigest, with: peer.nodeID)
             return []
         }
         // The peer's next heartbeat asks again.
-        var request = ReconciliationRequest(.mark, with: [peer], until: now, configuration)
+        var request = ReconciliationRequest(.gcDigest, with: [peer], until: now, configuration)
         // A node that is out serves no clients, so it does not wait for long.
         if lifecycle.admission.isShutOut || !differs && lifecycle.admission.isOut {
             request.rule.backoff = request.rule.backoff.clamped(to: .zero...configuration.heartbeatInterval / 2)

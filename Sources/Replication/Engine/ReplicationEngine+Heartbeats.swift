@@ -66,7 +66,7 @@ extension ReplicationEngine {
             stream: own.id, head: own.head, summary: store.summary, isReady: lifecycle.isActive, isSynced: isSynced,
             isBlank: lifecycle.isBlank, missesNodes: !lifecycle.isProved && ledger.misses(.unreached),
             replicaSum: toldReplicaSum, witness: isWitness(at: now) ? table.membersSum : nil,
-            cluster: own.cluster.unfounded, others: others, mark: store.gc.mark, report: hubReport(at: now))
+            cluster: own.cluster.unfounded, others: others, gcDigest: store.gc.shortDigest, report: hubReport(at: now))
     }
 
     /// While all replicas run, each one sees for itself who they are.

@@ -137,7 +137,7 @@ extension ReplicationEngine {
     }
 
     private mutating func amendOwnEntry(isIn: Bool) -> [Effect] {
-        for peer in peers { reconciliations.resetBackoff(of: .mark, with: peer.nodeID) }
+        for peer in peers { reconciliations.resetBackoff(of: .gcDigest, with: peer.nodeID) }
         var roster: Roster = store.gc.roster
         roster.retire(table.id)
         if isIn, let local = ledger.members.local { roster.admit(local) }
@@ -161,7 +161,7 @@ extension ReplicationEngine {
     mutating func advanceHandOver(at now: EngineInstant) -> [Effect] {
         guard let handOver = lifecycle.pendingHandOver else { return [] }
         for node in table.equals(of: store) {
-            ledger.note(.receipt(since: now, edits: store.edits, mayInherit: false), from: node)
+            ledger.note(.handOver(since: now, edits: store.edits, mayInherit: false), from: node)
             if store.edits.covers(handOver.began) { ledger.unshared.noteCompared(asOf: now, at: now) }
         }
         if let end = handOver.end(ledger, table, at: now) {

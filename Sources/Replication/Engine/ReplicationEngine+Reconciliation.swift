@@ -160,7 +160,7 @@ extension ReplicationEngine {
         if case .open(let open) = open {
             initiator = open.node
             // A node without peers has no other way to meet its cluster.
-            let isStranger: Bool = own.cluster.isStrange(open.cluster.mark, isMember: table.has(initiator))
+            let isStranger: Bool = own.cluster.isStrange(open.cluster.shortHash, isMember: table.has(initiator))
             if isStranger, !table.isEmpty { return nil }
             if prefersBackfill(to: open, at: now) { return nil }
         }

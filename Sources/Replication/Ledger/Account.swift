@@ -30,7 +30,7 @@ struct Account: Sendable {
         var knownUntil: EngineInstant { max(since, coveredUntil ?? since, witnessedUntil ?? since) }
     }
 
-    private typealias Receipt = (since: EngineInstant, edits: EditBarrier)
+    private typealias HandedOver = (since: EngineInstant, edits: EditBarrier)
 
     private(set) var standing: Standing = .excluded
     /// `false` for a peer that has left or was evicted. It may still be handing its rows over.
@@ -39,8 +39,8 @@ struct Account: Sendable {
     var comparison: PeerComparison?
     /// It has been a peer, also of an earlier process.
     var hasGone: Bool = false
-    private var receipt: Receipt?
-    private var heirsReceipt: Receipt?
+    private var handOver: HandedOver?
+    private var handOverToHeir: HandedOver?
     private var lastRound: Int = 0
 
     /// `isVisit`: whether a new peer is on a visit even if this node has never seen it go.
@@ -63,9 +63,9 @@ struct Account: Sendable {
             guard standing.delivers, new.until >= comparison?.until ?? .zero else { return }
             comparison = new
             if standing != .peer { comparison?.isTogether = false }
-        case .receipt(let since, let edits, let mayInherit):
-            if since >= receipt?.since ?? .zero { receipt = (since, edits) }
-            if mayInherit { heirsReceipt = (since, edits) }
+        case .handOver(let since, let edits, let mayInherit):
+            if since >= handOver?.since ?? .zero { handOver = (since, edits) }
+            if mayInherit { handOverToHeir = (since, edits) }
         case .visit(let round): lastRound = max(lastRound, round)
         }
     }
@@ -77,7 +77,7 @@ struct Account: Sendable {
         case .coverage, .wholeRoster: standing.delivers
         case .comparison: isReplica && standing != .replaced
         case .visit: isReplica
-        case .writes, .noRenewals, .receipt: true
+        case .writes, .noRenewals, .handOver: true
         }
     }
 
@@ -89,8 +89,8 @@ struct Account: Sendable {
         case .comparison(let since): comparison.map { $0.until >= since } ?? false
         case .writes(let time): comparison?.wallMilliseconds ?? .min >= time
         case .noRenewals(let time): comparison?.settledMilliseconds ?? .min >= time
-        case .receipt(let since, let editsUpTo, let mayInherit):
-            (mayInherit ? heirsReceipt : receipt).map { $0.since >= since && $0.edits.covers(editsUpTo) } ?? false
+        case .handOver(let since, let editsUpTo, let mayInherit):
+            (mayInherit ? handOverToHeir : handOver).map { $0.since >= since && $0.edits.covers(editsUpTo) } ?? false
         case .visit(let round): lastRound >= round
         }
     }

@@ -13,7 +13,7 @@ enum Evidence: Sendable {
     case roster(since: EngineInstant)
     /// The replica has all that this node had at `since`, and the edits that `edits` covers. `mayInherit`: it is also
     /// synced, and has stored this node's roster.
-    case receipt(since: EngineInstant, edits: EditBarrier, mayInherit: Bool)
+    case handOver(since: EngineInstant, edits: EditBarrier, mayInherit: Bool)
     /// Each side has all that the other one had, by a reconciliation for the `Round` with this number.
     case visit(round: Int)
 }
@@ -30,7 +30,7 @@ enum Need: Sendable {
     case writes(upTo: Int64)
     /// It renews no record that expired before this wall time.
     case noRenewals(upTo: Int64)
-    case receipt(since: EngineInstant, editsUpTo: EngineInstant, mayInherit: Bool)
+    case handOver(since: EngineInstant, editsUpTo: EngineInstant, mayInherit: Bool)
     case visit(round: Int)
 }
 

@@ -234,7 +234,7 @@ struct Ledger: Sendable {
         if outcome.isHandedOver {
             unshared.noteCompared(asOf: end.began, at: now)
             let mayInherit: Bool = outcome.isPeerSynced && outcome.hasPeerRoster
-            note(.receipt(since: end.began, edits: led.baseline.edits, mayInherit: mayInherit), from: end.peer)
+            note(.handOver(since: end.began, edits: led.baseline.edits, mayInherit: mayInherit), from: end.peer)
         }
         if outcome.hasPeerRoster { note(.roster(since: end.began), from: end.peer) }
         if outcome.isProof, let round = led.round { note(.visit(round: round), from: end.peer) }

@@ -139,7 +139,7 @@ struct FirstSync: Hashable, Sendable {
             let report = table[report: peer.nodeID]
             guard !isEmpty else { return true }
             // A peer without rows may have collected the tombstones of this node's rows.
-            return report.summary?.count == 0 ? report.mark != 0 : !report.isBlank
+            return report.summary?.count == 0 ? report.gcDigest != 0 : !report.isBlank
         }
     }
 

@@ -30,7 +30,7 @@ package struct HandOver: Hashable, Sendable {
     func end(_ ledger: Ledger, _ table: PeerTable, at now: EngineInstant) -> End? {
         // Other programs may write on, and a reconciliation may lack what the store has taken over since its beginning.
         let isShared: Bool = ledger.unshared.isComplete && ledger.unshared.count == 0
-        if isShared, ledger.hasAny(.receipt(since: began, editsUpTo: began, mayInherit: false)) { return .safe }
+        if isShared, ledger.hasAny(.handOver(since: began, editsUpTo: began, mayInherit: false)) { return .safe }
         if table.isEmpty { return ledger.replicas.isEmpty ? .alone : .unsure }
         return now < deadline ? nil : .unsure
     }

@@ -310,7 +310,7 @@ struct Lifecycle: Sendable {
     mutating func reviewAdmission(_ store: StoreState, _ ledger: Ledger, _ table: PeerTable, at now: EngineInstant) {
         precondition(!isStopping, "a stopping node reviews its admission")
         guard admission.past != .member, isSynced(table) else { return }
-        guard !ledger.misses(.unreached), table.votes(on: store.gc.mark, at: now).isUnanimous else { return }
+        guard !ledger.misses(.unreached), table.votes(on: store.gc.shortDigest, at: now).isUnanimous else { return }
         admission.noteAgreement(at: now)
     }
 
@@ -332,7 +332,7 @@ struct Lifecycle: Sendable {
         case .member:
             if isUpToDate || ledger.misses(.expectedPeer) { return true }
             // Either this node's file is old, or the donor's was. The peers tell which, even if the donor is the only one.
-            return !table.votes(onMarkOf: donor, at: now).isMajority
+            return !table.votes(onDigestOf: donor, at: now).isMajority
         }
     }
 
@@ -349,7 +349,7 @@ struct Lifecycle: Sendable {
         guard admission.isOut, !outcome.isBehind else { return false }
         guard departure.retirement == nil, !ledger.surroundings.hasLostName else { return false }
         // An unproven eviction stays in the roster as long as a peer may have a doubtful watermark.
-        return admission.isShutOut || table.votes(on: store.gc.mark, at: now).isUnanimous
+        return admission.isShutOut || table.votes(on: store.gc.shortDigest, at: now).isUnanimous
     }
 
     /// Whether this node is in the roster, and has the rows of all replicas.
@@ -381,6 +381,6 @@ struct Lifecycle: Sendable {
     /// Whether this node retires, and a synced peer has all its data and knows that it is out.
     private func hasHeir(_ ledger: Ledger) -> Bool {
         guard let began = departure.retirement?.began, let outSince = admission.outSince else { return false }
-        return ledger.hasAny(.receipt(since: outSince, editsUpTo: began, mayInherit: true))
+        return ledger.hasAny(.handOver(since: outSince, editsUpTo: began, mayInherit: true))
     }
 }

@@ -11,8 +11,8 @@ struct PeerReport: Hashable, Sendable {
     /// When the last heartbeat came, or when the node became a peer.
     private var lastSign: EngineInstant?
     private(set) var summary: TreeSummary?
-    /// See `GCState.mark`.
-    private(set) var mark: UInt32 = 0
+    /// See `GCState.shortDigest`.
+    private(set) var gcDigest: UInt32 = 0
     private(set) var isReady = false
     private(set) var isSynced = false
     /// All its data came from other nodes.
@@ -55,7 +55,7 @@ struct PeerReport: Hashable, Sendable {
     ) {
         isHeard = true
         lastSign = now
-        (summary, mark) = (heartbeat.summary, heartbeat.mark)
+        (summary, gcDigest) = (heartbeat.summary, heartbeat.gcDigest)
         (isReady, isSynced, isBlank) = (heartbeat.isReady, heartbeat.isSynced, heartbeat.isBlank)
         if witness != heartbeat.witness { witnessSince = now }
         witness = heartbeat.witness
@@ -70,7 +70,7 @@ struct PeerReport: Hashable, Sendable {
 
     /// Whether the peer's last heartbeat has shown the same state as `own`, apart from its rows.
     func agrees(with own: ReplicationMessage.Heartbeat) -> Bool {
-        mark == own.mark && isReady == own.isReady && isSynced == own.isSynced
+        gcDigest == own.gcDigest && isReady == own.isReady && isSynced == own.isSynced
     }
 
     /// For how long the peer has shown another root than `own`. A change since the last heartbeat counts only if the next

@@ -71,26 +71,26 @@ extension PeerTable {
         return peers.shuffled(using: &generator).sorted { rank($0) < rank($1) }
     }
 
-    /// How many peers have this `GCState.mark`. In a large cluster only recent heartbeats count, and distant peers send none.
-    func votes(on mark: UInt32?, at now: EngineInstant) -> Votes {
+    /// How many peers have this `GCState.shortDigest`. In a large cluster only recent heartbeats count, and distant peers send none.
+    func votes(on gcDigest: UInt32?, at now: EngineInstant) -> Votes {
         let near: [PeerReport] = peers.filter { !star.isDistant($0.nodeID) }.map { self[report: $0.nodeID] }
         let voters: [PeerReport] = near.filter { report in
             let isRecent: Bool = report.isHeard && report.silence(at: now) <= configuration.headsInterval
             return !report.isBlank && (!isEpidemic || isRecent)
         }
-        return Votes(agreeing: voters.count { $0.mark == mark }, count: voters.count)
+        return Votes(agreeing: voters.count { $0.gcDigest == gcDigest }, count: voters.count)
     }
 
-    /// The same for the mark in this peer's heartbeats.
-    func votes(onMarkOf node: NodeID, at now: EngineInstant) -> Votes {
-        votes(on: self[report: node].isHeard ? self[report: node].mark : nil, at: now)
+    /// The same for the digest in this peer's heartbeats.
+    func votes(onDigestOf node: NodeID, at now: EngineInstant) -> Votes {
+        votes(on: self[report: node].isHeard ? self[report: node].gcDigest : nil, at: now)
     }
 
     /// The open peers whose last heartbeat has shown this node's rows, watermark and roster.
     func equals(of store: StoreState) -> [NodeID] {
         peers.map(\.nodeID).filter { node in
             let report: PeerReport = self[report: node]
-            let isEqual: Bool = report.summary == store.summary && report.mark == store.gc.mark
+            let isEqual: Bool = report.summary == store.summary && report.gcDigest == store.gc.shortDigest
             return report.isReady && isEqual
         }
     }

@@ -1,112 +1,179 @@
 internal import ACSReplicatedData
 
-/// The donor's part in GC during one reconciliation: it learns the initiator's watermark, and tells a rejoining replica
-/// which rows it refuses.
+/// The donor's part in garbage collection during one reconciliation. It connects three parts: the `Meeting` of the two
+/// states, the `Visit` of a round, and the `Refusals` for a replica that rejoins.
 struct DonorGC: Sendable {
-    /// Refusals that wait for the donor's next answer. One batch of ordinary keys takes a fifth of this.
-    private static let maxRefusedBytes = 2 << 20
-
-    private enum Meeting: Sendable { case none, told, met, failed }
-
-    private var meeting = Meeting.none
-    private var hasToldAgain: Bool = false
+    private var meeting = Meeting()
+    private var visit = Visit()
+    private var refusals = Refusals()
+    /// Those of the last `open`.
     private var terms: ReconciliationTerms?
-    private var proposal: Proposal?
-    /// The initiator's buried creates, while the donor may lack some of them.
-    private var buried: VersionVector?
-    /// The donor's watermark and ticket when it accepted.
-    private var own = (watermark: Watermark(), ticket: Fence.Ticket())
+
     /// The initiator's watermark before it read any row.
-    private(set) var peerWatermark = Watermark()
-    private var refused: (rows: [EncodedRow], bytes: Int) = ([], 0)
-    /// The initiator does not learn of some refusals, so it needs another reconciliation.
-    private(set) var hasUntoldRefusals = false
-
-    /// Whether the donor lacks the initiator's watermark.
-    var isBehind: Bool { !own.watermark.includes(peerWatermark) }
-
-    /// Whether the initiator has opened to rejoin.
-    var hasRejoiningPeer: Bool { terms?.isRejoining == true }
-
+    var peerWatermark: Watermark { meeting.peerWatermark }
+    /// Whether the donor lacks that watermark.
+    var isBehind: Bool { !meeting.ownWatermark.includes(peerWatermark) }
     /// Whether the donor has stored the initiator's roster.
-    var hasRoster: Bool { meeting != .failed }
+    var hasRoster: Bool { !meeting.hasFailed }
+    var hasRejoiningPeer: Bool { terms?.isRejoining == true }
+    /// The initiator does not learn of some refusals, so it needs another reconciliation.
+    var hasUntoldRefusals: Bool { refusals.hasUntold }
 
-    /// The next question that ends a whole reconciliation. The answer to `topSums` goes to the initiator as a report.
-    mutating func nextEnding() -> StoreQuestion? {
-        if let buried = buried.take() { return .collect(.bury(buried)) }
-        if own.watermark == peerWatermark, let proposal = proposal.take() {
-            return .collect(.prepare(proposal, own.ticket))
-        }
-        return terms.map { $0.step != .repair } == true ? .topSums : nil
+    /// Whether the donor accepts. Otherwise it sends its `greeting`, and the initiator opens again.
+    mutating func accepts(_ terms: ReconciliationTerms, _ top: TopSums) throws(ReconciliationError) -> Bool {
+        let accepts: Bool = try meeting.accepts(terms, top.gc)
+        self.terms = terms
+        visit.begin(at: top)
+        return accepts
     }
 
-    /// The state that the donor tells in place of accepting. Equal digests mean equal offline starts, so an empty list will
-    /// do. It still shows that this donor is later than 0.7.0.
+    /// Equal digests mean equal offline starts, so an empty list will do.
     func greeting(_ state: GCState) -> ReconciliationMessage {
         var state: GCState = state
         if terms?.digest == state.digest { state.offlineStarts = nil }
         return .gc(meeting: state)
     }
 
-    /// The state that ends a visit. The initiator reads no offline starts from it.
+    /// The initiator has answered the greeting with its own state.
+    mutating func meet(_ state: GCState) throws(ReconciliationError) -> GCRequest {
+        try meeting.noteAnswer(state)
+        visit.noteSuperseded(state.superseded)
+        return .meet(state)
+    }
+
+    mutating func meetingFailed() { meeting.fail() }
+
+    mutating func keep(_ proposal: Proposal) throws(ReconciliationError) {
+        guard terms?.step == .propose else { throw .malformed }
+        try visit.keep(proposal)
+    }
+
+    mutating func note(_ merge: MergeOutcome) { refusals.note(merge, areWanted: hasRejoiningPeer) }
+
+    /// The refusals since the last call. Send them only while the initiator receives.
+    mutating func takeRefusals() -> [[UInt8]] { refusals.take() }
+
+    /// The next question that ends a whole reconciliation. The answer to `topSums` goes to the initiator as a `report`.
+    mutating func nextEnding() -> StoreQuestion? {
+        if let request = visit.nextRequest(hasSameWatermark: meeting.ownWatermark == peerWatermark) {
+            return .collect(request)
+        }
+        return terms.map { $0.step != .repair } == true ? .topSums : nil
+    }
+
+    /// The initiator reads no offline starts from it.
     func report(_ state: GCState) -> ReconciliationMessage {
         var state: GCState = state
         state.offlineStarts = nil
         return .gc(state)
     }
+}
 
-    /// Whether the donor accepts. Otherwise it tells its state, and the initiator opens again.
-    mutating func accepts(_ terms: ReconciliationTerms, _ top: TopSums) throws(ReconciliationError) -> Bool {
-        guard meeting != .told else { throw .malformed }
-        (self.terms, own) = (terms, (top.gc.watermark, top.ticket))
-        if buried.map(top.gc.buried.includes) == true { buried = nil }
-        // The initiator has to list the offline starts that this meeting has released, before it gets their rows.
-        if meeting == .met, top.gc.awaitsMeeting, !exchange(&hasToldAgain, with: true) {
-            meeting = .told
-            return false
+/// The exchange of both sides' states, before any row travels.
+///
+/// Each side has to know the other's watermark to judge its rows. Mostly the digests in `open` are equal, and the donor
+/// accepts at once. Otherwise it tells its state, and the initiator answers with its own and opens again:
+///
+///     unmet ──other digest, or a proposal──▶ told ──the answer──▶ met ──the store fails──▶ failed
+///                                             ▲──offline starts, once──┘
+///
+/// The answer may release offline writes of the donor. The initiator has to list their starts before it gets their rows, or an
+/// old image could deliver them twice. So the donor then tells its state once more.
+private struct Meeting: Sendable {
+    private enum Stage: Sendable { case unmet, told, met, failed }
+
+    private var stage = Stage.unmet
+    private var hasToldAgain: Bool = false
+    /// The donor's watermark at the last `open`.
+    private(set) var ownWatermark = Watermark()
+    private(set) var peerWatermark = Watermark()
+
+    var hasFailed: Bool { stage == .failed }
+
+    mutating func accepts(_ terms: ReconciliationTerms, _ own: GCState) throws(ReconciliationError) -> Bool {
+        ownWatermark = own.watermark
+        switch stage {
+        case .told: throw .malformed
+        case .unmet where terms.digest == own.digest && terms.step != .propose: peerWatermark = own.watermark
+        case .unmet: stage = .told
+        case .met where own.awaitsMeeting && !hasToldAgain:
+            hasToldAgain = true
+            stage = .told
+        case .met, .failed: break
         }
-        guard meeting == .none else { return true }
-        guard terms.digest == top.gc.digest, terms.step != .propose else {
-            meeting = .told
-            return false
-        }
-        peerWatermark = own.watermark
-        return true
+        return stage != .told
     }
 
-    mutating func meet(_ state: GCState) throws(ReconciliationError) -> GCRequest {
-        guard meeting == .told else { throw .malformed }
-        (meeting, peerWatermark, buried) = (.met, state.watermark, state.buried)
-        return .meet(state)
+    mutating func noteAnswer(_ state: GCState) throws(ReconciliationError) {
+        guard stage == .told else { throw .malformed }
+        stage = .met
+        peerWatermark = state.watermark
     }
 
-    mutating func meetingFailed() { meeting = .failed }
+    mutating func fail() {
+        precondition(stage != .told, "the store fails while the donor waits for an answer")
+        stage = .failed
+    }
+}
+
+/// What the donor stores once it has all rows of the initiator.
+///
+/// Neither may be stored earlier. A watermark that covers the initiator's superseded creates also covers its living rows from
+/// before them. And a prepared replica vouches that it has all rows under the proposal.
+private struct Visit: Sendable {
+    /// The initiator's superseded creates, while the donor may lack some of them.
+    private var superseded: VersionVector?
+    private var proposal: Proposal?
+    private var generation = ResurrectionFilter.Generation()
+
+    mutating func begin(at top: TopSums) {
+        generation = top.generation
+        if superseded.map(top.gc.superseded.includes) == true { superseded = nil }
+    }
+
+    mutating func noteSuperseded(_ creates: VersionVector) { superseded = creates }
 
     mutating func keep(_ proposal: Proposal) throws(ReconciliationError) {
-        guard terms?.step == .propose, self.proposal == nil else { throw .malformed }
+        guard self.proposal == nil else { throw .malformed }
         self.proposal = proposal
     }
 
-    /// Keeps the key and the stamp of presence of each refused row, in the form of a tombstone.
-    mutating func note(_ merge: MergeOutcome) {
-        guard terms?.isRejoining == true else {
+    mutating func nextRequest(hasSameWatermark: Bool) -> GCRequest? {
+        if let creates = superseded.take() { return .noteSuperseded(creates) }
+        return hasSameWatermark ? proposal.take().map { .prepare($0, generation) } : nil
+    }
+}
+
+/// The rows of the initiator that the donor's watermark keeps out.
+///
+/// A replica may take that watermark only if it has learnt of each of them. So a refusal that cannot be told makes the whole
+/// reconciliation count as incomplete.
+private struct Refusals: Sendable {
+    /// One batch of ordinary keys takes a fifth of this.
+    private static let maxBytes: Int = 2 << 20
+
+    private var refused: (rows: [EncodedRow], bytes: Int) = ([], 0)
+    private(set) var hasUntold: Bool = false
+
+    /// Keeps the key and the stamp of presence of each refused row, in the form of a tombstone. `areWanted`: the initiator rejoins.
+    mutating func note(_ merge: MergeOutcome, areWanted: Bool) {
+        guard areWanted else {
             // The watermark may have risen during the reconciliation.
-            if merge.refused.contains(where: { !$0.isDeleted }) { hasUntoldRefusals = true }
+            if merge.refused.contains(where: { !$0.isDeleted }) { hasUntold = true }
             return
         }
         // The key was created again after the comparison, so this reconciliation does not bring the rejoining replica
         // that version.
-        if merge.outlivedCount > 0 { hasUntoldRefusals = true }
+        if merge.outlivedCount > 0 { hasUntold = true }
         for row in merge.refused {
-            guard refused.bytes < Self.maxRefusedBytes else { return hasUntoldRefusals = true }
+            guard refused.bytes < Self.maxBytes else { return hasUntold = true }
             let name = EncodedRow(naming: row)
             refused.rows.append(name)
             refused.bytes += name.bytes.count
         }
     }
 
-    /// The refusals since the last call. Send them only while the initiator receives.
-    mutating func takeRefusals() -> [[UInt8]] {
+    mutating func take() -> [[UInt8]] {
         defer { refused = ([], 0) }
         return ReconciliationMessage.rowMessages(refused.rows, as: ReconciliationMessage.refused)
     }

@@ -6,31 +6,31 @@ struct InitiatorGC: Sendable {
     let plan: ReconciliationPlan
     /// The donor's watermark before it read any row.
     private(set) var donorWatermark = Watermark()
-    /// The donor's buried creates, while this node may lack some of them.
-    private var buried: VersionVector?
+    /// The donor's superseded creates, while this node may lack some of them.
+    private var superseded: VersionVector?
     private var meetingCount: Int = 0
     private var toldCount: Int = 0
-    /// The ticket at the opening, if this node rejoins.
-    private var ticket: Fence.Ticket?
+    /// The generation at the opening, if this node rejoins.
+    private var generation: ResurrectionFilter.Generation?
 
     init(_ plan: ReconciliationPlan) { self.plan = plan }
 
-    var isRejoining: Bool { ticket != nil }
+    var isRejoining: Bool { generation != nil }
 
     /// The next request that ends a whole reconciliation. `mayEnter`: the donor has judged all rows of this node, and
     /// has sent all of its own. This node would refuse a living row that comes after the watermark.
     mutating func nextEnding(mayEnter: Bool) -> GCRequest? {
-        if let buried = buried.take() { return .bury(buried) }
-        return mayEnter ? ticket.take().map { .enter(donorWatermark, $0) } : nil
+        if let superseded = superseded.take() { return .noteSuperseded(superseded) }
+        return mayEnter ? generation.take().map { .enter(donorWatermark, $0) } : nil
     }
 
     /// The donor has told its state at the end of a round's visit.
-    mutating func noteReport(_ state: GCState) { buried = state.buried }
+    mutating func noteReport(_ state: GCState) { superseded = state.superseded }
 
     /// The donor has told its state in place of accepting. It does so again if the meeting has released offline starts.
     mutating func meet(_ state: GCState) throws(ReconciliationError) -> GCRequest {
         guard meetingCount < 2 else { throw .malformed }
-        (meetingCount, donorWatermark, buried) = (meetingCount + 1, state.watermark, state.buried)
+        (meetingCount, donorWatermark, superseded) = (meetingCount + 1, state.watermark, state.superseded)
         return .meet(state)
     }
 
@@ -38,8 +38,8 @@ struct InitiatorGC: Sendable {
     mutating func open(_ top: TopSums) -> (terms: ReconciliationTerms, messages: [ReconciliationMessage]) {
         // A donor that accepts without telling its state has the same digest.
         if meetingCount == 0 { donorWatermark = top.gc.watermark }
-        ticket = top.gc.watermark.includes(donorWatermark) ? nil : top.ticket
-        if buried.map(top.gc.buried.includes) == true { buried = nil }
+        generation = top.gc.watermark.includes(donorWatermark) ? nil : top.generation
+        if superseded.map(top.gc.superseded.includes) == true { superseded = nil }
         var messages: [ReconciliationMessage] = []
         if toldCount < meetingCount {
             toldCount = meetingCount

@@ -32,7 +32,7 @@ package struct ReconciliationInitiator: Reconciliation {
         case meeting
         /// The store forgets refused rows.
         case forgetting(then: State)
-        /// The store takes over the donor's buried creates, or its watermark.
+        /// The store takes over the donor's superseded creates, or its watermark.
         case entering
         case over
     }

@@ -70,7 +70,7 @@ package enum ReconciliationMessage: Hashable, Sendable {
     case cluster(ClusterIdentity)
     case gc(GCState)
     case proposal(Proposal)
-    /// Rows of a rejoining replica that the donor's fence keeps out.
+    /// Rows of a rejoining replica that the donor's filter keeps out.
     case refused([EncodedRow])
 
     /// Opens a reconciliation.

@@ -24,7 +24,7 @@ package struct ReconciliationOutcome: Hashable, Sendable {
     package var keptCount = 0
     /// Living rows that the donor refused, and that it will take once this side has its watermark.
     package var sparedCount: Int = 0
-    /// Living rows of the other side that this side's fence has refused.
+    /// Living rows of the other side that this side's filter has refused.
     package var refusedCount = 0
     /// See `MergeOutcome.postponedCount`. This side then stays behind.
     package var postponedCount: Int = 0

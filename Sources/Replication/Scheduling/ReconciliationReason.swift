@@ -17,7 +17,7 @@ enum ReconciliationReason: Hashable, Sendable, CaseIterable {
     /// A round of garbage collection.
     case round
     /// The peer has another watermark or roster.
-    case mark
+    case gcDigest
     /// The other node may have this node's id.
     case copy
     /// The peer holds writes that a client's token names.
@@ -52,7 +52,7 @@ enum ReconciliationReason: Hashable, Sendable, CaseIterable {
         case .catchUp: return outcome.isComplete && outcome.peerEditLagMilliseconds == 0
         case .visit: return Self.sweep.isServed(by: outcome) && outcome.namesAll
         // Only the peer's next heartbeat tells.
-        case .mark: return false
+        case .gcDigest: return false
         }
     }
 }
@@ -115,7 +115,7 @@ extension ReconciliationReason {
         case .confirmation: ReconciliationRule(maxReconciliations: 4, backoff: .milliseconds(200) ... .seconds(5))
         case .round: ReconciliationRule(maxReconciliations: 4, backoff: .milliseconds(250) ... .seconds(16))
         // The peer's disk may be full, and every node would reconcile with it.
-        case .mark: ReconciliationRule(backoff: .milliseconds(100) ... .seconds(64))
+        case .gcDigest: ReconciliationRule(backoff: .milliseconds(100) ... .seconds(64))
         case .copy: ReconciliationRule(pause: .milliseconds(500))
         }
     }

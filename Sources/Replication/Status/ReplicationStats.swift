@@ -26,7 +26,7 @@ package struct ReplicationStats: Hashable, Sendable {
     package var mergedRows = 0
     /// Merged rows whose writer's clock was further ahead than the allowed skew.
     package var aheadRows = 0
-    /// Rows in changes messages that the fence has kept out.
+    /// Rows in changes messages that the filter has kept out.
     package var fencedRows = 0
     /// Merges that the store could not carry out.
     package var failedMerges = 0

@@ -45,7 +45,9 @@ struct HeartbeatTimer: Sendable {
             last.heartbeat.summary = new.summary
             last.heartbeat.others = new.others
             let isStuck: Bool = ledger.unshared.isStuck(at: now, after: table.batchInterval)
-            guard last.heartbeat == new, table[report: hub.nodeID].mark == new.mark, !isStuck else { return nil }
+            guard last.heartbeat == new, table[report: hub.nodeID].gcDigest == new.gcDigest, !isStuck else {
+                return nil
+            }
             due = now + table.configuration.heartbeatInterval
             return []
         }

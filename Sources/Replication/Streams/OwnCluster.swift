@@ -2,7 +2,7 @@ internal import ACSReplicatedData
 
 /// The cluster that this node's messages name. Changes name their cluster, since an address may pass to another one.
 struct OwnCluster: Sendable {
-    private(set) var mark = ClusterMark()
+    private(set) var shortHash = ClusterHash()
     private var identity: ClusterIdentity?
     /// The identity that the store was last asked to take over.
     private var askedFor: ClusterIdentity?
@@ -11,22 +11,22 @@ struct OwnCluster: Sendable {
     var unfounded: ClusterIdentity? { identity.flatMap { $0.isFounded ? nil : $0 } }
 
     mutating func enter(_ cluster: ClusterIdentity) {
-        mark = cluster.mark
+        shortHash = cluster.shortHash
         identity = cluster
         askedFor = nil
     }
 
-    /// Whether changes with this mark are merged. `isMember`: their origin is a peer.
-    func admits(_ theirs: ClusterMark, isMember: Bool) -> Bool {
-        !theirs.isForeign(to: mark) && !isStrange(theirs, isMember: isMember)
+    /// Whether changes with this hash are merged. `isMember`: their origin is a peer.
+    func admits(_ theirs: ClusterHash, isMember: Bool) -> Bool {
+        !theirs.isForeign(to: shortHash) && !isStrange(theirs, isMember: isMember)
     }
 
-    /// Whether to distrust a message with this mark. That is so while this node has no founded cluster, the message
+    /// Whether to distrust a message with this hash. That is so while this node has no founded cluster, the message
     /// names another founded one, and its sender is no member. Such a message may be a recorded one, or meant for a
     /// node that had this address before.
-    func isStrange(_ theirs: ClusterMark, isMember: Bool) -> Bool {
+    func isStrange(_ theirs: ClusterHash, isMember: Bool) -> Bool {
         guard let unfounded, theirs.id != 0 else { return false }
-        return theirs != unfounded.founded.mark && !isMember
+        return theirs != unfounded.founded.shortHash && !isMember
     }
 
     /// Whether the store should take over the identity that another node has told; `true` once for each one that beats

@@ -38,7 +38,7 @@ struct OwnStream: Sendable {
                 maxBytes: sender.maxMessageBytes - ReplicationMessage.changesHeaderBytes)
             // The message is kept for pulls. An array that grows by itself would take up to twice the room.
             var message: [UInt8] = ReplicationMessage.changesHeader(
-                stream: id, sequence: head, cluster: cluster.mark, version: version, rowBytes: bytes)
+                stream: id, sequence: head, cluster: cluster.shortHash, version: version, rowBytes: bytes)
             for row in rest.prefix(count) { message += row.bytes }
             messages.append(ChangesForms(whole: message, deltas: DeltaMessage.encode(rest.prefix(count), of: message)))
             rest.removeFirst(count)

@@ -37,7 +37,7 @@ package struct SyncToken: Hashable, Sendable {
         var bytes: [UInt8] = []
         bytes.reserveCapacity(13 + 24 * heads.count)
         bytes.append(Self.version)
-        bytes.append(bigEndian: Self.mark(of: cluster))
+        bytes.append(bigEndian: Self.prefix(of: cluster))
         for head in heads { head.append(to: &bytes) }
         let mac: UInt64 = Self.mac(bytes[...], cluster)
         bytes.append(bigEndian: mac)
@@ -51,7 +51,7 @@ package struct SyncToken: Hashable, Sendable {
         guard (1...Self.maxHeads).contains(count), bytes.count == 13 + 24 * count,
             (try? reader.integer(UInt8.self)) == Self.version
         else { throw .invalid }
-        guard (try? reader.integer(UInt32.self)) == Self.mark(of: cluster) else { throw .otherCluster }
+        guard (try? reader.integer(UInt32.self)) == Self.prefix(of: cluster) else { throw .otherCluster }
         for _ in 0..<count {
             guard let head = try? ReplicationMessage.StreamHead(from: &reader) else { throw .invalid }
             heads.append(head)
@@ -59,7 +59,7 @@ package struct SyncToken: Hashable, Sendable {
         guard (try? reader.integer(UInt64.self)) == Self.mac(bytes.dropLast(8), cluster) else { throw .invalid }
     }
 
-    private static func mark(of cluster: ClusterIdentity) -> UInt32 { UInt32(truncatingIfNeeded: cluster.id >> 32) }
+    private static func prefix(of cluster: ClusterIdentity) -> UInt32 { UInt32(truncatingIfNeeded: cluster.id >> 32) }
 
     /// The key is derived, since no client may see a hash by the key of the tree. No row and no key begins with 0xFE.
     private static func mac(_ bytes: ArraySlice<UInt8>, _ cluster: ClusterIdentity) -> UInt64 {

@@ -9,7 +9,7 @@ internal import Transport
 ///                     Bit 7 is set, and means nothing.
 ///     witness u32     with bit 3
 ///     cluster         with bit 4: see `ClusterIdentity`
-///     mark u32        with bit 5; otherwise the mark is 0
+///     gcDigest u32        with bit 5; otherwise the digest is 0
 ///     replicas        in version 5: the wire version u8, `replicaSum` u64
 ///     to the end      heads of others: origin u64, start, head. The core puts a `ClockClaim` first, and a `HubReport` is last.
 extension ReplicationMessage.Heartbeat {
@@ -20,10 +20,10 @@ extension ReplicationMessage.Heartbeat {
         bytes.append(bigEndian: summary.root)
         append(summary.count, wallMilliseconds ^ stream.start)
         bytes.append(
-            UInt8(bits: isReady, isSynced, isBlank, witness != nil, cluster != nil, mark != 0, missesNodes, true))
+            UInt8(bits: isReady, isSynced, isBlank, witness != nil, cluster != nil, gcDigest != 0, missesNodes, true))
         if let witness { bytes.append(bigEndian: witness) }
         cluster?.append(to: &bytes)
-        if mark != 0 { bytes.append(bigEndian: mark) }
+        if gcDigest != 0 { bytes.append(bigEndian: gcDigest) }
         if let replicaSum {
             bytes.append(WireVersion.current)
             bytes.append(bigEndian: replicaSum)
@@ -47,7 +47,7 @@ extension ReplicationMessage.Heartbeat {
             isReady: flags & 1 != 0, isSynced: flags & 2 != 0, isBlank: flags & 4 != 0, missesNodes: flags & 64 != 0)
         if flags & 8 != 0 { witness = try reader.integer(UInt32.self) }
         if flags & 16 != 0 { cluster = try ClusterIdentity(from: &reader) }
-        if flags & 32 != 0 { mark = try reader.integer() }
+        if flags & 32 != 0 { gcDigest = try reader.integer() }
         if version >= WireVersion.deltas {
             _ = try reader.integer(UInt8.self)
             replicaSum = try reader.integer(UInt64.self)

@@ -17,7 +17,7 @@ internal import Transport
 /// A pull asks the origin for changes again. They come whole, and only to the peer that asked.
 ///
 /// `start` grows with every start of the origin. `sequence` numbers its broadcasts from 1 within a start, and `head` is
-/// the last number given. `cluster` is the `ClusterMark` of the origin.
+/// the last number given. `cluster` is the `ClusterHash` of the origin.
 package enum ReplicationMessage: Hashable, Sendable {
     case changes(Changes)
     case heartbeat(Heartbeat)
@@ -36,7 +36,7 @@ package enum ReplicationMessage: Hashable, Sendable {
         /// The number of the message in its stream, from 1.
         package var sequence: UInt64
         /// The cluster of the origin.
-        package var cluster = ClusterMark()
+        package var cluster = ClusterHash()
         /// The committed rows.
         package var rows: [EncodedRow]
     }
@@ -70,8 +70,8 @@ package enum ReplicationMessage: Hashable, Sendable {
         package var cluster: ClusterIdentity?
         /// How far other nodes' streams that moved lately have come.
         package var others: [StreamHead] = []
-        /// See `GCState.mark`.
-        package var mark: UInt32 = 0
+        /// See `GCState.shortDigest`.
+        package var gcDigest: UInt32 = 0
         /// Only a hub makes one.
         package var report: HubReport?
     }
@@ -127,7 +127,7 @@ package enum ReplicationMessage: Hashable, Sendable {
     /// The beginning of a changes message. The encoded rows follow it, and none has a later `wireVersion`. The array
     /// has room for `rowBytes` of them.
     package static func changesHeader(
-        stream: StreamID, sequence: UInt64, cluster: ClusterMark = ClusterMark(), version: UInt8 = 1, rowBytes: Int = 0
+        stream: StreamID, sequence: UInt64, cluster: ClusterHash = ClusterHash(), version: UInt8 = 1, rowBytes: Int = 0
     ) -> [UInt8] {
         var bytes: [UInt8] = beginning(of: .changes, version: version, extraBytes: rowBytes)
         bytes.append(bigEndian: stream.origin.rawValue)
@@ -223,7 +223,7 @@ package enum ReplicationMessage: Hashable, Sendable {
         let stream = try StreamID(from: &reader)
         let sequence = try reader.integer(UInt64.self)
         guard sequence > 0 else { throw Failure.malformed }
-        return Changes(stream: stream, sequence: sequence, cluster: try ClusterMark(from: &reader), rows: [])
+        return Changes(stream: stream, sequence: sequence, cluster: try ClusterHash(from: &reader), rows: [])
     }
 
     private static func readHeads(_ reader: inout ByteReader) throws -> Heads {

@@ -82,7 +82,7 @@ final class RecordTable: RowStorage {
 
     func store(_ row: EncodedRow, replacing old: StoredRow?) throws(StoreError) -> RowReference {
         guard let old = old?.reference, old.space.isDeleted else { return try store(row, at: old?.reference) }
-        // A changed tombstone gets a new id: see `FencedRows`.
+        // A changed tombstone gets a new id: see `CollectableRows`.
         try remove(old)
         return try store(row, at: nil)
     }

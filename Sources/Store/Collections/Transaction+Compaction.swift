@@ -10,7 +10,7 @@ extension Transaction {
     var limits: RecordLimits { context.configuration.compaction().limits }
 
     private func sweepCompaction(of key: RowKey) -> Compaction {
-        var rule: Compaction = compaction.applied(to: state.fence.state.roster)
+        var rule: Compaction = compaction.applied(to: state.gc.state.roster)
         let name: String = key.collection
         if let most = collections.first(where: { $0.name == name })?.recordBytes { rule.limits.contentBytes = most }
         return rule

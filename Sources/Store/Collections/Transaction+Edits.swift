@@ -155,7 +155,7 @@ extension Transaction {
         throws(StoreError) -> UserRecord
     {
         let earlier: HybridTime = max(
-            old?.timeBeforeCreate ?? .zero, state.fence.timeBeforeCreate(by: nodeID, at: wall))
+            old?.timeBeforeCreate ?? .zero, state.gc.timeBeforeCreate(by: nodeID, at: wall))
         let stamp: Stamp = try stamp(ofEditAt: edit.times.inserted, after: earlier, at: wall)
         let shown: Int64 =
             edit.row?.createdAt ?? old?.createdAtMilliseconds

@@ -162,7 +162,8 @@ package struct DamagedDatabase {
         do throws(StoreError) {
             if let state = try? GCRecord.read(source) {
                 for request in [
-                    GCRequest.amend(state.roster, absences: state.absences), .bury(state.buried), .keep(state.time),
+                    GCRequest.amend(state.roster, absences: state.absences), .noteSuperseded(state.superseded),
+                    .keep(state.time),
                 ] {
                     try store.commit { store.collect(request, then: $0) }
                 }

@@ -66,19 +66,19 @@ struct OpenedStore {
         let files = WatchedFiles(database: path, in: configuration.files, isFrozen: mode == .frozen)
         committed = BatchQueue<EncodedRow>(
             maxBytes: Self.maxCommittedBytes, maxCount: Self.maxCommittedRows, size: { $0.bytes.count })
-        var gc: GCState = try GCRecord.read(connection)
-        configuration.onSavedTime(gc.time, opening.clock.bound)
+        var stored: GCState = try GCRecord.read(connection)
+        configuration.onSavedTime(stored.time, opening.clock.bound)
         // A frozen file still has them.
-        if opening.loaded.changes.damaged > 0 { gc.forgetProofs() }
+        if opening.loaded.changes.damaged > 0 { stored.forgetProofs() }
         var state = WriterState(
-            cluster: opening.cluster, fence: Fence(gc),
+            cluster: opening.cluster, gc: ReplicaGC(stored),
             tree: opening.keeper,
             tables: try CollectionTables(on: connection))
         let source: String? = try connection.source()
         let sourced: [CollectionLayout]? = source.flatMap(configuration.layoutsOfSource)
         state.tables.declared = sourced ?? configuration.collections
         let shared = SharedIndex(
-            opening.loaded, cluster: opening.cluster, fence: state.fence,
+            opening.loaded, cluster: opening.cluster, replicaGC: state.gc,
             rescuedCount: try connection.rescuedCount())
         state.receiptCount = connection.receiptCount()
         shared.receiptCount.value = state.receiptCount

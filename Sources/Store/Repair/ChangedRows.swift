@@ -60,13 +60,13 @@ final class ChangedRows {
     let table: RowTables
     let lookup: RowLookup
     /// The creates that other programs have ended.
-    private(set) var buried = VersionVector()
+    private(set) var superseded = VersionVector()
     private(set) var counts = OutsideChanges()
     private let path: String
     private let nodeID: NodeID
     private let wall: WallReading
     private let isTakeOver: Bool
-    /// See `Fence.timeBeforeCreate`; `nil`: no round has begun.
+    /// See `ResurrectionFilter.timeBeforeCreate`; `nil`: no round has begun.
     private let floorTime: HybridTime?
     private let foreign: Statement
     private let editTimes: EditTimes
@@ -86,7 +86,7 @@ final class ChangedRows {
         let state = try GCRecord.read(connection)
         floorTime =
             state.watermark.isEmpty && state.proposed == .zero
-            ? nil : Fence(state).timeBeforeCreate(by: nodeID, at: wall)
+            ? nil : ReplicaGC(state).timeBeforeCreate(by: nodeID, at: wall)
         foreign = try Statement(RowTables.valuesByID, on: connection)
         editTimes = try EditTimes(on: connection)
         earlierCreatedAt = try? PreparedQuery(ChangeLog.createdAt, on: connection)
@@ -141,7 +141,9 @@ final class ChangedRows {
         let statement = try Statement(select, on: connection)
         while try statement.step() {
             let times = (Int32(1)...3).map { HybridTime(rawValue: statement.unsigned($0)) }
-            if !statement.isNull(4) { buried.raise(to: Stamp(time: times[0], origin: NodeID(statement.unsigned(4)))) }
+            if !statement.isNull(4) {
+                superseded.raise(to: Stamp(time: times[0], origin: NodeID(statement.unsigned(4))))
+            }
             let key = statement.isNull(0) ? nil : statement.validText(0)
             vanished.note(key.map { ByteString($0) }, times.max() ?? .zero)
         }
@@ -159,7 +161,7 @@ final class ChangedRows {
         guard stamps.count == 3 else { return try place(todo.row(stamp: .least), old.reference, counting: \.damaged) }
         var row = old.row
         if isCreate {
-            buried.raise(to: row.presence.stamp)
+            superseded.raise(to: row.presence.stamp)
             row = todo.row(stamp: stamps[0])
         }
         let edits: ForeignEdits = old.claim.edits

@@ -46,7 +46,7 @@ extension Transaction {
         guard let other = own.taking(over: other) else { return }
         try ClusterRecord.write(other, database.connection)
         state.cluster = other
-        state.fence.noteAdoption(of: other, after: own, on: nodeID)
+        state.gc.noteAdoption(of: other, after: own, on: nodeID)
         if !own.isSameCluster(as: other) { try reload(at: wallReading.forWrite(arrivedAt: nil), checksIndexes: false) }
     }
 
@@ -64,13 +64,13 @@ extension Transaction {
         else { return false }
         let written: ArraySlice<EncodedRow> = writes.changes.local.dropFirst(changes.local.count)
         changes = writes.changes
-        state.fence.noteEnded(rows.buried)
+        state.gc.noteEnded(rows.superseded)
         for case let place? in changes.tree.map(\.new?.reference) where place.space.isDeleted {
-            state.fence.noteTombstone(of: place.space.kind, arrival: place.id)
+            state.gc.noteTombstone(of: place.space.kind, arrival: place.id)
         }
         if let tag = tag(at: wallReading) {
             for row in written.map(\.header) where !row.isDeleted && row.presenceStamp == row.latestStamp {
-                state.fence.noteWrite(row.presenceStamp, clock: context.clock.latest, tag: tag)
+                state.gc.noteWrite(row.presenceStamp, clock: context.clock.latest, tag: tag)
             }
         }
         try state.tree.noteLoggedWrites(spoilt: writes.spoilt, state.cluster, database.connection)
@@ -94,7 +94,7 @@ extension Transaction {
         state.tables.abandonBuilds()
         var loaded: Loader.Loaded = try loader.load(database.connection, &context.clock)
         if let earlier = changes.reloaded { loaded.changes += earlier.changes }
-        state.fence.noteReload(buried: loaded.buried)
+        state.gc.noteReload(superseded: loaded.superseded)
         try state.tree.begin(with: loaded, database.connection)
         changes.reloaded = loaded
         changes.tree = []

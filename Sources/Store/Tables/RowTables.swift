@@ -53,7 +53,7 @@ final class RowTables {
         }
     }
 
-    /// See `FencedRows`. A tombstone's id is its number of arrival. Damaged ones are left out.
+    /// See `CollectableRows`. A tombstone's id is its number of arrival. Damaged ones are left out.
     func tombstones(
         of kind: RowKey.Kind, upTo time: HybridTime, ids: ClosedRange<Int64>, _ take: (EncodedRow, Int64) -> Bool
     ) throws(StoreError) {

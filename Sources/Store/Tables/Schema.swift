@@ -79,7 +79,7 @@ enum Schema {
         try GCRecord.change(connection) { state in
             for (node, name) in nodes { state.roster.admit(Roster.Replica(nodeID: node, name: name)) }
             for node in nodes.map(\.0) + [own] where latest > 0 {
-                state.buried.raise(to: Stamp(time: HybridTime(rawValue: UInt64(latest)), origin: node))
+                state.superseded.raise(to: Stamp(time: HybridTime(rawValue: UInt64(latest)), origin: node))
             }
         }
     }

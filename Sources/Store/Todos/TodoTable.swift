@@ -115,7 +115,7 @@ final class TodoTable: RowStorage {
     func store(_ encoded: EncodedRow, replacing old: StoredRow?) throws(StoreError) -> RowReference {
         let row = encoded.row
         guard case .created(let milliseconds) = row.presence.value else {
-            // A changed tombstone gets a new id: see `FencedRows`.
+            // A changed tombstone gets a new id: see `CollectableRows`.
             if let old { try remove(old.reference) }
             return try storeTombstone(encoded, id: nil)
         }

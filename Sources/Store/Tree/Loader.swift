@@ -11,7 +11,7 @@ struct Loader: ~Copyable {
         /// Ids of the rows in `todos` that no todo can hold. They are not in the index.
         var spoilt: Set<Int64> = []
         /// The creates that other programs have ended. The file has them already.
-        var buried = VersionVector()
+        var superseded = VersionVector()
     }
 
     let path: String
@@ -102,8 +102,8 @@ struct Loader: ~Copyable {
             loaded.index.apply(change)
         }
         if let fault = reading.found.fault, isTakeOver { throw fault }
-        try GCRecord.change(connection) { $0.buried.join(changed.buried) }
-        (loaded.changes, loaded.spoilt, loaded.buried) = (changed.counts, reading.found.spoilt, changed.buried)
+        try GCRecord.change(connection) { $0.superseded.join(changed.superseded) }
+        (loaded.changes, loaded.spoilt, loaded.superseded) = (changed.counts, reading.found.spoilt, changed.superseded)
         return loaded
     }
 }

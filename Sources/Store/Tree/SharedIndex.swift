@@ -13,7 +13,7 @@ final class SharedIndex: @unchecked Sendable {
     private var spoilt: Int
     /// The damage in `changes` at the opening, and as of the last reading of all rows.
     private var damage: (first: Int, last: Int)
-    private var fence: Fence
+    private var replicaGC: ReplicaGC
     private var rescued: Int
     private var mistyped: [String: Int] = [:]
     private var aside: [String] = []
@@ -42,8 +42,8 @@ final class SharedIndex: @unchecked Sendable {
     let historyHeldUntil: LockedBox<Int64> = LockedBox(.min)
 
     /// `loaded`: the first reading of the rows.
-    init(_ loaded: Loader.Loaded, cluster: ClusterIdentity, fence: Fence, rescuedCount: Int) {
-        (self.fence, rescued) = (fence, rescuedCount)
+    init(_ loaded: Loader.Loaded, cluster: ClusterIdentity, replicaGC: ReplicaGC, rescuedCount: Int) {
+        (self.replicaGC, rescued) = (replicaGC, rescuedCount)
         index = loaded.index
         ownCluster = cluster
         changes = loaded.changes
@@ -85,7 +85,7 @@ final class SharedIndex: @unchecked Sendable {
         set { lock.withLock { aside = newValue } }
     }
 
-    var gc: (state: GCState, tombstoneCount: Int) { lock.withLock { (fence.state, tombstoneCount) } }
+    var gc: (state: GCState, tombstoneCount: Int) { lock.withLock { (replicaGC.state, tombstoneCount) } }
 
     /// Call this under `lock`.
     private var tombstoneCount: Int { index.tree.count - index.todoCount - index.recordCount }
@@ -93,7 +93,7 @@ final class SharedIndex: @unchecked Sendable {
     var replicaState: Store.ReplicaState {
         lock.withLock {
             Store.ReplicaState(
-                summary: index.tree.summary, cluster: ownCluster, gc: fence.state, tombstoneCount: tombstoneCount,
+                summary: index.tree.summary, cluster: ownCluster, gc: replicaGC.state, tombstoneCount: tombstoneCount,
                 rescuedCount: rescued, damageCount: damage.last - damage.first,
                 nextSweep: earliestSweep)
         }
@@ -102,7 +102,7 @@ final class SharedIndex: @unchecked Sendable {
     var topSums: TopSums {
         lock.withLock {
             TopSums(
-                summary: index.tree.summary, sums: index.tree.topSums, cluster: ownCluster, fence: fence,
+                summary: index.tree.summary, sums: index.tree.topSums, cluster: ownCluster, replicaGC: replicaGC,
                 resumeKey: lastBulkKey)
         }
     }
@@ -114,9 +114,9 @@ final class SharedIndex: @unchecked Sendable {
     func count(_ found: OutsideChanges) { lock.withLock { changes += found } }
 
     /// Applies the changes of one commit, in order.
-    func apply(_ changes: [RowChange], _ fence: Fence, rescuedCount: Int?, spoiltCount: Int) {
+    func apply(_ changes: [RowChange], _ replicaGC: ReplicaGC, rescuedCount: Int?, spoiltCount: Int) {
         lock.withLock {
-            self.fence = fence
+            self.replicaGC = replicaGC
             spoilt = spoiltCount
             rescued = rescuedCount ?? rescued
             for change in changes { index.apply(change) }

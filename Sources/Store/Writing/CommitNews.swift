@@ -7,7 +7,7 @@ struct CommitNews {
     /// The result of one transaction that is durable.
     struct Item {
         var cluster: ClusterIdentity
-        var fence: Fence
+        var gc: ReplicaGC
         var tableWork: TableWork
         /// `nil`: it has not changed.
         var rescuedCount: Int?
@@ -57,7 +57,7 @@ struct CommitNews {
         if let names = item.changes.undeclared { shared.undeclared.value = names }
         shared.noteWork(expiry: item.nextExpiry, compaction: item.nextCompaction)
         if let key = item.changes.lastBulkKey { shared.resumeKey = key }
-        shared.apply(item.changes.tree, item.fence, rescuedCount: item.rescuedCount, spoiltCount: item.spoiltCount)
+        shared.apply(item.changes.tree, item.gc, rescuedCount: item.rescuedCount, spoiltCount: item.spoiltCount)
         publish(ofCommit: item.changes.outside)
         if !item.changes.tree.isEmpty {
             shared.changedRows.add(item.changes.tree.count)

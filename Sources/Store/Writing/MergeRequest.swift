@@ -52,7 +52,7 @@ final class MergeRequest {
 
     private func merge(_ range: Range<Int>, _ transaction: inout Transaction) throws(StoreError) {
         let isSorted: Bool = mode != .ordinary && refusal == nil && transaction.room?.admitsMerges != false
-        let (wall, trust) = (transaction.wallReading, transaction.state.fence.trust(in: floor))
+        let (wall, trust) = (transaction.wallReading, transaction.state.gc.trust(in: floor))
         if isSorted, mode == .bulkLoad, let last = range.last { transaction.changes.lastBulkKey = rows[last].key }
         let storedKeys: Set<ByteString>? = isSorted ? try transaction.storedKeys(among: rows[range]) : nil
         let source: Transaction.NewRowSource = mode == .bulkLoad ? .bulkLoad : .peer

@@ -10,13 +10,15 @@ package protocol RowMerger {
     associatedtype Failure: Error
 
     var nodeID: NodeID { get }
-    var fence: Fence { get set }
+    var gc: ReplicaGC { get set }
     var limits: RecordLimits { get }
     /// `false` while the disk is so full that it takes only deletes.
     var hasRoomForMerges: Bool { get }
 
     /// Only the simulator replaces this, to switch mechanisms off. It is mutating, so that the store is not copied.
-    mutating func plan(merging row: EncodedRow, over stored: EncodedRow?, _ trust: Fence.Trust, at wall: WallReading)
+    mutating func plan(
+        merging row: EncodedRow, over stored: EncodedRow?, _ trust: ResurrectionFilter.Trust, at wall: WallReading
+    )
         -> MergePlan
     /// Writes those of one record's conflicts that have no record yet. `sides`: the two versions.
     mutating func keep(_ conflicts: [Conflict], of sides: [UserRecord], at wall: WallReading) throws(Failure)
@@ -38,37 +40,39 @@ package struct MergePlan {
     fileprivate let isWritten: Bool
     /// The merge of both rows.
     package var merged: EncodedRow
-    /// Whether the fence admits that.
-    package var verdict: Fence.Verdict
+    /// Whether the filter admits that.
+    package var verdict: ResurrectionFilter.Verdict
 
     /// `meeting`: see `EncodedRow.meeting`.
     package init(
-        _ meeting: (row: EncodedRow, isWritten: Bool), over stored: EncodedRow?, _ fence: Fence, _ trust: Fence.Trust,
+        _ meeting: (row: EncodedRow, isWritten: Bool), over stored: EncodedRow?, _ gc: ReplicaGC,
+        _ trust: ResurrectionFilter.Trust,
         at wall: WallReading
     ) {
         (theirs, isWritten) = meeting
         merged = stored.map { [theirs] in $0 == theirs ? $0 : $0.merged(with: theirs) } ?? theirs
-        verdict = fence.judge(theirs, over: stored, in: merged, trust, at: wall)
+        verdict = gc.judge(theirs, over: stored, in: merged, trust, at: wall)
     }
 }
 
 extension RowMerger {
     @inline(__always)
     package mutating func plan(
-        merging row: EncodedRow, over stored: EncodedRow?, _ trust: Fence.Trust, at wall: WallReading
+        merging row: EncodedRow, over stored: EncodedRow?, _ trust: ResurrectionFilter.Trust, at wall: WallReading
     )
         -> MergePlan
     {
-        MergePlan(row.meeting(stored, at: wall), over: stored, fence, trust, at: wall)
+        MergePlan(row.meeting(stored, at: wall), over: stored, gc, trust, at: wall)
     }
 
     /// Merges a peer's row with the one that the store has under its key: `old`, which encodes as `stored`.
     @inline(__always)
     package mutating func merge(
-        _ row: EncodedRow, into old: Stored?, _ stored: EncodedRow?, _ trust: Fence.Trust, at wall: WallReading
+        _ row: EncodedRow, into old: Stored?, _ stored: EncodedRow?, _ trust: ResurrectionFilter.Trust,
+        at wall: WallReading
     ) throws(Failure) -> MergeOutcome.Step {
         let header: RowHeader = row.header
-        guard !fence.refuses(header, over: stored?.header, trust) else { return .refused }
+        guard !gc.refuses(header, over: stored?.header, trust) else { return .refused }
         let plan: MergePlan = plan(merging: row, over: stored, trust, at: wall)
         guard plan.verdict == .merge else { return plan.verdict == .refuse ? .refused : .postponed }
         var merged: EncodedRow = plan.merged
@@ -77,8 +81,8 @@ extension RowMerger {
         // A full node goes on serving reads, so it has to learn of a withdrawn right.
         if isNews, !hasRoomForMerges, !merged.header.isDeleted, header.key != .sharedDeclarations { return .lacksRoom }
         var isWritten: Bool = plan.isWritten
-        if isNews, fence.hasOfflineWrites, let record = merged.record,
-            case let endangered = fence.endangeredEntries(of: stored, in: merged, on: nodeID), !endangered.isEmpty
+        if isNews, gc.hasOfflineWrites, let record = merged.record,
+            case let endangered = gc.endangeredEntries(of: stored, in: merged, on: nodeID), !endangered.isEmpty
         {
             // Only a reconciliation tells whether the image's original has delivered these entries.
             guard !trust.isBroadcast else { return .postponed }
@@ -89,29 +93,29 @@ extension RowMerger {
             !both.marks.isEmpty
         {
             let found: [Conflict] = ours.conflicts(
-                with: theirs, in: both, fence.state.watermark, missed: fence.pendingWatermark)
+                with: theirs, in: both, gc.state.watermark, missed: gc.pendingWatermark)
             if !found.isEmpty {
                 // A stamp of now would advance the clock before the writes that wait behind this merge.
                 try keep(found, of: [ours, theirs], at: wall.forWrite(arrivedAt: both.latestStamp.time.milliseconds))
             }
         }
         note(row, replacedBy: merged)
-        let isOutlived: Bool = fence.isOutlived(row, by: stored, trust)
+        let isOutlived: Bool = gc.isOutlived(row, by: stored, trust)
         guard isNews else { return isOutlived ? .outlived(isNews: false) : .known }
         noteMerge(of: row, over: stored, trust, at: wall)
-        if let old, let stored, fence.rescues(stored, endedBy: plan.theirs, in: merged, on: nodeID, at: wall) {
+        if let old, let stored, gc.rescues(stored, endedBy: plan.theirs, in: merged, on: nodeID, at: wall) {
             try rescue(old)
         }
         try store(merged: merged, over: old, from: header.latestStamp.origin, broadcasts: isWritten)
         return isOutlived ? .outlived(isNews: true) : .news(over: stored?.header.latestStamp)
     }
 
-    /// Tells fence and clock that a merge of `row` changes the stored one.
+    /// Tells garbage collection and clock that a merge of `row` changes the stored one.
     @inline(__always)
     package mutating func noteMerge(
-        of row: EncodedRow, over stored: EncodedRow?, _ trust: Fence.Trust, at wall: WallReading
+        of row: EncodedRow, over stored: EncodedRow?, _ trust: ResurrectionFilter.Trust, at wall: WallReading
     ) {
-        fence.noteMerge(of: row, over: stored, trust, at: wall)
+        gc.noteMerge(of: row, over: stored, trust, at: wall)
         observe(row.header.latestStamp.time, at: wall)
     }
 }

@@ -1,7 +1,7 @@
 internal import ACSReplicatedData
 internal import Transport
 
-extension Transaction: FencedRows {
+extension Transaction: CollectableRows {
     func tombstones(
         of kind: RowKey.Kind, upTo time: HybridTime, arrivals: ClosedRange<Int64>, _ take: (EncodedRow, Int64) -> Bool
     ) throws(StoreError) { try database.rows.tombstones(of: kind, upTo: time, ids: arrivals, take) }
@@ -12,7 +12,7 @@ extension Transaction: FencedRows {
 
     /// See `Store.collectAlone`.
     mutating func collectAlone(age: Duration, as nodeID: NodeID) throws(StoreError) -> Bool {
-        guard state.fence.state.roster.replicas.allSatisfy({ $0.nodeID == nodeID }) else {
+        guard state.gc.state.roster.replicas.allSatisfy({ $0.nodeID == nodeID }) else {
             _ = try collect(.survey(age: age))
             return false
         }

@@ -6,7 +6,7 @@ extension Transaction {
     func terms(for key: RowKey) -> WriteTerms {
         WriteTerms(
             writer: context.shareWriter,
-            collectedUpTo: state.fence.collectedUpTo(key), keepsHistory: state.history.limits(of: key) != nil,
+            collectedUpTo: state.gc.collectedUpTo(key), keepsHistory: state.history.limits(of: key) != nil,
             compaction: compaction, limits: limits)
     }
 
@@ -19,7 +19,9 @@ extension Transaction {
     // MARK: Merges
 
     /// Merges one row. A spoilt row stays as it is: an operator has to repair it. `isNew`: the file is known to lack its key.
-    mutating func merge(_ encoded: EncodedRow, _ trust: Fence.Trust, isNew: Bool = false, at wall: WallReading)
+    mutating func merge(
+        _ encoded: EncodedRow, _ trust: ResurrectionFilter.Trust, isNew: Bool = false, at wall: WallReading
+    )
         throws(StoreError) -> MergeOutcome.Step
     {
         if !hasRoomForMerges, !encoded.header.isDeleted, try hasWaitingEdit(of: encoded.key) {
@@ -36,10 +38,12 @@ extension Transaction {
     }
 
     /// Whether `insert` takes this row of a peer, whose key the file lacks. If so, its merge is noted.
-    mutating func admitNew(_ row: EncodedRow, _ header: RowHeader, _ trust: Fence.Trust, at wall: WallReading) -> Bool {
+    mutating func admitNew(
+        _ row: EncodedRow, _ header: RowHeader, _ trust: ResurrectionFilter.Trust, at wall: WallReading
+    ) -> Bool {
         guard !header.isDeleted, database.rows.storage(of: header.key.kind).canHold(row),
-            !state.fence.refuses(header, over: nil, trust),
-            state.fence.judge(row, over: nil, in: row, trust, at: wall) == .merge
+            !state.gc.refuses(header, over: nil, trust),
+            state.gc.judge(row, over: nil, in: row, trust, at: wall) == .merge
         else { return false }
         noteMerge(of: row, over: nil, trust, at: wall)
         return true
@@ -59,22 +63,22 @@ extension Transaction {
     // MARK: Garbage collection
 
     mutating func collect(_ request: GCRequest) throws(StoreError) -> GCAnswer {
-        var next: Fence = state.fence
+        var next: ReplicaGC = state.gc
         let endedCount: Int = changes.ended.count
         next.noteDisk(isNearlyFull: room?.admitsBuild(share: 0) == false, rowCount: room?.rowsPerTransaction ?? .max)
         let answer: GCAnswer = try next.carryOut(request, on: &self, at: wallReading)
-        if case .enter = request, state.fence.hasMissedDeletes,
-            next.state.watermark.time > state.fence.state.watermark.time
+        if case .enter = request, state.gc.hasMissedDeletes,
+            next.state.watermark.time > state.gc.state.watermark.time
         {
             changes.drops.missedUpTo = next.state.watermark.time
         }
         // A removal first takes over the edit of its row, which may have ended a record's life.
-        for ended in changes.ended.dropFirst(endedCount) { next.bury(ended, at: wallReading) }
-        state.fence = next
+        for ended in changes.ended.dropFirst(endedCount) { next.noteSuperseded(ended, at: wallReading) }
+        state.gc = next
         return answer
     }
 
-    /// See `FencedRows`.
+    /// See `CollectableRows`.
     mutating func remove(_ key: RowKey, where condition: (EncodedRow) -> Bool) throws(StoreError) -> RowHeader? {
         try takeEdit(of: key)
         guard case let stored?? = try ignoringInvalidRow({ () throws(StoreError) in try row(key) }),
@@ -105,7 +109,7 @@ extension Transaction {
         let wall = wallReading
         let shown = min(
             max(atMilliseconds ?? wall.milliseconds, Row.createdRange.lowerBound), Row.createdRange.upperBound)
-        return (shown, try stamp(after: max(earlier ?? .zero, state.fence.timeBeforeCreate(by: nodeID, at: wall))))
+        return (shown, try stamp(after: max(earlier ?? .zero, state.gc.timeBeforeCreate(by: nodeID, at: wall))))
     }
 
     func stamp(after earlier: HybridTime) throws(StoreError) -> Stamp {
@@ -113,8 +117,8 @@ extension Transaction {
         return try stamp(context.clock.next(arrived, after: earlier, tag: tag(at: arrived)))
     }
 
-    /// See `Fence.tag`.
-    func tag(at wall: WallReading) -> StartTag? { state.fence.tag(of: context.shareWriter, on: nodeID, at: wall) }
+    /// See `ReplicaGC.tag`.
+    func tag(at wall: WallReading) -> StartTag? { state.gc.tag(of: context.shareWriter, on: nodeID, at: wall) }
 
     /// The stamp of a write that another program has made at this time: see `EditTimes`.
     func stamp(ofEditAt milliseconds: Int64?, after earlier: HybridTime, at wall: WallReading) throws(StoreError)
@@ -135,7 +139,7 @@ extension Transaction {
     {
         let reference: RowReference = try write(row, over: old, from: nil)
         if let old = old?.encoded.header, old.presenceStamp != row.header.presenceStamp {
-            state.fence.bury(old, at: wallReading)
+            state.gc.noteSuperseded(old, at: wallReading)
             changes.ended.append(old)
         }
         noteWrite(of: row, over: old?.encoded)
@@ -148,7 +152,7 @@ extension Transaction {
 
     private mutating func noteWrite(of row: EncodedRow, over old: EncodedRow?) {
         guard let tag = tag(at: wallReading.forWrite(arrivedAt: arrival)) else { return }
-        state.fence.noteWrite(of: row, over: old, by: nodeID, clock: context.clock.latest, tag: tag)
+        state.gc.noteWrite(of: row, over: old, by: nodeID, clock: context.clock.latest, tag: tag)
     }
 
     /// Where the rows of an `insert` come from. Those of a bulk load enter no history.
@@ -212,7 +216,7 @@ extension Transaction {
         }
         changes.tree.append(RowChange(old: old.map(entry), new: new.map(entry)))
         if let place = new?.reference, place.space.isDeleted {
-            state.fence.noteTombstone(of: place.space.kind, arrival: place.id)
+            state.gc.noteTombstone(of: place.space.kind, arrival: place.id)
         }
         if let record = new?.encoded.record, mayNeedSweep(record) {
             noteForSweep(record, for: record.key)
@@ -250,9 +254,9 @@ extension Transaction {
 
 /// See the protocol.
 extension Transaction: RowMerger {
-    var fence: Fence {
-        get { state.fence }
-        _modify { yield &state.fence }
+    var gc: ReplicaGC {
+        get { state.gc }
+        _modify { yield &state.gc }
     }
 
     var hasRoomForMerges: Bool { room?.admitsMerges != false }

@@ -79,7 +79,7 @@ struct Transaction {
     /// Stores what differs from the `committed` state, and makes the transaction durable.
     mutating func commit(over committed: WriterState, _ shared: SharedIndex) throws(StoreError) -> CommitNews.Item {
         try state.tree.note(changes.tree, of: state.cluster, database)
-        try GCRecord.write(state.fence.state, over: committed.fence.state, database.connection)
+        try GCRecord.write(state.gc.state, over: committed.gc.state, database.connection)
         var news: CommitNews.Item = try news(shared)
         _ = context.clock.reserve()
         let bound: HybridTime = context.clock.bound
@@ -102,7 +102,7 @@ struct Transaction {
         context.clock.bound != database.clockBound.durable || state.cluster != committed.cluster
             || GCState.Part.allCases.contains {
                 // That part goes back together with the deletes that it stands for.
-                $0 != .buried && state.fence.state.differs(from: committed.fence.state, in: $0)
+                $0 != .superseded && state.gc.state.differs(from: committed.gc.state, in: $0)
             }
     }
 
@@ -116,7 +116,7 @@ struct Transaction {
             changes.undeclared = try database.connection.undeclaredCollections(besides: collections)
         }
         return CommitNews.Item(
-            cluster: state.cluster, fence: state.fence, tableWork: state.tableWork,
+            cluster: state.cluster, gc: state.gc, tableWork: state.tableWork,
             rescuedCount: changes.hasRescuedChanged || isReloaded ? try database.connection.rescuedCount() : nil,
             mistypedCounts: mistypedCounts,
             nextExpiry: changes.hasExpiryChanged || isReloaded

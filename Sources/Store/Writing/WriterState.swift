@@ -7,7 +7,7 @@ struct WriterState {
     private static let manyColumns: Int = 1_000
 
     var cluster: ClusterIdentity
-    var fence: Fence
+    var gc: ReplicaGC
     var tree: TreeKeeper
     var tables: CollectionTables
     var search = SearchIndexes()

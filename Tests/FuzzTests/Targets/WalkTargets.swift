@@ -125,7 +125,7 @@ extension RandomValues {
             state.watermark = proposal().watermark
             state.roster.admit(Roster.Replica(nodeID: NodeID(number()), name: "node"))
             state.roster.evict(NodeID(number()))
-            state.buried.raise(to: row().presence.stamp)
+            state.superseded.raise(to: row().presence.stamp)
             return .gc(state)
         case 12: return .proposal(proposal())
         case 13: return .refused(rows(upTo: 5).encoded)
@@ -136,7 +136,7 @@ extension RandomValues {
     private mutating func proposal() -> Proposal {
         let rows = rows(upTo: 4).encoded
         return Proposal(
-            watermark: Watermark().collecting(rows, buried: VersionVector(), by: NodeID(number())) ?? Watermark(),
+            watermark: Watermark().collecting(rows, superseded: VersionVector(), by: NodeID(number())) ?? Watermark(),
             tombstones: rows)
     }
 

@@ -11,7 +11,7 @@ extension WireSample {
     ]
 
     static func changes(_ rows: [EncodedRow]) -> ReplicationMessage.Changes {
-        ReplicationMessage.Changes(stream: stream, sequence: 42, cluster: cluster.mark, rows: rows)
+        ReplicationMessage.Changes(stream: stream, sequence: 42, cluster: cluster.shortHash, rows: rows)
     }
 
     static func replication() throws -> [WireSample] {
@@ -54,7 +54,7 @@ extension WireSample {
             ("plain", { _ in }), ("ready", { $0.isReady = true }), ("synced", { $0.isSynced = true }),
             ("blank", { $0.isBlank = true }), ("misses-nodes", { $0.missesNodes = true }),
             ("witness", { $0.witness = 0xdead_beef }), ("cluster", { $0.cluster = cluster.at(.agreed) }),
-            ("mark", { $0.mark = 0x0bad_cafe }),
+            ("mark", { $0.gcDigest = 0x0bad_cafe }),
         ]
         var whole = plain
         for (_, change) in variants { change(&whole) }

@@ -13,9 +13,9 @@ extension WireSample {
         state.roster.evict(NodeID(2))
         state.roster.evict(NodeID(3), isUnproven: true)
         state.roster.retire(NodeID(4))
-        state.buried.raise(to: stamp(1, nodeB))
+        state.superseded.raise(to: stamp(1, nodeB))
         state.absences.raise(to: stamp(2, NodeID(1)))
-        state.watermark = try unwrap(Watermark().collecting(tombstones, buried: state.buried, by: nodeB))
+        state.watermark = try unwrap(Watermark().collecting(tombstones, superseded: state.superseded, by: nodeB))
         state.proposed = stamp(5).time
         let proposal = Proposal(watermark: state.watermark, tombstones: tombstones)
 
@@ -42,7 +42,7 @@ extension WireSample {
         let starts = [
             walk("gc-starts", .gc(listing)), WireSample("hash/gc-starts", computed: bytes(of: listing.digest)),
         ]
-        let digest = WireSample("hash/gc", computed: bytes(of: state.digest) + bytes(of: state.mark))
+        let digest = WireSample("hash/gc", computed: bytes(of: state.digest) + bytes(of: state.shortDigest))
         return messages.map(walk) + opens(proposal) + dones + refusals + clusters + starts + [
             compressedRows, compressedSums, digest,
         ]

@@ -129,7 +129,7 @@ extension World {
 
     private func isAheadAndOut(_ origin: NodeID, on leader: SimulatedNode) -> Bool {
         let state = leader.replica.gc.state
-        return state.roster.isOut(origin) && state.buried[origin].map(reading(leader).isAhead) == true
+        return state.roster.isOut(origin) && state.superseded[origin].map(reading(leader).isAhead) == true
     }
 
     /// A node stamps a create after every delete under its own floor, unless a wrong clock has led a floor ahead.
@@ -198,8 +198,8 @@ extension World {
         // The tombstone of a sweep is as old as its record, so the floor of an earlier round may cover it.
         let isSwept: Bool =
             row.isDeleted && sessions.sweeps.contains(.init(key: row.key.text, stamp: row.presenceStamp))
-        // A living receipt is reported as deleted, but any create that the floor has buried later covers it.
-        // The fence also refuses a record for an earlier life, which the header does not show.
+        // A living receipt is reported as deleted, but any create that the floor has superseded later covers it.
+        // The filter also refuses a record for an earlier life, which the header does not show.
         let lives: Set<Stamp> = graveyard.mergedLives[.init(key: row.key.text, stamp: row.presenceStamp)] ?? []
         func isCovered(by floor: Watermark) -> Bool {
             guard Receipt.isKey(row.key) else {

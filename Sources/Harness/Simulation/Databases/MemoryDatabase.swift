@@ -27,7 +27,7 @@ final class MemoryDatabase: NodeDatabase {
 
     var nodeID: NodeID { replica.nodeID }
     var cluster: ClusterIdentity { replica.cluster }
-    var gc: (state: GCState, tombstoneCount: Int) { (replica.fence.state, replica.tombstoneKeys.count) }
+    var gc: (state: GCState, tombstoneCount: Int) { (replica.gc.state, replica.tombstoneKeys.count) }
     var rows: [ByteString: EncodedRow] { replica.rows }
     var summary: TreeSummary { replica.summary }
 

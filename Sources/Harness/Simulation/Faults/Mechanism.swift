@@ -66,6 +66,8 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case rejoining
     /// A node walks with a peer that tells of changes which do not arrive from their writer.
     case toldHeads
+    /// A rejoining replica takes no old row from its peers between two passes of its donor, with `StoreKind.memory`.
+    case secondPass
     /// A peer that hears all members vouches for those that this node does not hear.
     case witnesses
     /// In a large cluster, nodes without a proof send their heartbeats to the node with the lowest id.
@@ -147,7 +149,7 @@ package enum Mechanism: String, Sendable, CaseIterable {
     /// It also writes those increments and elements again that a compaction would drop unseen, with `StoreKind.memory`.
     case offlineEntries
     /// Old copies of collected rows are refused.
-    case fence
+    case resurrectionFilter
     /// A guest gives up the rows that its donor refuses.
     case guests
     /// A member keeps its todos against a floor that it has cause to doubt.

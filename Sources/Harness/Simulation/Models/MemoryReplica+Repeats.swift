@@ -14,7 +14,7 @@ extension MemoryReplica: RepeatCorrector {
     package func terms(for key: RowKey) -> WriteTerms {
         var result: WriteTerms = terms
         if key.isBookkeeping { result.keepsHistory = false }
-        if !without.contains(.collectedKeys) { result.collectedUpTo = fence.collectedUpTo(key) }
+        if !without.contains(.collectedKeys) { result.collectedUpTo = gc.collectedUpTo(key) }
         return result
     }
 
@@ -36,7 +36,7 @@ extension MemoryReplica: RepeatCorrector {
     package mutating func store(correction: EncodedRow, over old: EncodedRow) {
         let isOff: Bool = without.contains(correction.header.isDeleted ? .repeatedDelete : .corrections)
         guard !isOff || Conflict.isKey(correction.key) else { return }
-        if correction.header.isDeleted { fence.bury(old.header, at: correctionTime) }
+        if correction.header.isDeleted { gc.noteSuperseded(old.header, at: correctionTime) }
         writtenByMerges.append(put(correction).withDelta(from: old))
     }
 }

@@ -26,7 +26,7 @@ extension MemoryReplica {
     /// The sums below the root, and the identity whose key they were made with.
     package var topSums: TopSums {
         var top = TopSums(
-            summary: tree.summary, sums: tree.topSums, cluster: cluster, fence: fence, resumeKey: resumeKey)
+            summary: tree.summary, sums: tree.topSums, cluster: cluster, replicaGC: gc, resumeKey: resumeKey)
         if let row = self[.sharedDeclarations], !without.contains(.leadingRow) {
             top.leadingRow = LeadingRow(row, for: LeadingRow.want(by: hasher))
         }

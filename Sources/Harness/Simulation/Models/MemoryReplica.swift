@@ -40,7 +40,7 @@ package struct MemoryReplica: Replica, Sendable {
     package private(set) var cluster: ClusterIdentity
     private(set) var hasher: RowHasher
     /// Keeps collected rows out.
-    package var fence = Fence()
+    package var gc = ReplicaGC()
     /// The keys of the deleted rows, with their numbers of arrival. As in SQLite, a number is free again once all later
     /// ones are.
     private(set) var tombstoneKeys: [RowKey: Int64] = [:]
@@ -83,7 +83,7 @@ package struct MemoryReplica: Replica, Sendable {
     /// `forgetsBound`. Gives the number of this start.
     package mutating func restart(_ wall: WallReading, shareWriter: UInt64, forgetsBound: Bool = false) -> UInt64 {
         clock = HybridClock(bound: forgetsBound ? .zero : durableBound)
-        (fence, isBulkLoadOver) = (Fence(fence.state), false)
+        (gc, isBulkLoadOver) = (ReplicaGC(gc.state), false)
         self.shareWriter = shareWriter
         writtenByMerges = []
         compactions = CompactionQueue()
@@ -102,7 +102,7 @@ package struct MemoryReplica: Replica, Sendable {
     /// Creates a todo and gives its row; `nil` where the todo exists already.
     package mutating func create(_ key: ByteString, text: ByteString, at wall: WallReading) -> EncodedRow? {
         guard visible(key) == nil else { return nil }
-        let earlier = max(rows[key]?.row.latestStamp.time ?? .zero, fence.timeBeforeCreate(by: nodeID, at: wall))
+        let earlier = max(rows[key]?.row.latestStamp.time ?? .zero, gc.timeBeforeCreate(by: nodeID, at: wall))
         let stamp: Stamp = nextStamp(after: earlier, at: wall)
         var row = Row.created(key: key, text: text, atMilliseconds: wall.milliseconds, stamp: stamp)
         if let old = rows[key]?.row { row = old.merged(with: row) }
@@ -125,7 +125,7 @@ package struct MemoryReplica: Replica, Sendable {
     /// Deletes a todo and gives its tombstone; `nil` where the todo does not exist.
     package mutating func delete(_ key: ByteString, at wall: WallReading) -> EncodedRow? {
         guard let row = visible(key) else { return nil }
-        fence.bury(row.header, at: wall)
+        gc.noteSuperseded(row.header, at: wall)
         return put(EncodedRow(row.deleted(at: nextStamp(after: row.latestStamp.time, at: wall))))
     }
 
@@ -164,7 +164,7 @@ package struct MemoryReplica: Replica, Sendable {
         }
         compactions.note(full)
         for (old, new) in planned {
-            if let old, old.header.presenceStamp != new.header.presenceStamp { fence.bury(old.header, at: wall) }
+            if let old, old.header.presenceStamp != new.header.presenceStamp { gc.noteSuperseded(old.header, at: wall) }
             noteWrite(of: new, over: old, at: wall)
             put(new)
         }
@@ -178,9 +178,9 @@ package struct MemoryReplica: Replica, Sendable {
 
     var terms: WriteTerms {
         WriteTerms(
-            writer: shareWriter, collectedUpTo: fence.state.watermark.time,
+            writer: shareWriter, collectedUpTo: gc.state.watermark.time,
             keepsHistory: keepsHistory,
-            compaction: compaction.applied(to: fence.state.roster), limits: limits)
+            compaction: compaction.applied(to: gc.state.roster), limits: limits)
     }
 
     /// The write without the stamps of the mechanisms that are off.
@@ -198,7 +198,7 @@ package struct MemoryReplica: Replica, Sendable {
     mutating func sweep(upTo time: Int64, at wall: WallReading) -> [UserRecord] {
         let expired = expiries.filter { $0.value <= time }.keys.sorted().compactMap { self[$0]?.record }
         for record in expired {
-            fence.bury(record.header, at: wall)
+            gc.noteSuperseded(record.header, at: wall)
             put(EncodedRow(record.swept(by: nodeID)))
         }
         for key in compactions.due(upTo: time) {
@@ -228,7 +228,7 @@ package struct MemoryReplica: Replica, Sendable {
         let ignoresBranch = without.contains(.branches) && cluster.key0 == other.key0 && cluster.givesWay(to: other)
         guard let other = ignoresBranch ? other : cluster.taking(over: other) else { return }
         let isSame = cluster.isSameCluster(as: other)
-        if !without.contains(.floorDrop) { fence.noteAdoption(of: other, after: cluster, on: nodeID) }
+        if !without.contains(.floorDrop) { gc.noteAdoption(of: other, after: cluster, on: nodeID) }
         cluster = other
         guard !isSame else { return }
         hasher = other.hasher
@@ -240,7 +240,7 @@ package struct MemoryReplica: Replica, Sendable {
     package mutating func merge(_ incoming: [EncodedRow], from floor: Watermark = Watermark(), at wall: WallReading)
         -> MergeOutcome
     {
-        let trust = fence.trust(in: floor)
+        let trust = gc.trust(in: floor)
         correctionTime = wall
         var outcome = MergeOutcome(isNews: [])
         for row in incoming {
@@ -260,14 +260,14 @@ package struct MemoryReplica: Replica, Sendable {
     mutating func endBulkLoad() { (resumeKey, isBulkLoadOver) = (nil, true) }
 
     private mutating func noteWrite(of row: EncodedRow, over old: EncodedRow?, at wall: WallReading) {
-        guard !without.contains(.offlineCreates), let tag = fence.tag(of: shareWriter, on: nodeID, at: wall) else {
+        guard !without.contains(.offlineCreates), let tag = gc.tag(of: shareWriter, on: nodeID, at: wall) else {
             return
         }
-        fence.noteWrite(of: row, over: old, by: nodeID, clock: clock.latest, tag: tag)
+        gc.noteWrite(of: row, over: old, by: nodeID, clock: clock.latest, tag: tag)
     }
 
     private mutating func nextStamp(after earlier: HybridTime, at wall: WallReading) -> Stamp {
-        let tag: StartTag? = fence.tag(of: shareWriter, on: nodeID, at: wall)
+        let tag: StartTag? = gc.tag(of: shareWriter, on: nodeID, at: wall)
         return Stamp(time: clock.next(wall, after: earlier, tag: tag), origin: nodeID)
     }
 
@@ -283,7 +283,7 @@ package struct MemoryReplica: Replica, Sendable {
         if row.header.isDeleted {
             let arrival: Int64 = lastArrival(of: row.key.kind) + 1
             tombstoneKeys[row.key] = arrival
-            fence.noteTombstone(of: row.key.kind, arrival: arrival)
+            gc.noteTombstone(of: row.key.kind, arrival: arrival)
         }
         return row
     }
@@ -304,21 +304,21 @@ private final class Planner: RecordWriter {
     private let timeBeforeCreate: HybridTime
     private let terms: WriteTerms
     /// `nil` without `Mechanism.collectedKeys`.
-    private let fence: Fence?
+    private let gc: ReplicaGC?
     /// Without `Mechanism.timelyBatch`: the greatest stamp so far. The clock seems to have passed it.
     private var greatest: HybridTime?
 
     init(_ replica: MemoryReplica, _ wall: WallReading) {
         (wallReading, clock, rows, node) = (wall, replica.clock, replica.rows, replica.nodeID)
-        timeBeforeCreate = replica.fence.timeBeforeCreate(by: replica.nodeID, at: wall)
-        (terms, fence) = (replica.terms, replica.without.contains(.collectedKeys) ? nil : replica.fence)
+        timeBeforeCreate = replica.gc.timeBeforeCreate(by: replica.nodeID, at: wall)
+        (terms, gc) = (replica.terms, replica.without.contains(.collectedKeys) ? nil : replica.gc)
         greatest = replica.without.contains(.timelyBatch) ? .zero : nil
     }
 
     func terms(for key: RowKey) -> WriteTerms {
         var terms: WriteTerms = terms
         if key.isBookkeeping { terms.keepsHistory = false }
-        if let fence { terms.collectedUpTo = fence.collectedUpTo(key) }
+        if let gc { terms.collectedUpTo = gc.collectedUpTo(key) }
         return terms
     }
 
@@ -328,7 +328,7 @@ private final class Planner: RecordWriter {
 
     func stamp(after earlier: HybridTime) throws(StoreError) -> Stamp {
         let least: HybridTime = max(earlier, greatest ?? .zero)
-        let tag: StartTag? = fence?.tag(of: terms.writer, on: node, at: wallReading)
+        let tag: StartTag? = gc?.tag(of: terms.writer, on: node, at: wallReading)
         let time: HybridTime = clock.next(wallReading, after: least, tag: tag)
         greatest = greatest.map { _ in time }
         return Stamp(time: time, origin: node)
@@ -348,7 +348,9 @@ extension MemoryReplica: RowMerger {
     package var limits: RecordLimits { compaction.limits }
 
     /// The plan without the mechanisms that are off.
-    package func plan(merging row: EncodedRow, over stored: EncodedRow?, _ trust: Fence.Trust, at wall: WallReading)
+    package func plan(
+        merging row: EncodedRow, over stored: EncodedRow?, _ trust: ResurrectionFilter.Trust, at wall: WallReading
+    )
         -> MergePlan
     {
         var met: EncodedRow? = stored
@@ -357,8 +359,11 @@ extension MemoryReplica: RowMerger {
             let isAfterExpiry: Bool = ours.succeeds(theirs, at: time) || theirs.succeeds(ours, at: time)
             if without.contains(isAfterExpiry ? .unseenExpiry : .keptEdits) { met = nil }
         }
-        var plan = MergePlan(row.meeting(met, at: wall), over: stored, fence, trust, at: wall)
+        var plan = MergePlan(row.meeting(met, at: wall), over: stored, gc, trust, at: wall)
         if without.contains(.oldLives) { plan.verdict = .merge }
+        if without.contains(.secondPass), plan.verdict == .postpone, gc.holdsBack(row, over: stored, trust, at: wall) {
+            plan.verdict = .merge
+        }
         if without.contains(.fieldDrop) { plan.merged = plan.merged.keepingFields(of: stored) }
         return plan
     }
@@ -396,12 +401,12 @@ extension MemoryReplica: RowMerger {
     }
 }
 
-extension MemoryReplica: FencedRows {
+extension MemoryReplica: CollectableRows {
     /// Carries out a request of garbage collection.
     package mutating func collect(_ request: GCRequest, at wall: WallReading) -> GCAnswer {
-        var fence = fence
-        defer { self.fence = fence }
-        return fence.carryOut(request, on: &self, at: wall)
+        var gc = gc
+        defer { self.gc = gc }
+        return gc.carryOut(request, on: &self, at: wall)
     }
 
     package func tombstones(

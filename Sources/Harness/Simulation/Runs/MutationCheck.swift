@@ -112,7 +112,7 @@ package struct MutationCheck: Sendable {
         Scene(.proposals, "none", .udp, nodes: 3, rates: ["quick-collection": 1]),
         Scene(.roster, "none", .udp, nodes: 3, seconds: 60, rates: ["quick-collection": 1, "crashes": 4]),
         Scene(.offlineCreates, "images", .udp, nodes: 3, seconds: 90, writes: 5),
-        Scene(.fence, "guests", .udp, nodes: 3),
+        Scene(.resurrectionFilter, "guests", .udp, nodes: 3),
         Scene(.guests, "guests", .zmq, nodes: 3),
         Scene(.floorDoubt, "none", .udp, nodes: 3, seconds: 60, rates: ["quick-collection": 1, "snapshots": 6]),
         Scene(.startWait, "none", .zmq, nodes: 3, seconds: 60, rates: ["silent-seeds": 10]),

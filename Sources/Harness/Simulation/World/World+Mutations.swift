@@ -25,9 +25,9 @@ extension World {
         Set(options.without.compactMap { Switch(rawValue: $0.rawValue) })
     }
 
-    /// With `fence` off, every sender counts as having the receiver's floor.
+    /// With `resurrectionFilter` off, every sender counts as having the receiver's floor.
     func trusted(_ floor: Watermark, by node: SimulatedNode) -> Watermark {
-        options.without.contains(.fence) ? node.replica.gc.state.watermark : floor
+        options.without.contains(.resurrectionFilter) ? node.replica.gc.state.watermark : floor
     }
 
     /// The request as the store gets it.

@@ -123,7 +123,7 @@ extension RecordWriter {
         for plan: RecordPlan<Stored>, of open: [Int], in writes: [RecordWrite], _ key: IdempotencyKey,
         over old: UserRecord?, isAlive: Bool
     ) throws(Failure) -> (UserRecord, [Receipt.Effect]) {
-        // A presumed end would drop the execution of an evicted node. The fence keeps a collected receipt out.
+        // A presumed end would drop the execution of an evicted node. The filter keeps a collected receipt out.
         let terms = WriteTerms(writer: terms(for: key.receipt).writer)
         let base: UserRecord
         let stamp: Stamp
