@@ -138,7 +138,7 @@ let package = Package(
             linkerSettings: ["sodium", "sqlite3"].map { .linkedLibrary($0) }),
         // The foundations and the core.
         module("ACSRuntime", in: "Runtime", ["CACSSockets"], settings: fast),
-        module("Transport", in: "Transport", [deques, heaps], settings: fast),
+        module("Transport", in: "Transport", ["CACSSodium", deques, heaps], settings: fast),
         module("Keys", in: "Keys", ["CACSSodium", "Transport"], settings: fast),
         module("ACSMembership", in: "Membership", ["Transport"], settings: fast),
         module("ACSReplicatedData", in: "ReplicatedData", ["Transport"], settings: fast),

@@ -70,8 +70,8 @@ struct ImportTests {
         "Commands": ["ArgumentParser", "Foundation", "Glibc"],
         // What a process needs of the system.
         "Runtime": ["CSockets", "Foundation", "Glibc", "Synchronization"],
-        // The contract of transports. The C library converts addresses to text and back.
-        "Transport": ["DequeModule", "Foundation", "Glibc", "HeapModule"],
+        // The contract of transports. The C library converts addresses to text and back, and libsodium has SipHash.
+        "Transport": ["CSodium", "DequeModule", "Foundation", "Glibc", "HeapModule"],
         // Secret bytes, and what is derived from them.
         "Keys": ["CSodium", "Transport"],
         "TransportKit": [
