@@ -178,7 +178,7 @@ def measured(build: Path) -> Iterator[Job]:
 
 def exhaustive(_: Path) -> Iterator[Job]:
     # These need the network, which no suite has. Tests run these releases beside the present program.
-    for line in ["scripts/make-test-root", "scripts/build-released", "scripts/build-released 0.7.0"]:
+    for line in ["scripts/make-test-root", "scripts/build-released"]:
         yield Job(line, Kind.PREPARATION, line.split())
     for script in ["scripts/check-traces", "scripts/check-documentation"]:
         yield Job(script, Kind.BACKGROUND, [script])
