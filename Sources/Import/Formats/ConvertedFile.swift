@@ -2,8 +2,9 @@ internal import ACSNodeConfiguration
 
 /// Turns the pieces of a file into UTF-8, and refuses a file that is not in the encoding that the user has named.
 ///
-/// `iconv` accepts nearly any bytes as Windows-1252 or UTF-16. So two results count as faults too: that of a file which
-/// is UTF-8 already, and a text without ASCII, which can have no separator and no line end.
+/// `iconv` accepts nearly any bytes as Windows-1252 or UTF-16. So three results count as faults too: that of a file which
+/// is UTF-8 already, a text without ASCII, which can have no separator and no line end, and the control characters that
+/// `latin1` makes of the `€` of Windows-1252.
 struct ConvertedFile {
     /// So much text must have a character of ASCII.
     private static let headBytes: Int = 4 << 10
@@ -14,7 +15,8 @@ struct ConvertedFile {
     private var isAfterReturn: Bool = false
     private var textBytes: Int = 0
     private var hasASCII: Bool = false
-    private var isKnownNotUTF8: Bool = false
+    /// Read as UTF-8, the file so far has so many more characters beyond ASCII than faults.
+    private var utf8Lead: Int = 0
 
     init(encoding: TextEncoding) throws {
         self.encoding = encoding
@@ -36,17 +38,17 @@ struct ConvertedFile {
         guard isValid, hasASCII || !needsASCII else {
             throw RecordFault(line: line, "the text is not \(encoding.name). Name the file's encoding with --encoding")
         }
+        let hasControls: Bool = zip(text, text.dropFirst()).contains { $0 == 0xc2 && $1 < 0xa0 }
+        guard !hasControls || encoding.name.lowercased().hasPrefix("utf") else {
+            throw RecordFault("the text has control characters as \(encoding.name). Try --encoding windows-1252")
+        }
         return text
     }
 
-    /// Judges the first piece with bytes beyond ASCII, without the characters that its ends may cut.
     private mutating func refuseUTF8(_ piece: [UInt8]) throws(RecordFault) {
-        guard !isKnownNotUTF8, let last = piece.lastIndex(where: { $0 < 0x80 }) else { return }
-        let whole: ArraySlice<UInt8> = piece[...last].drop(while: UTF8.isContinuation)
-        guard whole.contains(where: { $0 >= 0x80 }) else { return }
-        guard !whole.starts(with: "\u{feff}".utf8), String(validating: whole, as: UTF8.self) == nil else {
-            throw RecordFault("the text is UTF-8, not \(encoding.name). Leave out --encoding")
+        for scalar in String(decoding: piece, as: UTF8.self).unicodeScalars where !scalar.isASCII {
+            utf8Lead += scalar == "\u{fffd}" ? -1 : 1
         }
-        isKnownNotUTF8 = true
+        if utf8Lead > 0 { throw RecordFault("the text is UTF-8, not \(encoding.name). Leave out --encoding") }
     }
 }
