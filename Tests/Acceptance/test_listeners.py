@@ -1,4 +1,4 @@
-"""Programs that subscribe to a ZeroMQ node see whole records of version 4, while its peers get deltas."""
+"""Programs that subscribe to a ZeroMQ node see whole records, while its peers get deltas."""
 
 import contextlib
 import pathlib
@@ -6,20 +6,13 @@ import struct
 import subprocess
 
 from harness.nodes import ROOT, Node, await_equal, eventually, executable, start_cluster
-from harness.ports import free_port
 
 TEXT = "0123456789abcdef" * 1000
-OLD_STREAM = b"old-node"
-# Prints all frames of one topic that the subscriber of 0.5.0 reads without an error.
-# It first calls like a node of 0.5.0.
+# Prints all frames of one topic that the manual's subscriber reads without an error.
 LISTENER = """
 import sys, zmq, zmq_changes
-address, topic, hello = sys.argv[1:]
+address, topic = sys.argv[1:]
 context = zmq.Context()
-dealer = context.socket(zmq.DEALER)
-dealer.connect("tcp://" + address)
-dealer.send(bytes.fromhex(hello))
-dealer.recv()
 subscriber = context.socket(zmq.SUB)
 subscriber.subscribe(bytes.fromhex(topic))
 subscriber.connect(zmq_changes.find_publisher(context, address, "default"))
@@ -30,8 +23,7 @@ while True:
 
 
 def listen(node: Node, topic: str, path: pathlib.Path, ends: contextlib.ExitStack) -> pathlib.Path:
-    hello = b"\x01ACSZ\x02\x02" + OLD_STREAM + struct.pack(">HHB", free_port(), 0, 0) + b"\x07default\x01"
-    command = ["/usr/bin/python3", "-B", "-c", LISTENER, node.address, topic, hello.hex()]
+    command = ["/usr/bin/python3", "-B", "-c", LISTENER, node.address, topic]
     process = subprocess.Popen(command, cwd=ROOT / "docs", stdout=ends.enter_context(path.open("w")))
     ends.enter_context(process)
     ends.callback(process.kill)
@@ -69,12 +61,9 @@ def test_a_listener_gets_whole_records_while_peers_get_deltas(tmp_path: pathlib.
         await_equal(nodes)
         eventually("the listeners print the todo", lambda: all(" last\n" in path.read_text() for path in paths))
         for path in paths:
-            assert max(message[0] for message, _ in messages(path, 1)) == 4
-            changes = [one for one in messages(path, 1) if one[0][:2] == b"\x04\x01"]
+            changes = [one for one in messages(path, 1) if one[0][:2] in [b"\x04\x01", b"\x05\x01"]]
             assert [message.count(b"tags.tag-") for message, _ in changes] == [0] * 6 + [1, 2, 3, 4, 5]
-            # The kind and the flags of a living record of version 4.
-            assert all(message[34:36] == b"\x02\x03" and TEXT.encode() in message for message, _ in changes)
-            assert [excluded for _, excluded in changes[1:]] == [OLD_STREAM] * 10
+            assert all(TEXT.encode() in message for message, _ in changes)
         deltas = [message for message, _ in messages(paths[0], 3) if message[:2] == b"\x05\x07"]
         assert len(deltas) == 10 and max(map(len, deltas)) < 300
         assert peer.total("acs_replication_sent_pulls_total") == 0

@@ -106,14 +106,14 @@ class Upgrade:
             node.stop()
             self.await_writes(others)
             missed = self.spread(others[0], others)
-            require(all(map(self.has_old_format, others)), "a stopped old node is locked out")
+            require(all(map(self.has_format_9, others)), "release 0.8.0 cannot open a file")
             node.start(self.new)
             node.await_synced()
             require(node.has(missed), f"{node.name} says that it is synced, and lacks a write that it has missed")
             goal = self.clients.acknowledged(node, "repeat") + 5
             eventually(f"{node.name} takes repeats", lambda: self.clients.acknowledged(node, "repeat") >= goal)
 
-    def has_old_format(self, node: Node) -> bool:
+    def has_format_9(self, node: Node) -> bool:
         return file_format(node.database) == 9
 
     def go_back(self, node: Node) -> None:
@@ -135,7 +135,7 @@ class Upgrade:
         node.ask("PUT", "/api/pages/alone", {})
         node.ask("PATCH", "/api/pages/alone", VISIT)
         node.stop()
-        require(self.has_old_format(node), "a standalone start has locked out the old members")
+        require(self.has_format_9(node), "release 0.8.0 cannot open the file of a standalone start")
 
     def bytes_of_increment(self, tally: TallyClient, writer: Node, reader: Node) -> float:
         """What the reader receives or fetches for an increment on the writer."""

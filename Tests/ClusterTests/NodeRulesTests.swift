@@ -105,7 +105,7 @@ struct NodeRulesTests {
 
     @Test(
         "A member whose replication versions are unreadable, or not among this node's, gets no changes",
-        arguments: [("1-4", true), ("1-3", false), (nil, false), ("6-9", false), ("2-3-x", false)])
+        arguments: [("4-5", true), ("1-4", false), (nil, false), ("6-9", false), ("2-3-x", false)])
     func versions(tag: String?, replicates: Bool) throws {
         var node = try TestedCore()
         let id = try node.dialSeed()

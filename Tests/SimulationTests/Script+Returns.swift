@@ -16,20 +16,22 @@ extension Script {
             world.start(2)
             return world.reach(within: .seconds(30)) { $0.areSynced && $0.nodes[2].replica.rows.isEmpty }
         },
-        Script(.secondPass, nodes: 4, "replicas that rejoin together do not hand a deleted record back and forth") {
+        Script(.secondPass, nodes: 5, "replicas that rejoin together do not hand a deleted record back and forth") {
             world in
-            world.found(0..<4)
+            world.found(0..<5)
             world.cut([1])
             for index in 0..<2 { world.write(.create(text: "x"), key: "things/twice", on: index) }
+            world.run(seconds: 1)
             world.mend([1])
             world.require("both creates") { $0.areSynced && $0.areEqual && $0.haveAll("things/twice") }
-            world.cut([1, 2, 3])
+            world.cut([0])
             world.run(seconds: 15)
-            for index in 1...3 { world.evict(world.nodes[index].nodeID, on: 0) }
+            for index in 1..<5 { world.evict(world.nodes[index].nodeID, on: 0) }
             world.write(.delete, key: "things/twice", on: 0)
             world.require("a round") { $0.nodes[0].replica.rows["things/twice"] == nil }
-            world.mend([1, 2, 3])
-            return world.reach(within: .seconds(20)) { $0.areSynced && $0.areEqual }
+            world.mend([0])
+            let isWhole = world.reach(within: .seconds(60)) { $0.areSynced && $0.areEqual }
+            return isWhole && world.nodes.allSatisfy { $0.rescuedCount <= 1 }
         },
         Script(.startWait, nodes: 3, "two empty nodes are not synced while the node with the data is cut off") {
             world in

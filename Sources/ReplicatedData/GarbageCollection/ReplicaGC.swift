@@ -91,15 +91,8 @@ package struct ReplicaGC: Sendable {
         _ row: EncodedRow, over stored: EncodedRow?, in merged: EncodedRow, _ trust: ResurrectionFilter.Trust,
         at wall: WallReading
     ) -> ResurrectionFilter.Verdict {
-        let verdict: ResurrectionFilter.Verdict = filter.judge(
-            row, over: stored, in: merged, trust, state, at: wall, isOfflineCreate: isOfflineCreate)
-        return verdict == .merge && holdsBack(row, over: stored, trust, at: wall) ? .postpone : verdict
+        filter.judge(row, over: stored, in: merged, trust, state, at: wall, isOfflineCreate: isOfflineCreate)
     }
-
-    /// See `ResurrectionFilter.holdsBack`.
-    package func holdsBack(
-        _ row: EncodedRow, over stored: EncodedRow?, _ trust: ResurrectionFilter.Trust, at wall: WallReading
-    ) -> Bool { filter.holdsBack(row, over: stored, trust, at: wall) }
 
     /// See `ResurrectionFilter.isOutlived`.
     package func isOutlived(_ row: EncodedRow, by stored: EncodedRow?, _ trust: ResurrectionFilter.Trust) -> Bool {

@@ -42,8 +42,6 @@ package struct ResurrectionFilter: Sendable {
 
     /// Two writes that cross on a sound link are younger than this when they meet.
     private static let crossingMilliseconds: Int64 = 1_000
-    /// See `holdsBack`. The next reconciliation with the donor begins well within this time.
-    private static let passMilliseconds: Int64 = 30_000
 
     private(set) var generation = Generation()
     /// The join of this replica's watermark and the watermarks that it has met since its start.
@@ -53,8 +51,6 @@ package struct ResurrectionFilter: Sendable {
     private var collected: CollectedKeys
     /// Refused tombstones. They keep their rows out until the watermark is here.
     private var refused: [RowKey: EncodedRow] = [:]
-    /// The wall times in which this replica waits for a second pass of its donor.
-    private var secondPass: Range<Int64> = 0..<0
     /// The last wall time at which this process knew no other replica, as after `restore`.
     private var aloneUntilMilliseconds: Int64 = .min
 
@@ -114,15 +110,6 @@ package struct ResurrectionFilter: Sendable {
             ours.addsLife(to: theirs, in: merged, isOld: isOld)
             || ours.losesOldValues(to: theirs, in: merged) { isOld($0.stamp) }
         return isDoubtful ? .postpone : .merge
-    }
-
-    /// Whether a row waits because it would spoil the donor's second pass.
-    ///
-    /// A replica that gives up a record of several lives needs another reconciliation before it takes the watermark. A peer
-    /// that rejoins too would hand the record back first, and then give it up and get it back itself. Neither would ever end.
-    /// The wait is limited, since the donor may go, and its watermark with it.
-    func holdsBack(_ row: EncodedRow, over stored: EncodedRow?, _ trust: Trust, at wall: WallReading) -> Bool {
-        !trust.hasAwaited && secondPass.contains(wall.milliseconds) && mayBeDeleted(row, over: stored)
     }
 
     /// Whether a row of a reconciliation, which `judge` admits, has a life that may be deleted. Only `stored` ends that
@@ -230,7 +217,6 @@ package struct ResurrectionFilter: Sendable {
             guard isJudged, awaited.includes(watermark) else { return .outdated }
             raise(to: watermark, &state)
             collected = CollectedKeys(under: state.watermark)
-            secondPass = 0..<0
         }
         let named: [EncodedRow] = exchange(&refused, with: [:]).values.sorted { $0.key < $1.key }
         return .done(removed: try remove(named, &rows, &state) { $0.bytes == $1.bytes && watermark.covers($0.header) })
@@ -271,10 +257,7 @@ package struct ResurrectionFilter: Sendable {
         precondition(kept.count <= 2 * Round.usualPageSize, "\(kept.count) refused tombstones wait")
         refused = kept
         // The donor has yet to judge a row that has taken in another create, or to send its own one of several lives.
-        if needsAnotherPass {
-            generation.arrivals += 1
-            secondPass = wall.milliseconds..<wall.milliseconds + Self.passMilliseconds
-        }
+        if needsAnotherPass { generation.arrivals += 1 }
         // Without its tombstones, the replica can vouch for its rows only until an old one arrives, or the process ends.
         if wasPrepared, !removed.isEmpty { preparedUntil = generation.arrivals }
         let shown: [RowHeader] = removed.map { expired.contains($0.key) ? EncodedRow(naming: $0).header : $0 }

@@ -105,7 +105,7 @@ package struct ReplicationConfiguration: Hashable, Sendable {
         case turns, savedVisits, offlineStarts
         case deltas, recentRoots, startLimit, quietReceivers, wholeBatches, copyHold
         case floorDoubt, witnesses, copyWatch, toldHeads, firstPeer, emptyStart, bulkLoad, resume, loneLoad
-        case backfill, storeBackoff
+        case backfill, storeBackoff, secondPass
         case tokenWait, tokenWalks, catchUp, confirmations, sweep, sweepProof, clockHold, comparedUntil
         case knownCluster, wholeLoad, earlierStarts, fragments, confirmingWalks, relayedConfirmations
         case hubForwarding, hubDoubts, hubFallback, hubBypass, batchCommits, repeatedHeads, overdueBatches

@@ -4,7 +4,7 @@ package import Transport
 /// What the driver of a `ReplicationEngine` has to do.
 package enum ReplicationEffect: Hashable, Sendable {
     case broadcast([UInt8], BroadcastOptions)
-    /// Broadcast this heartbeat in this version, with the reading of the wall clock added.
+    /// Broadcast this heartbeat with the reading of the wall clock added.
     case heartbeat(ReplicationMessage.Heartbeat)
     /// The same for each of these peers alone.
     case addressedHeartbeat(ReplicationMessage.Heartbeat, to: [PeerAddress])

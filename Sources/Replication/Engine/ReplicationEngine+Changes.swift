@@ -42,8 +42,6 @@ extension ReplicationEngine {
             forms, skipping: skipping, isOwn: isOwn, table, &stats, using: &generator)
     }
 
-    @inline(__always)  // A call would copy the whole engine.
-
     // MARK: Arrivals
 
     /// Messages have come from the transport. All their rows go into one merge. `areFresh`: the messages have not

@@ -67,6 +67,18 @@ extension ReplicationEngine {
         return [.collect(.amend(roster))]
     }
 
+    /// A replica that gives up a record of several lives needs another reconciliation before it takes the watermark. Peers that
+    /// rejoin too still have the record. They would hand it back first, and then give it up and get it back themselves, without
+    /// end. So that reconciliation begins at once, and alone. A first sync goes on by itself.
+    mutating func beginSecondPass(after end: ReconciliationEnd, at now: EngineInstant) -> [Effect] {
+        guard end.outcome?.needsSecondPass == true, configuration.uses(.secondPass) else { return [] }
+        guard lifecycle.isActive, !end.isFirstSync, let donor = table[end.peer] else { return [] }
+        reconciliations.resetBackoff(of: .gcDigest, with: end.peer)
+        var request = ReconciliationRequest(.gcDigest, with: [donor], until: now, configuration)
+        request.isExclusive = true
+        return grant(request, at: now).map(Effect.reconcile)
+    }
+
     // MARK: Rounds
 
     /// The store has carried out the request of `.collect`; `nil`: it has failed.

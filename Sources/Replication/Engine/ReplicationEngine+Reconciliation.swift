@@ -162,7 +162,7 @@ extension ReplicationEngine {
             // A node without peers has no other way to meet its cluster.
             let isStranger: Bool = own.cluster.isStrange(open.cluster.shortHash, isMember: table.has(initiator))
             if isStranger, !table.isEmpty { return nil }
-            if prefersBackfill(to: open, at: now) { return nil }
+            if prefersBackfill(to: open, at: now) || reconciliations.excludes(initiator) { return nil }
         }
         let time: Int64 = Sweeper.sweepableMilliseconds(store, lifecycle, configuration, at: now)
         return ReconciliationDonor(
@@ -208,7 +208,8 @@ extension ReplicationEngine {
             return []
         }
         record(end, at: now)
-        var effects: [Effect] = end.outcome == nil ? [] : lookAgain(at: node, at: now)
+        var effects: [Effect] =
+            end.outcome == nil ? [] : beginSecondPass(after: end, at: now) + lookAgain(at: node, at: now)
         effects += end.events(with: table[node]).map(Effect.emit)
         effects += goOn(lifecycle.handle(end, store, ledger, table, at: now), since: end.began, at: now)
         if end.outcome?.isHandedOver == true { effects += advanceHandOver(at: now) }

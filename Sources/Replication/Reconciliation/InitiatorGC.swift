@@ -12,6 +12,8 @@ struct InitiatorGC: Sendable {
     private var toldCount: Int = 0
     /// The generation at the opening, if this node rejoins.
     private var generation: ResurrectionFilter.Generation?
+    /// Whether this node has given up a row that the donor has refused.
+    private(set) var hasRemoved: Bool = false
 
     init(_ plan: ReconciliationPlan) { self.plan = plan }
 
@@ -23,6 +25,9 @@ struct InitiatorGC: Sendable {
         if let superseded = superseded.take() { return .noteSuperseded(superseded) }
         return mayEnter ? generation.take().map { .enter(donorWatermark, $0) } : nil
     }
+
+    /// The store has answered the donor's refusals.
+    mutating func note(_ answer: GCAnswer) { if !answer.removed.isEmpty { hasRemoved = true } }
 
     /// The donor has told its state at the end of a round's visit.
     mutating func noteReport(_ state: GCState) { superseded = state.superseded }

@@ -91,12 +91,14 @@ package struct ReconciliationInitiator: Reconciliation {
         case (.summing, .topSums(let top)): return open(top)
         case (.forgetting(let next), .collect(let answer)):
             outcome.rescuedCount += answer.removed.count { !$0.isDeleted }
+            gc.note(answer)
             if case .spared(let count, _) = answer { outcome.sparedCount += count }
             if case .kept(let count) = answer { outcome.keptCount += count }
             state = next
             return ReconciliationTurn(then: .receive)
         case (.entering, .collect(let answer)):
             outcome.isBehind = gc.isRejoining || answer == .outdated
+            outcome.needsSecondPass = gc.hasRemoved && answer == .outdated
             return enter()
         case (.adopting, .adopted), (.meeting, .collect):
             state = .summing

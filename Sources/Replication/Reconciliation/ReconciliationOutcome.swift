@@ -20,6 +20,8 @@ package struct ReconciliationOutcome: Hashable, Sendable {
     var namesAll: Bool = false
     /// Living rows that the donor refused, and that are among the rescued ones now.
     package var rescuedCount = 0
+    /// This side has given up rows, and the donor has to judge its rows again before it takes the watermark.
+    var needsSecondPass: Bool = false
     /// Living rows that the donor refused, and that this side keeps, since it doubts the donor's watermark.
     package var keptCount = 0
     /// Living rows that the donor refused, and that it will take once this side has its watermark.

@@ -10,6 +10,8 @@ struct ReconciliationRequest: Sendable {
     let deadline: EngineInstant?
     var rule: ReconciliationRule
     var purpose: ReconciliationPurpose = .repair
+    /// While it is under way, this node leads and answers no reconciliation with another peer.
+    var isExclusive: Bool = false
     /// See `ActiveReconciliation.round`.
     var round: Int?
 

@@ -47,6 +47,9 @@ struct ReconciliationScheduler: Sendable {
 
     func isActive(with node: NodeID) -> Bool { active[node] != nil }
 
+    /// Whether an exclusive reconciliation keeps this node waiting.
+    func excludes(_ node: NodeID) -> Bool { active.contains { $0 != node && $1.request.isExclusive } }
+
     func count(of reason: ReconciliationReason) -> Int { active.values.count { $0.reason == reason } }
 
     /// When the last reconciliation with this node ended; zero before the first.
@@ -123,7 +126,7 @@ struct ReconciliationScheduler: Sendable {
                 continue
             }
             let running: Int = request.rule.isBackground ? count : count(of: request.reason)
-            let hasRoom: Bool = running < request.rule.maxReconciliations && !isActive(with: node)
+            let hasRoom: Bool = running < request.rule.maxReconciliations && !isActive(with: node) && !excludes(node)
             let turn: EngineInstant = staggeredAt[request.reason].map { $0 + request.rule.stagger } ?? now
             guard hasRoom, turn <= now, let baseline = baseline(node, wantedComparisons.contains(node), &backfill)
             else {

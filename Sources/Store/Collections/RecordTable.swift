@@ -275,7 +275,6 @@ extension RecordTable {
             \(EditTimes.install)
             \(HistoryTables.install)
             """)
-        try markFormat(connection)
     }
 
     /// Whether the file has all tables that `install` makes.

@@ -107,6 +107,8 @@ struct Opening {
             try RecordTable.install(connection)
             let dropped: [String] = try ForeignSchema.dropUnusable(connection)
             try BackupLabel.remove(connection)
+            // Only now, since the format tells which release has made a backup.
+            try RecordTable.markFormat(connection)
             let cluster = try ClusterRecord.open(connection, configuration)
             var opening = try Self(of: cluster, connection, configuration)
             opening.loaded.changes.dropped = dropped

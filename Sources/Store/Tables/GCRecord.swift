@@ -3,7 +3,7 @@ internal import ACSReplicatedData
 /// The table `collection`: one row with a checksum for each part of the `GCState`. A missing part is empty.
 /// All functions run within the caller's transaction.
 enum GCRecord {
-    /// A further row of a file of that format. Releases up to 0.5.0 would remove its records as damaged
+    /// A further row of a file of format 9. Releases up to 0.5.0 would remove its records as damaged
     /// once the header's version is lost, as by a dump. But they refuse a file with an unknown part.
     static let formatMark: String = "format 9"
 

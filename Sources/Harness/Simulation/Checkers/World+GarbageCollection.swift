@@ -198,7 +198,7 @@ extension World {
         // The tombstone of a sweep is as old as its record, so the floor of an earlier round may cover it.
         let isSwept: Bool =
             row.isDeleted && sessions.sweeps.contains(.init(key: row.key.text, stamp: row.presenceStamp))
-        // A living receipt is reported as deleted, but any create that the floor has superseded later covers it.
+        // A living receipt is reported as deleted, but any create that the floor has buried later covers it.
         // The filter also refuses a record for an earlier life, which the header does not show.
         let lives: Set<Stamp> = graveyard.mergedLives[.init(key: row.key.text, stamp: row.presenceStamp)] ?? []
         func isCovered(by floor: Watermark) -> Bool {

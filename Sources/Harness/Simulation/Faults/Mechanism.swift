@@ -66,7 +66,7 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case rejoining
     /// A node walks with a peer that tells of changes which do not arrive from their writer.
     case toldHeads
-    /// A rejoining replica takes no old row from its peers between two passes of its donor, with `StoreKind.memory`.
+    /// A rejoining replica that needs a second pass of its donor begins it at once, and reconciles with no other peer meanwhile.
     case secondPass
     /// A peer that hears all members vouches for those that this node does not hear.
     case witnesses

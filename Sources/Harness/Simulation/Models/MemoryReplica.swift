@@ -361,9 +361,6 @@ extension MemoryReplica: RowMerger {
         }
         var plan = MergePlan(row.meeting(met, at: wall), over: stored, gc, trust, at: wall)
         if without.contains(.oldLives) { plan.verdict = .merge }
-        if without.contains(.secondPass), plan.verdict == .postpone, gc.holdsBack(row, over: stored, trust, at: wall) {
-            plan.verdict = .merge
-        }
         if without.contains(.fieldDrop) { plan.merged = plan.merged.keepingFields(of: stored) }
         return plan
     }

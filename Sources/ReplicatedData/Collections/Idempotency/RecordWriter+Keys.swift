@@ -106,8 +106,9 @@ extension RecordWriter {
                 isGenerated && stored.isDeleted ? stored.presence.stamp : stored.creation(by: key.fingerprint)
             let age: Int64 = wallReading.confirmedMilliseconds - (created ?? stored.presence.stamp).time.milliseconds
             // A writer whose time was slow makes a create look old. Its receipt is still to come, unless it was collected.
+            // A detached or repaired file has forgotten what was collected, so the wait ends after a week.
             let isAwaited: Bool = !stored.isDeleted && terms(for: key.receipt).collectedUpTo < created?.time ?? .zero
-            if created != nil, age < IdempotencyKey.lifeMilliseconds || isAwaited, !isExpired {
+            if created != nil, age < IdempotencyKey.lifeMilliseconds * (isAwaited ? 7 : 1), !isExpired {
                 let steps: [(index: Int, status: Replay.Status)] = progress.writes.enumerated()
                     .filter { $0.element.key == row.key }
                     .map { ($0, $0 == index ? .created : $1.action == .delete ? .deleted : .updated) }
