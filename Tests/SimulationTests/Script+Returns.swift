@@ -30,8 +30,8 @@ extension Script {
             world.write(.delete, key: "things/twice", on: 0)
             world.require("a round") { $0.nodes[0].replica.rows["things/twice"] == nil }
             world.mend([0])
-            let isWhole = world.reach(within: .seconds(60)) { $0.areSynced && $0.areEqual }
-            return isWhole && world.nodes.allSatisfy { $0.rescuedCount <= 1 }
+            guard world.reach(within: .seconds(60), { $0.nodes.contains { $0.rescuedCount > 0 } }) else { return false }
+            return world.reach(within: .milliseconds(250)) { $0.areSynced && $0.areEqual }
         },
         Script(.startWait, nodes: 3, "two empty nodes are not synced while the node with the data is cut off") {
             world in
