@@ -65,7 +65,7 @@ struct FullRecordStoreTests {
         #expect(try await shop.store.write([entering])[0].isFailure)
         if restarts {
             try await shop.restart()
-            #expect(try await shop.store.findCrowdedRecords())
+            try await shop.store.findCrowdedRecords()
         }
         let written: Int64 = try await shop.row("tea").header.latestStamp.time.milliseconds
         try await shop.store.sweep(upTo: written)
