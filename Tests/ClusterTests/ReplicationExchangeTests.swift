@@ -232,15 +232,16 @@ struct ReplicationExchangeTests {
         #expect(step?.mayCompress == mayCompress)
     }
 
-    @Test("It compresses no sums for a release up to 0.7.0")
-    func compressionForOldPeer() throws {
+    @Test("A release before 0.8.0 is refused a reconciliation")
+    func outdatedPeer() throws {
         var node = try open()
         let question = ReconciliationMessage.Open(node: NodeID(2), cluster: .tested, summary: .empty, topSums: [])
         // The flags of the terms are the last byte.
         let bytes = ReconciliationMessage.open(question).encoded().dropLast() + [0]
         let id = ExchangeID.accepted(1, on: .replication)
         node.feed(.accepted(id, from: try #require(PeerAddress("10.0.0.2:1"))))
-        #expect(node.feed(.exchange(id, .received(Array(bytes)))).steps.first?.1.compression == .rows)
+        let messages = node.feed(.exchange(id, .received(Array(bytes)))).steps.first?.1.messages
+        #expect(messages == [ReconciliationMessage.refusal(.otherVersion).encoded()])
     }
 
     // MARK: - Pushes
