@@ -207,8 +207,10 @@ extension World {
             }
             return floor.covers(row.presenceStamp) || lives.contains { floor.covers($0) }
         }
+        // An old image may have made the row after the round. A peer that has got it cannot tell that from a deleted one.
+        let isOfImage: Bool = row.presenceStamp.origin != node.nodeID && excuses.isRewound(row.presenceStamp.origin)
         let wasAwaited =
-            !node.isCopy && !isSwept && !(row.isDeleted && endsUnseenCreate(row))
+            !node.isCopy && !isSwept && !isOfImage && !(row.isDeleted && endsUnseenCreate(row))
             && graveyard.rounds.allSatisfy { round in
                 round.databases.contains(node.nodeID)
                     || !(isCovered(by: round.floor) || (isEnded && round.keys.contains(row.key.text)))

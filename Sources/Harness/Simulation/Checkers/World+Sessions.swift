@@ -87,6 +87,16 @@ extension World {
 
     private func has(_ written: EncodedRow, _ found: EncodedRow?) -> Bool {
         found?.includes(written) == true || graveyard.hasEnded(written.key.text, written.header.presenceStamp)
+            || isReplaced(written.record, by: found?.record)
+    }
+
+    /// Whether the id was created anew after this delete, or after this version had expired. A node leaves such a version
+    /// out of its merge, and a client sees the same as with it.
+    private func isReplaced(_ written: UserRecord?, by found: UserRecord?) -> Bool {
+        guard let written, let found, !found.isDeleted else { return false }
+        let first: Stamp = (found.fields + found.entries).reduce(found.presence.stamp) { min($0, $1.life) }
+        let hasEnded: Bool = written.isDeleted || written.expiresAtMilliseconds ?? .max <= first.time.milliseconds
+        return hasEnded && written.latestStamp < first
     }
 
     func noteRenewal(_ row: EncodedRow, for timeToLive: TimeToLive?, on node: SimulatedNode) {
