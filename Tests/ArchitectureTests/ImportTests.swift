@@ -205,7 +205,10 @@ struct ImportTests {
         "Only the program, the plugins, and the modules that model or measure plugins name one",
         arguments: Sources.modules)
     func pluginNames(module: String) throws {
-        let named = ["Executable", "TransportUDP", "TransportZMQ", "ZMQWire", "Simulation", "Benchmarks", "Workloads"]
+        let named = [
+            "Executable", "LabExecutable", "TransportUDP", "TransportZMQ", "ZMQWire", "Simulation", "Benchmarks",
+            "Workloads",
+        ]
         guard !named.contains(module) else { return }
         for line in try Sources.lines(of: module) {
             // A tunnel's port is no plugin.

@@ -55,11 +55,8 @@ extension FaultTests {
             for _ in 0..<Self.inputCount {
                 let input = mutator.next()
                 switch Result(catching: { try LinkMessage.decode(input) }) {
-                case .success(.refusal): continue
-                case .failure, .success(.hello), .success(.unicast), .success(.unicasts), .success(.relays),
-                    .success(.subscribed),
-                    .success(.open):
-                    expected += 1
+                case .success(.refusal), .success(.unicast), .success(.unicasts), .success(.relays): continue
+                case .failure, .success(.hello), .success(.subscribed), .success(.open): expected += 1
                 case .success: break
                 }
                 try await fake.say(input, to: id)

@@ -19,7 +19,7 @@ extension World {
     /// Checks a node that began empty and is synced now. It breaks a promise if it has none of the rows of a seed that
     /// has had todos since before its start, unless it has met that seed or a synced node, or one that has evicted the seed.
     func checkEmptiness(of node: SimulatedNode) {
-        guard let process = node.process, !node.isCopy,
+        guard let process = node.process, !node.isCopy, !process.hasMetSyncedNode,
             !openNodes(besides: node.index).contains(where: { process.joinTimes[$0.name] != nil })
         else { return }
         let (rows, roster) = (node.replica.rows, node.replica.gc.state.roster)
@@ -33,6 +33,12 @@ extension World {
         }
         guard let holder else { return }
         violate(.staleStart, "\(node.name) is synced without any todo of \(holder.name), which it was told of")
+    }
+
+    /// The process is about to end. Its database still has all that it had.
+    func noteEndOfDonor(_ donor: SimulatedNode) {
+        guard !donor.isCopy, donor.process?.core.replication.isSynced == true else { return }
+        for node in nodes where node.process?.joinTimes[donor.name] != nil { node.process?.hasMetSyncedNode = true }
     }
 
     /// The other databases that may be donors of a first sync.

@@ -75,7 +75,7 @@ package struct MutationCheck: Sendable {
         Scene(.sync, "crashes", .udp, nodes: 3, seconds: 120, store: .sqlite),
         Scene(
             .syncedPromises, "unsynced", .udp, nodes: 2, seconds: 40, writes: 5, store: .sqlite,
-            rates: ["clock-boots": 6]),
+            rates: ["clock-boots": 6, "power-losses": 30]),
         Scene(.arrivalStamps, "hangs", .udp, nodes: 3, seconds: 90),
         Scene(.diskWatch, "hangs", .udp, nodes: 3, seconds: 90, writes: 5),
         Scene(.clockHold, "clocks", .udp, seconds: 120),

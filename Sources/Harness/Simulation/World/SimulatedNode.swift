@@ -246,6 +246,8 @@ final class SimulatedProcess {
     var upkeep: (schedule: UpkeepSchedule, scrub: Scrub)?
     /// When it last saw each member join, by the member's name.
     var joinTimes: [String: EngineInstant] = [:]
+    /// Whether a node that it has met was synced when that node's process ended.
+    var hasMetSyncedNode: Bool = false
     /// Set where it started without a row: the seeds, running or not, that had rows at that moment.
     var fullSeeds: [Int] = []
     /// The keys that all possible donors had when this process last began a first sync without a row.

@@ -188,6 +188,7 @@ extension World {
         trace.note(2, UInt64(index), now.nanoseconds)
         say("\(node.name) dies: \(end)")
         noteEndOfTime(on: node)
+        noteEndOfDonor(node)
         node.process = nil
         node.epoch += 1
         node.disk.isCommitting = false
