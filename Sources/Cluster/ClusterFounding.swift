@@ -51,11 +51,13 @@ struct ClusterFounding: Sendable {
 
     /// Whether the roster may lack nodes of this cluster that only a seed leads to. The roster of a founded cluster has
     /// them all, unless empty nodes have founded it by a timeout, or the database has forgotten its members. An
-    /// eviction shows that the operator looks after the roster. A joiner gets the roster with the identity.
+    /// eviction shows that the operator looks after the roster. A joiner needs a whole reconciliation first, since the
+    /// identity comes before the roster and the rows.
     func dependsOnSeeds(_ roster: Roster, hasPeers: Bool) -> Bool {
         let isRestarted = began.hasData && began.knewOthers
         guard cluster?.isFounded == true else { return !(isRestarted && roster.hasFormerReplicas) }
-        return !(hasJoined && hasPeers) && !isRestarted && !roster.hasFormerReplicas
+        let hasRosterOfPeer: Bool = hasJoined && hasPeers && !awaitsRoster
+        return !hasRosterOfPeer && !isRestarted && !roster.hasFormerReplicas
     }
 
     /// Whether the database knew other replicas at the start.

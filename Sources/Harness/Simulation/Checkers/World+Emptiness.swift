@@ -1,6 +1,7 @@
 internal import ACSCluster
 internal import ACSMembership
 internal import ACSReplicatedData
+internal import ACSReplication
 internal import Transport
 
 /// A node whose database was wiped must not say that it is synced while it has met no node with the data.
