@@ -3,6 +3,7 @@
 import contextlib
 import functools
 import shutil
+import time
 
 import pytest
 from harness import files
@@ -54,6 +55,8 @@ def test_sales_count_once_and_crowd_no_record(pair):
             answers = [client.expect(200, "POST /api/_batch", SALE, key) for key in keys]
             assert not any(map(is_replay, answers))
             ids.append({answer.json["responses"][0]["body"]["id"] for answer in answers})
+    # A sweep leaves the last 3 s out. The corrections that it misses stay as long as their receipts.
+    time.sleep(3)
     client = meet(*pair)
     assert stock(client) == -1_960 and set(client.get("/api/sales").ids) == ids[0] == ids[1]
     assert client.get("/api/_conflicts").json == []

@@ -43,7 +43,7 @@ def test_the_one_beside_the_executable_comes_before_that_in_the_path(alone, tmp_
 
 
 def test_without_it_each_of_its_commands_says_how_to_build_it(alone, tmp_path) -> None:
-    commands = json.loads(run(real_lab(), "--experimental-dump-help"))["command"]["subcommands"]
+    commands = json.loads(run(str(real_lab()), "--experimental-dump-help"))["command"]["subcommands"]
     [benchmarks] = [command["subcommands"] for command in commands if command["commandName"] == "bench"]
     names = {benchmark["commandName"] for benchmark in benchmarks} - {"transports", "line-worker"}
     assert "shop" in names
