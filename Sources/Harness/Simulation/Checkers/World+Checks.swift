@@ -54,9 +54,9 @@ extension World {
         lastStarts[node.index] = start
     }
 
-    /// Stamps of a clock that was led ahead may go back from the first write under a confirmed wall time on, even if
-    /// that write fails.
-    func noteWrite(under wall: WallReading, on node: SimulatedNode) {
+    /// Stamps of a clock that was led ahead may go back from the first commit under a confirmed wall time on. A write that
+    /// fails takes a stamp too, and so does a merge that finds a conflict.
+    func noteCommit(under wall: WallReading, on node: SimulatedNode) {
         if wall.isAgreed, let last = lastTimes[node.index], wall.isAhead(last.time) { lastTimes[node.index] = nil }
     }
 

@@ -165,7 +165,7 @@ extension World {
 
     /// Checks a result that is durable now, before anyone is told.
     private func noteCommit(_ result: DatabaseResult, on node: SimulatedNode) {
-        if case .write = result.work { noteWrite(under: reading(node), on: node) }
+        noteCommit(under: reading(node), on: node)
         if case (.walkMerge(_, _, _, mode: .bulkLoad), .merged) = (result.work, result.outcome) { noteLoad(on: node) }
         switch (result.work, result.outcome) {
         case (.write(let write), .written(let encoded, let before)):
