@@ -1,7 +1,6 @@
 internal import ACSOperations
 internal import HTTPTypes
 internal import NIOCore
-internal import NIOHTTP1
 internal import NIOHTTPTypes
 
 /// The answers of one connection or stream on their way to the system. It counts their bytes in `CommonRoom.unsent`
@@ -63,7 +62,7 @@ final class AnswerOutput {
             context.write(ConnectionHandler.wrapOutboundOut(.end(nil)), promise: sent)
         } else if let sent {
             // An empty buffer writes nothing. Its promise succeeds after all earlier writes.
-            context.write(HTTP1Rules.wrapOutboundOut(.body(.byteBuffer(ByteBuffer()))), promise: sent)
+            context.write(HTTP1Rules.wrapOutboundOut(ByteBuffer()), promise: sent)
         }
         context.flush()
     }

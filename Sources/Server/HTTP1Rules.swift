@@ -5,8 +5,8 @@ internal import NIOHTTP1
 internal import NIOHTTPTypes
 internal import NIOHTTPTypesHTTP1
 
-/// Adds the rules of HTTP/1 that the libraries leave out. It also converts between NIO's types and those that all
-/// versions share. It exchanges messages with `ConnectionHandler` by calls, since the pipeline would box each part.
+/// Adds the rules of HTTP/1 that the libraries leave out. It also converts requests to the types that all versions
+/// share, and answers to bytes. It exchanges both with `ConnectionHandler` by calls, since the pipeline would box each part.
 ///
 /// The connection closes after the answer, and the answer says so, in these cases:
 ///
@@ -26,8 +26,8 @@ internal import NIOHTTPTypesHTTP1
 /// `chunked` (RFC 9112 §3.2, §6.1). With HTTP/1.0 it may name no host.
 final class HTTP1Rules: ChannelDuplexHandler, RemovableChannelHandler {
     typealias InboundIn = HTTPServerRequestPart
-    typealias OutboundIn = HTTPServerResponsePart
-    typealias OutboundOut = HTTPServerResponsePart
+    typealias OutboundIn = ByteBuffer
+    typealias OutboundOut = ByteBuffer
 
     /// Sent down the pipeline by the responder when it is about to read the body of the request that is answered next.
     struct BodyWanted: Sendable {}
@@ -43,12 +43,18 @@ final class HTTP1Rules: ChannelDuplexHandler, RemovableChannelHandler {
     }
 
     private static let probeDelay: TimeAmount = .milliseconds(100)
+    /// A longer part of a body is not copied into one buffer with its framing. Many clients may share its bytes.
+    private static let maximumCopiedBytes: Int = 2 << 10
+    /// Room for the length of a chunk, its line breaks, and the last chunk.
+    private static let chunkBytes: Int = 32
 
     /// Takes the requests. It sets this property for as long as it is in the pipeline.
     var receiver: ConnectionHandler?
     /// The oldest first.
     private var pending = CircularBuffer<Pending>(initialCapacity: 4)
     private var isRefused = false
+    /// Whether the body of the present answer is sent in chunks.
+    private var isChunked: Bool = false
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         guard !isRefused else { return }
@@ -106,27 +112,45 @@ final class HTTP1Rules: ChannelDuplexHandler, RemovableChannelHandler {
             headerFields: HTTPFields(head.headers, splitCookie: false))
     }
 
-    /// Writes the next parts of the present answer without a flush.
+    /// Writes the next parts of the present answer without a flush. A short answer becomes one buffer.
     func write(
         _ head: HTTPResponse?, _ body: ByteBuffer?, isEnd: Bool, to context: ChannelHandlerContext,
         promise: EventLoopPromise<Void>?
     ) {
-        if let head { write(head, to: context) }
-        if let body { context.write(wrapOutboundOut(.body(.byteBuffer(body))), promise: promise) }
-        guard isEnd else { return }
-        // The encoder would end an answer to `HEAD` with a last chunk, which RFC 9112 §6.3 forbids.
-        if pending.popFirst()?.isHead != true { context.write(wrapOutboundOut(.end(nil)), promise: nil) }
+        let length: Int = body?.readableBytes ?? 0
+        let isCopied: Bool = length <= Self.maximumCopiedBytes
+        var bytes: ByteBuffer = buffer(beginningWith: head, spareBytes: (isCopied ? length : 0) + Self.chunkBytes)
+        if let body, length > 0 {
+            if isChunked { bytes.writeString(String(length, radix: 16) + "\r\n") }
+            if isCopied {
+                bytes.writeImmutableBuffer(body)
+            } else {
+                if bytes.readableBytes > 0 { context.write(wrapOutboundOut(bytes), promise: nil) }
+                // The last write carries the promise.
+                if isChunked { context.write(wrapOutboundOut(body), promise: nil) }
+                bytes = isChunked ? ByteBuffer() : body
+            }
+            if isChunked { bytes.writeStaticString("\r\n") }
+        }
+        if isEnd {
+            // An answer to `HEAD` must not have a last chunk (RFC 9112 §6.3).
+            let isHead: Bool = pending.popFirst()?.isHead == true
+            if isChunked, !isHead { bytes.writeStaticString("0\r\n\r\n") }
+        }
+        if bytes.readableBytes > 0 || promise != nil { context.write(wrapOutboundOut(bytes), promise: promise) }
     }
 
-    private func write(_ response: HTTPResponse, to context: ChannelHandlerContext) {
+    private func buffer(beginningWith head: HTTPResponse?, spareBytes: Int) -> ByteBuffer {
+        guard let head else { return ByteBufferAllocator().buffer(capacity: spareBytes) }
         // The client needs no `100 Continue` once it gets the answer.
         if !pending.isEmpty {
             pending[pending.startIndex].awaitsContinue = false
             pending[pending.startIndex].mayBeProbed = false
         }
-        var head = HTTPResponseHead(response)
-        if pending.first?.isOld == true { head.version = .http1_0 }
-        context.write(wrapOutboundOut(.head(head)), promise: nil)
+        let encoded: (bytes: ByteBuffer, isChunked: Bool) = HTTP1Encoder.encode(
+            head, isOld: pending.first?.isOld == true, spareBytes: spareBytes)
+        isChunked = encoded.isChunked
+        return encoded.bytes
     }
 
     func triggerUserOutboundEvent(context: ChannelHandlerContext, event: Any, promise: EventLoopPromise<Void>?) {
@@ -148,8 +172,7 @@ final class HTTP1Rules: ChannelDuplexHandler, RemovableChannelHandler {
     }
 
     private func sendContinue(_ context: ChannelHandlerContext) {
-        let head = HTTPResponseHead(version: .http1_1, status: .continue)
-        context.writeAndFlush(wrapOutboundOut(.head(head)), promise: nil)
+        context.writeAndFlush(wrapOutboundOut(ByteBuffer(staticString: "HTTP/1.1 100 Continue\r\n\r\n")), promise: nil)
     }
 }
 

@@ -26,7 +26,6 @@ struct PlainChannel: ServerChildChannel {
             let pipeline = channel.pipeline.syncOperations
             try pipeline.addHandler(InputValve())
             try pipeline.addHandler(ByteToMessageHandler(HTTPRequestDecoder(limitConfiguration: decoder)))
-            try pipeline.addHandler(HTTPResponseEncoder())
             let rules: HTTP1Rules = HTTP1Rules()
             try pipeline.addHandler(rules)
             return try ServedConnection(channel, limits: limits, common: common, date: date, http1: rules)
