@@ -30,7 +30,7 @@ SLOW_FILES: set[str] = {
     for name in ["drill", "links", "model", "package", "sites", "till", "trial", "turns", "warnings", "wireguard"]
 }
 # The tests of these files share one lock. The wait for it must not count against the time limit of a job.
-MACHINE_FILES: set[str] = {f"test_{name}.py" for name in ["drill", "image", "package", "package_reload", "sites"]}
+MACHINE_FILES: set[str] = {f"test_{name}.py" for name in ["drill", "image", "package", "sites"]}
 # The start of the test program takes longer than most suites, so several suites of a module share one.
 SUITES_PER_PROCESS: int = 8
 # The variable from which each sanitizer reads its options, and ours. Those of the caller come later, and so win.
