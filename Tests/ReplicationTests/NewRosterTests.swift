@@ -18,6 +18,18 @@ struct NewRosterTests {
         #expect(throws: EvictionRefusal.itself) { try answer.get() }
     }
 
+    @Test("A member that stops at once stays a replica")
+    func stoppedMember() throws {
+        var engine = newEngine()
+        engine.setMembers([], local: Roster.Replica(nodeID: NodeID(1), name: "own"), at: .zero)
+        #expect(engine.ledger.replicaIDs == [NodeID(2)])
+        #expect(try engine.roster(evicting: "node-2", isForced: false).get().isOut(NodeID(2)))
+        let stored = engine.advance(to: .zero + .seconds(2)).contains {
+            if case .collect(.amend(let roster, _, _, _)) = $0 { roster.has(NodeID(2)) } else { false }
+        }
+        #expect(stored)
+    }
+
     @Test(
         "It counts as stored only with the node, its members and that it knows them",
         arguments: ["own", "peer", "knowledge", "nothing"])

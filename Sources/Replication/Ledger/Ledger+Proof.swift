@@ -30,7 +30,7 @@ extension Ledger {
 
     /// Whether the stored roster has every node that this one waits for. A donor tells this at the end of a reconciliation.
     func isNamedWholly(by roster: Roster) -> Bool {
-        !misses(.unlisted) && members.others.allSatisfy { roster.knows($0.nodeID) }
+        !misses(.unlisted) && members.complete(roster) == roster
     }
 
     /// The peers that can bring the proof nearer. A synced one brings all of it.

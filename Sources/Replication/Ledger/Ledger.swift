@@ -143,7 +143,7 @@ struct Ledger: Sendable {
     // MARK: The list changes
 
     mutating func setMembers(_ others: [Roster.Replica], local: Roster.Replica) {
-        members.others = others
+        members.replaceOthers(with: others)
         members.local = local
     }
 
@@ -153,6 +153,7 @@ struct Ledger: Sendable {
 
     /// Call this when the roster, the members or the peers have changed.
     mutating func relist(under roster: Roster, _ table: PeerTable, at now: EngineInstant) {
+        members.noteStored(roster)
         let replicas: [Roster.Replica] = members.complete(roster).replicas.filter { $0.nodeID != members.id }
         setList(replicas, peers: table.peers.map(\.nodeID), hasVisits: !table.isLarge, at: now) { [members] in
             if $0.isNameless { return .excluded }

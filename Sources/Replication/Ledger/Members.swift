@@ -7,15 +7,27 @@ struct Members: Sendable {
     let id: NodeID
     /// This node; `nil` until the members are known.
     var local: Roster.Replica?
-    var others: [Roster.Replica] = []
+    private(set) var others: [Roster.Replica] = []
+    /// Those that have stopped before the stored roster had them. They may have confirmed writes, so they stay replicas.
+    private var unstored: [Roster.Replica] = []
     /// The cluster of the store.
     var cluster: ClusterIdentity?
     var surroundings = Surroundings()
 
+    init(id: NodeID) { self.id = id }
+
+    mutating func replaceOthers(with members: [Roster.Replica]) {
+        let remaining: Set<NodeID> = Set(members.map(\.nodeID))
+        unstored = (unstored + others).filter { !remaining.contains($0.nodeID) }
+        others = members
+    }
+
+    mutating func noteStored(_ roster: Roster) { unstored.removeAll { roster.knows($0.nodeID) } }
+
     /// The stored roster with the members that it lacks.
     func complete(_ roster: Roster) -> Roster {
         var roster: Roster = roster
-        for member in others where !roster.knows(member.nodeID) { roster.admit(member) }
+        for member in others + unstored where !roster.knows(member.nodeID) { roster.admit(member) }
         return roster
     }
 
