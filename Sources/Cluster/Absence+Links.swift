@@ -17,8 +17,7 @@ extension Absence {
             switch state {
             case .otherTransport: .otherTransport
             case .otherKey: .otherKey
-            case .throughOthers: .throughOthers
-            case .direct, .onlyTCP, .publisherOutOfReach: .oneWay
+            case .direct, .onlyTCP, .publisherOutOfReach, .throughOthers: .oneWay
             }
     }
 }

@@ -150,7 +150,6 @@ def test_the_ends_of_a_chain_are_linked_through_others(
     # A new cluster confirms nothing before its nodes have met their seeds.
     if since == "later":
         check_write(a, c, "majority", is_measured)
-        check_write(a, c, "all", is_measured)
     cure(nodes, is_measured)
 
 

@@ -137,8 +137,7 @@ struct SyncTokenTests {
         _ = node.committed([row("a")], at: .zero)
         _ = node.engine.begin(.replicas([.all], upTo: 1), id: 1, at: .zero)
         if isGivenUp { node.engine.noteGivenUp(at: .zero) }
-        _ = node.engine.receive(
-            .init(sender: StreamID(origin: NodeID(2), start: 1), heads: [node.ownHead]), from: address(1), at: .zero)
+        node.engine.note(.init(sender: StreamID(origin: NodeID(2), start: 1), heads: [node.ownHead]), at: .zero)
         let end = isGivenUp ? Wait.End(.timedOut) : Wait.End(.met, replicaCount: 2)
         #expect(ends(node.engine.advanceWaits(at: milliseconds(5_000))) == [end])
     }
@@ -151,7 +150,7 @@ struct SyncTokenTests {
         _ = node.engine.begin(.replicas([.all], upTo: 1), id: 1, at: .zero)
         for peer in [2, 3] as [UInt64] {
             let sender = StreamID(origin: NodeID(peer), start: 1)
-            _ = node.engine.receive(.init(sender: sender, heads: [node.ownHead]), from: address(1), at: .zero)
+            node.engine.note(.init(sender: sender, heads: [node.ownHead]), at: .zero)
             var peers = node.peers
             if hasMoved { peers[0] = ReplicationPeer(nodeID: NodeID(2), address: address(2)) }
             _ = node.setPeers(peers, at: .zero)

@@ -36,23 +36,6 @@ extension Script {
                 let wait = Wait.replicas([.majority], upTo: world.token(afterWriteOn: 1).heads[0].head)
                 return world.end(of: wait, on: 1) == Wait.End(.timedOut, replicaCount: 2)
             },
-            Script(.relayedConfirmations, nodes: 3, transport: kind, "\(kind) confirms through a third node") { world in
-                world.found(0..<3)
-                func isConfirmed() -> Bool {
-                    world.run(seconds: 15)
-                    return [0, 2].allSatisfy { writer in
-                        world.writeToAll(on: writer) == Wait.End(.met, replicaCount: 3)
-                            && world.haveAll("written-\(world.writeCount)")
-                    }
-                }
-                for (from, to) in [(0, 2), (2, 0)] {
-                    world.network.cut(from, to)
-                    guard isConfirmed() else { return false }
-                }
-                world.kill(2)
-                world.start(2)
-                return isConfirmed()
-            },
         ]
     }
 }

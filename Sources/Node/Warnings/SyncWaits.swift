@@ -54,7 +54,7 @@ extension Awaited {
             switch absence(name) {
             case .down: "the member \(name), which is down: start it, or evict it"
             case .cutOff: "the member \(name), which is down or out of reach: evict it only if it is gone for good"
-            case .oneWay, .throughOthers: "the member \(name), which is out of reach"
+            case .oneWay: "the member \(name), which is out of reach"
             case .otherTransport: "the member \(name), which seems to have another transport"
             case .otherKey: "the member \(name), which seems to have another cluster key"
             case .unmet: "the member \(name), which is down or out of reach, and may never have started"

@@ -107,7 +107,7 @@ package struct ReplicationConfiguration: Hashable, Sendable {
         case floorDoubt, witnesses, copyWatch, toldHeads, firstPeer, emptyStart, bulkLoad, resume, loneLoad
         case backfill, storeBackoff, secondPass
         case tokenWait, tokenWalks, catchUp, confirmations, sweep, sweepProof, clockHold, comparedUntil
-        case knownCluster, wholeLoad, earlierStarts, fragments, confirmingWalks, relayedConfirmations
+        case knownCluster, wholeLoad, earlierStarts, fragments, confirmingWalks
         case hubForwarding, hubDoubts, hubFallback, hubBypass, batchCommits, repeatedHeads, overdueBatches
     }
 

@@ -93,7 +93,9 @@ extension ReplicationEngine {
                 ?? receive(heartbeat, isFresh: isFresh, arrivedAt: now, at: now)
         case .pull(let pull): return own.answer(pull, from: arrival.sender, table, &stats, at: now)
         case .question(let question): return waits.answer(question, storedHeads(at: now), table)
-        case .answer(let answer): return receive(answer, from: arrival.sender, at: now)
+        case .answer(let answer):
+            note(answer, at: now)
+            return []
         case .changes(let changes) where awaitsDonor: discard(changes, at: now)
         case .changes(let changes):
             take(

@@ -114,7 +114,10 @@ extension ReplicationEngine {
         table.note(heartbeat, own: isHere ? heartbeat.summary : store.summary, isUpToDate: isUpToDate, at: now)
         ledger.note(.missesNodes(heartbeat.missesNodes), from: node)
         let covers: Bool = isFresh && isHere
-        if covers { effects += noteCoverage(by: heartbeat, until: arrivedAt, at: now) }
+        if covers {
+            ledger.note(.coverage(until: arrivedAt), from: node)
+            table.noteCovered(node)
+        }
         if node == table.star.hub?.nodeID { effects += followHub(heartbeat, isEqual: isEqual, at: now) }
         if let until = table.vouchedUntil(by: node, ledger) {
             for other in peers where other.nodeID != node { ledger.note(.witness(until: until), from: other.nodeID) }
@@ -181,17 +184,6 @@ extension ReplicationEngine {
         guard isStopping, table.idleInterval != nil else { return }
         own.heartbeats.hasten(to: now)
         forwarding.outbox.hasten(at: now)
-    }
-
-    /// An equal root hash has shown that all data of the sender is here.
-    private mutating func noteCoverage(
-        by heartbeat: ReplicationMessage.Heartbeat, until: EngineInstant, at now: EngineInstant
-    ) -> [Effect] {
-        let node: NodeID = heartbeat.stream.origin
-        ledger.note(.coverage(until: until), from: node)
-        table.noteCovered(node)
-        guard lifecycle.isOpen else { return [] }
-        return ConfirmationRelay.confirm(heartbeat.others, through: node, own: own.id, table, at: now)
     }
 
     // MARK: Obstacles

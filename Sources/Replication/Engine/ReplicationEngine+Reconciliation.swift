@@ -215,7 +215,7 @@ extension ReplicationEngine {
         if end.outcome?.isHandedOver == true { effects += advanceHandOver(at: now) }
         reviewGap(of: node, at: now)
         // The node may have opened just now, and only an open one holds heads.
-        effects += waits.handle(end, storedHeads(at: now), table)
+        waits.handle(end, storedHeads(at: now))
         guard let outcome = end.outcome else { return effects + advanceRound(at: now) }
         return effects + readmit(after: outcome, at: now) + advanceRound(at: now) + advanceComparisons(at: now)
     }

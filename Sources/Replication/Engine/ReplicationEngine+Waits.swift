@@ -46,13 +46,11 @@ extension ReplicationEngine {
         return effects + reconcile(.confirmation, with: overdue.compactMap { table[$0] }, until: now, at: now)
     }
 
-    /// A replica holds these heads, which may be this node's or those of a writer that it does not reach.
-    mutating func receive(_ answer: ReplicationMessage.Heads, from sender: PeerAddress, at now: EngineInstant)
-        -> [Effect]
-    {
-        if table.has(answer.sender.origin) { ledger.unshared.note(answer.heads, own: own.id, at: now) }
-        waits.note(answer, storedHeads(at: now), ledger, table)
-        return ConfirmationRelay.passOn(answer, from: sender, streams.followed, table)
+    /// The sender holds these heads.
+    mutating func note(_ answer: ReplicationMessage.Heads, at now: EngineInstant) {
+        guard table.has(answer.sender.origin) else { return }
+        ledger.unshared.note(answer.heads, own: own.id, at: now)
+        waits.note(answer, storedHeads(at: now))
     }
 
     @inline(__always)  // A call would copy the whole engine.

@@ -8,8 +8,6 @@ package enum Absence: Hashable, Sendable, CaseIterable {
     case cutOff
     /// The replica or this node can only dial out, or a part of the link is blocked.
     case oneWay
-    /// Only other members reach the replica. They pass its confirmations on.
-    case throughOthers
     /// Another transport answers at its address, or at a seed that may be this replica.
     case otherTransport
     /// Another cluster key answers at its address, or at a seed that may be this replica.
@@ -26,7 +24,7 @@ package enum Absence: Hashable, Sendable, CaseIterable {
         switch self {
         case .down: "start \(names), or run 'auto-cluster-sync evict' for each that is gone for good"
         case .cutOff: "check this node's network. If it works, " + Absence.down.remedy(for: names)
-        case .oneWay, .throughOthers: "let \(names) and this node reach each other"
+        case .oneWay: "let \(names) and this node reach each other"
         case .otherTransport: "run \(names) and this node with the same node.transport.kind"
         case .otherKey: "give \(names) and this node the same cluster key"
         case .unmet: "start \(names), which this node has not met yet, or check the network"

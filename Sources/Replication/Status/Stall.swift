@@ -37,8 +37,7 @@ package struct Stall: Hashable, Sendable {
         absent: [String], uncompared: [String]? = nil, replicaCount: Int?, nextExpiry: Int64?, wallMilliseconds: Int64,
         absence: (String) -> Absence = { _ in .down }
     ) -> [Self] {
-        let silentCount: Int = absent.count { absence($0) != .throughOthers }
-        let hasMajority: Bool = WriteConcern.majority.isMet(by: (replicaCount ?? 0) - silentCount, of: replicaCount)
+        let hasMajority: Bool = WriteConcern.majority.isMet(by: (replicaCount ?? 0) - absent.count, of: replicaCount)
         let isSweepLate: Bool = nextExpiry.map { $0 < wallMilliseconds - sweepPatienceMilliseconds } ?? false
         let works: [Work] = (hasMajority ? [] : [.majority]) + (isSweepLate ? [.sweep] : [])
         return works.map { work in

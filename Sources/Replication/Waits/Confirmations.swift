@@ -15,8 +15,6 @@ struct Confirmations: Sendable {
 
     /// How far each peer has stored this node's stream.
     private var confirmed: [NodeID: UInt64] = [:]
-    /// The same for replicas that are no peers. Their failure would go unnoticed, so this lapses when nothing waits.
-    private var relayed: [NodeID: UInt64] = [:]
     /// See `list`. It is stored only to reuse its memory.
     private(set) var heads: [UInt64] = []
     /// The number of this node's stream in the last question.
@@ -42,14 +40,10 @@ struct Confirmations: Sendable {
 
     mutating func note(upTo head: UInt64, by peer: NodeID) { confirmed[peer] = max(confirmed[peer] ?? 0, head) }
 
-    mutating func noteRelayed(upTo head: UInt64, by replica: NodeID) { relayed[replica] = head }
-
-    mutating func forgetRelayed() { relayed = [:] }
-
     /// Sets `heads` to what each of these replicas has confirmed, once for all waits.
     mutating func list(_ replicas: [NodeID]) {
         heads.removeAll(keepingCapacity: true)
-        for node in replicas { heads.append(confirmed[node] ?? relayed[node] ?? 0) }
+        for node in replicas { heads.append(confirmed[node] ?? 0) }
     }
 
     /// Asks all replicas but the distant ones anew when the last question is half used up.
@@ -83,13 +77,8 @@ struct Confirmations: Sendable {
 
     // MARK: As a replica
 
-    /// A writer asks about a number that this node does not hold yet. Returns whether it has asked the same before, and
-    /// was told `held`. The way back may be cut then.
-    mutating func owe(_ wanted: ReplicationMessage.StreamHead, held: UInt64) -> Bool {
-        guard let old = debts.updateValue(Debt(wanted: wanted), forKey: wanted.stream.origin) else { return false }
-        let hasTold: Bool = held > 0 && old.told == held
-        return hasTold && old.wanted == wanted
-    }
+    /// A writer asks about a number that this node does not hold yet. It is told the present one again.
+    mutating func owe(_ wanted: ReplicationMessage.StreamHead) { debts[wanted.stream.origin] = Debt(wanted: wanted) }
 
     /// Tells each writer that has asked how far its stream has come since.
     mutating func payDebts(_ stored: StoredHeads, _ reconciled: HeldHeads, _ table: PeerTable) -> [ReplicationEffect] {

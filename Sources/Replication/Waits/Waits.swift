@@ -133,7 +133,6 @@ struct Waits: Sendable {
         }
         entries.removeLast(entries.count - keptCount)
         if entries.isEmpty {
-            confirmations.forgetRelayed()
             nextAsk = nil
         } else if demand.asks {
             nextAsk = now + Self.askInterval
@@ -245,32 +244,24 @@ struct Waits: Sendable {
         guard let peer = table[question.sender.origin] else { return [] }
         held.noteRunning(question.sender)
         var answer: [Head] = []
-        var detours: [ReplicationEffect] = []
         for wanted in question.heads {
             let own = Head(stream: wanted.stream, head: stored.head(of: wanted.stream, held))
             if own.head >= wanted.head {
                 answer.append(own)
-            } else if wanted.stream.origin == peer.nodeID, confirmations.owe(wanted, held: own.head) {
-                detours = ConfirmationRelay.confirmAgain(own, own: stored.own.stream, table)
+            } else if wanted.stream.origin == peer.nodeID {
+                confirmations.owe(wanted)
             }
         }
-        return answer.isEmpty ? detours : [.answer(answer, from: stored.own.stream, to: peer)]
+        return answer.isEmpty ? [] : [.answer(answer, from: stored.own.stream, to: peer)]
     }
 
-    /// A replica holds these heads.
-    mutating func note(_ answer: ReplicationMessage.Heads, _ stored: StoredHeads, _ ledger: Ledger, _ table: PeerTable)
-    {
-        let node: NodeID = answer.sender.origin
-        let isPeer: Bool = table.has(node)
-        guard isPeer || (!entries.isEmpty && ledger.replicaIDs.contains(node)) else { return }
+    /// A peer holds these heads.
+    mutating func note(_ answer: ReplicationMessage.Heads, _ stored: StoredHeads) {
         for told in answer.heads {
-            let confirmed: UInt64 = min(told.head, stored.own.head)
-            switch (told.stream == stored.own.stream, isPeer) {
-            case (true, true): confirmations.note(upTo: confirmed, by: node)
-            case (true, false): confirmations.noteRelayed(upTo: confirmed, by: node)
-            case (false, true):
+            if told.stream == stored.own.stream {
+                confirmations.note(upTo: min(told.head, stored.own.head), by: answer.sender.origin)
+            } else {
                 held.note(told, from: answer.sender, held: stored.head(of: told.stream, held), at: stored.now)
-            case (false, false): break
             }
         }
     }
@@ -298,19 +289,16 @@ struct Waits: Sendable {
 
     /// A firewall may pass exchanges, and drop messages or broadcasts. So a reconciliation also confirms the writes from
     /// before its start, for each side that has stored all of the other's rows.
-    mutating func handle(_ end: ReconciliationEnd, _ stored: StoredHeads, _ table: PeerTable) -> [ReplicationEffect] {
-        guard let led = end.led, let outcome = end.outcome else { return [] }
-        guard let donor = end.answeringStart else { return [] }
+    mutating func handle(_ end: ReconciliationEnd, _ stored: StoredHeads) {
+        guard let led = end.led, let outcome = end.outcome, let donor = end.answeringStart else { return }
         let isTrusted: Bool = stored.isOpen && end.began >= held.since
         let confirms: Bool = isTrusted && configuration.uses(.confirmingWalks)
         let hasDonorAll: Bool = outcome.isHandedOver && !outcome.isBehind
         if confirms && hasDonorAll, let head = led.baseline.ownHead { confirmations.note(upTo: head, by: end.peer) }
-        guard outcome.isComplete else { return [] }
+        guard outcome.isComplete else { return }
         if confirms { holdHeads(of: led, donor, stored) }
         held.noteReconciliation(with: donor, since: end.began)
         if configuration.uses(.earlierStarts) { held.holdStarts(before: donor) }
-        guard confirms else { return [] }
-        return ConfirmationRelay.confirm(led.heads, through: end.peer, own: stored.own.stream, table, at: stored.now)
     }
 
     private mutating func holdHeads(of led: ActiveReconciliation, _ donor: StreamID, _ stored: StoredHeads) {

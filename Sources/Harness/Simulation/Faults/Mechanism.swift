@@ -188,8 +188,6 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case confirmations
     /// A complete walk confirms the writes from before its start, and a request whose messages are lost starts one.
     case confirmingWalks
-    /// A node passes a peer's confirmation on to a writer that the peer does not hear.
-    case relayedConfirmations
     /// Expired records become tombstones.
     case sweep
     /// A sweep waits for a comparison with every replica.
