@@ -42,49 +42,6 @@ struct HeadsTests {
         #expect(try beat(&engine, at: milliseconds(20)) == [head(2, 2)])
     }
 
-    @Test("a node that does not hear a writer walks with one peer at a time that does")
-    func asked() {
-        var engine = engine(peerCount: 4)
-        for node: UInt64 in 2...5 { _ = engine.receive([heartbeat(from: node)], at: .zero) }
-        for node: UInt64 in 3...5 {
-            _ = engine.receive([heartbeat(from: node, telling: [head(2, 1)], count: 1)], at: milliseconds(10))
-        }
-        #expect(walks(&engine, until: milliseconds(280)) == [])
-        let first = walks(&engine, until: milliseconds(300))
-        #expect(first.count == 1)
-        // The first peer is busy, so the next one is asked.
-        for node in first { _ = engine.reconciliationFailed(with: node, .refused(.busy), at: milliseconds(310)) }
-        let second = walks(&engine, until: milliseconds(400))
-        #expect(second.count == 1 && second != first)
-        for node in second {
-            _ = engine.reconciliationFinished(with: node, ReconciliationOutcome(), at: milliseconds(410))
-        }
-        #expect(walks(&engine, until: milliseconds(900)) == [], "nobody else is asked for the same")
-    }
-
-    @Test("peers that hear different writers are asked one after the other")
-    func askedInTurn() {
-        var engine = engine(peerCount: 4)
-        for node: UInt64 in 2...5 { _ = engine.receive([heartbeat(from: node)], at: .zero) }
-        for node: UInt64 in 4...5 {
-            _ = engine.receive([heartbeat(from: node, telling: [head(node - 2, 1)], count: 1)], at: milliseconds(10))
-        }
-        #expect(walks(&engine, until: milliseconds(300)) == [NodeID(4)])
-        _ = engine.reconciliationFinished(with: NodeID(4), ReconciliationOutcome(), at: milliseconds(310))
-        #expect(walks(&engine, until: milliseconds(400)) == [NodeID(5)])
-    }
-
-    @Test("a node asks for no change that has arrived meanwhile, or that equal roots show to be here")
-    func notAsked() {
-        var engine = engine()
-        for node: UInt64 in 2...4 { _ = engine.receive([heartbeat(from: node)], at: .zero) }
-        _ = engine.receive([heartbeat(from: 3, telling: [head(2, 1)])], at: milliseconds(10))
-        _ = engine.receive([heartbeat(from: 4, telling: [head(2, 1)], count: 1)], at: milliseconds(10))
-        let late = engine.receive([arrival(changes(from: 2, sequence: 1, rows: [row("k")]))], at: milliseconds(200))
-        mergeAll(of: late, &engine)
-        #expect(walks(&engine, until: milliseconds(900)) == [])
-    }
-
     @Test(
         "a node pulls a change that only another peer told of, and tells its head only after it has arrived"
     )
@@ -190,15 +147,14 @@ struct HeadsTests {
         .init(stream: StreamID(origin: NodeID(node), start: start), head: head)
     }
 
-    /// `count`: the number of rows, which also makes a root that differs from this node's.
     private func heartbeat(
-        from node: UInt64, head: UInt64 = 0, telling others: [ReplicationMessage.StreamHead] = [], count: UInt64 = 0
+        from node: UInt64, head: UInt64 = 0, telling others: [ReplicationMessage.StreamHead] = []
     ) -> Arrival {
         arrival(
             ReplicationMessage.encode(
                 .init(
                     stream: StreamID(origin: NodeID(node), start: 1), head: head,
-                    summary: TreeSummary(root: UInt128(count), count: count), isReady: true,
+                    summary: TreeSummary(root: 0, count: 0), isReady: true,
                     isSynced: true, others: others)))
     }
 
@@ -206,15 +162,6 @@ struct HeadsTests {
         for case .merge(let token, let rows) in effects {
             _ = engine.merged(token, MergeOutcome(isNews: rows.map { _ in true }), at: .zero)
         }
-    }
-
-    /// The nodes that the engine begins walks with up to `end`.
-    private func walks(_ engine: inout TestedEngine, until end: EngineInstant) -> [NodeID] {
-        var peers: [NodeID] = []
-        while engine.nextDeadline <= end {
-            for case .reconcile(let peer) in engine.advance(to: engine.nextDeadline) { peers.append(peer.nodeID) }
-        }
-        return peers
     }
 
     private func arrival(_ message: [UInt8]) -> Arrival {

@@ -3,7 +3,7 @@ import ACSTestSupport
 import Testing
 import Transport
 
-/// What a node says about peers that it does not hear, and which witnesses it believes.
+/// What a node says about peers that it does not hear.
 @Suite("Silent peers")
 struct SilenceTests {
     @Test("a node walks with a silent peer every few seconds, and the peer's lag grows only without walks")
@@ -69,20 +69,17 @@ struct SilenceTests {
         #expect(engine.engine.obstacles == [:])
     }
 
-    @Test(
-        "a witness vouches for a silent peer that it hears, once this node has all data of the witness",
-        arguments: [false, true], [false, true])
-    func witness(isEqual: Bool, hearsPeer: Bool) {
-        var engine = readyEngine(node: 3, peers: [1])
-        _ = engine.setPeers([1, 2].map(peer), at: milliseconds(9_000))
-        for tenth in 90..<130 {
+    @Test("a silent peer is an obstacle even if this node has all data of a peer that hears it")
+    func heardByOther() {
+        var engine = readyEngine(node: 3, peers: [1, 2])
+        for tenth in 0..<130 {
             let now = milliseconds(tenth * 100)
             _ = engine.advance(to: now)
-            guard tenth % 10 == 0 else { continue }
-            let word = heartbeat(from: 2, head: 0, root: isEqual ? 0 : 7, witness: hearsPeer ? 1 ^ 2 ^ 3 : 2 ^ 3)
-            _ = engine.receive([word], at: now)
+            if tenth % 10 == 0 {
+                _ = engine.receive([heartbeat(from: 2, head: 0, root: 0, witness: 1 ^ 2 ^ 3)], at: now)
+            }
         }
-        #expect(engine.engine.obstacles == (isEqual && hearsPeer ? [:] : [.noAnswer: 1]))
+        #expect(engine.engine.obstacles == [.noAnswer: 1])
     }
 
     @Test("a node is a witness only after it has compared with each peer that came with data of its own")
@@ -104,21 +101,6 @@ struct SilenceTests {
         #expect(words.filter { (20..<50).contains($0.key) }.values.allSatisfy { $0 })
         #expect(words.filter { (51..<200).contains($0.key) }.values.allSatisfy { !$0 }, "\(words)")
         #expect(words.filter { (201..<250).contains($0.key) }.values.allSatisfy { $0 }, "\(words)")
-    }
-
-    @Test("a comparison from before a peer was a witness shows nothing about the others")
-    func laterWitness() {
-        var engine = readyEngine(node: 3, peers: [1, 2])
-        for tenth in 0..<130 {
-            let now = milliseconds(tenth * 100)
-            _ = engine.advance(to: now)
-            guard tenth % 10 == 0 else { continue }
-            // The witness has the same data as this node until 8 s, when it has not met peer 1 yet.
-            let word = heartbeat(
-                from: 2, head: 0, root: tenth <= 80 ? 0 : 7, witness: tenth <= 80 ? nil : 1 ^ 2 ^ 3)
-            _ = engine.receive([word], at: now)
-        }
-        #expect(engine.engine.obstacles == [.noAnswer: 1])
     }
 
     @Test("in a cluster where a heartbeat goes to some peers only, silence shows nothing")

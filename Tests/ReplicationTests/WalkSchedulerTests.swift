@@ -71,7 +71,7 @@ struct WalkSchedulerTests {
             now += wait
         }
         #expect(begin(.gap, [2, 3], at: now - 1) == [3])
-        #expect(begin(.witness, [2], at: now - 1) == [2])
+        #expect(begin(.token, [2], at: now - 1) == [2])
     }
 
     @Test("A request that cannot be granted before its deadline wakes nobody")

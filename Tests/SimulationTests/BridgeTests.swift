@@ -24,7 +24,7 @@ struct BridgeTests {
     }
 
     @Test(
-        "A write is everywhere within 2 s, even if its writer cannot reach all nodes",
+        "A write is everywhere within 12 s, even if its writer cannot reach all nodes",
         arguments: TransportKind.allCases, Cut.allCases)
     func soon(transport: TransportKind, cut: Cut) {
         for seed: UInt64 in 1...5 {
@@ -35,7 +35,7 @@ struct BridgeTests {
                 world.write(.create(text: "x"), key: "\(seed) \(step)", on: step % world.nodes.count)
                 world.run(until: world.now + .milliseconds(210))
             }
-            world.run(until: world.now + .seconds(2))
+            world.run(until: world.now + .seconds(12))
             #expect(world.areEqual)
             #expect(world.violations == [], "seed \(seed)")
         }
@@ -50,6 +50,7 @@ struct BridgeTests {
                 world.write(.create(text: "x"), key: "\(seed) \(step)", on: step % 2)
                 world.run(until: world.now + .milliseconds(2_700))
             }
+            world.run(until: world.now + .seconds(12))
             #expect(world.violations == [], "seed \(seed)")
         }
     }
@@ -58,28 +59,20 @@ struct BridgeTests {
     enum Load: CaseIterable, Sendable { case none, seldom, often }
 
     @Test(
-        "In a lasting bridge both ends have the same data, and say that they are synced without lag",
+        "In a lasting bridge both ends get the data, and say that they are not synced",
         arguments: TransportKind.allCases, Load.allCases)
     func truthful(transport: TransportKind, load: Load) {
         let world = started(5, transport)
         for (from, to) in Cut.both.pairs { world.network.cut(from, to) }
-        var untruths: [String] = []
         for step in 0..<600 {
             let isDue = load == .often || (load == .seldom && step % 30 == 0)
-            if isDue && load != .none { world.write(.create(text: "x"), key: "key \(step)", on: step % 5) }
+            if isDue { world.write(.create(text: "x"), key: "key \(step)", on: step % 5) }
             world.run(until: world.now + .milliseconds(100))
-            for index in 0...1 where step % 10 == 0 {
-                guard let core = world.nodes[index].process?.core.replication else { continue }
-                let lags = core.peerStatus(at: world.now).compactMap(\.lag)
-                if !core.isSynced || lags.contains(where: { $0 > .seconds(10) }) {
-                    untruths.append("\(step / 10) s: node \(index) \(core.isSynced) \(lags.max() ?? .zero)")
-                }
-            }
         }
-        #expect(untruths == [])
-        #expect(world.nodes[0].process?.core.replication.obstacles == [:])
-        world.run(until: world.now + .seconds(2))
-        #expect(world.violations == [])
+        #expect(world.nodes.map { $0.process?.core.replication.isSynced } == [false, false, true, true, true])
+        #expect(world.nodes[0].process?.core.replication.obstacles == [.noAnswer: 1])
+        world.run(until: world.now + .seconds(12))
+        #expect(world.areEqual && world.violations == [])
     }
 
     @Test(
@@ -115,7 +108,7 @@ struct BridgeTests {
         }
         let after = world.walks
         let (count, bytes) = (after.count - before.count, after.bytes - before.bytes)
-        // Each end asks the nodes that reach the other about once a second, and now and then tries the other itself.
+        // Each end asks each node that reaches the other every few seconds, and now and then tries the other itself.
         // There are 3,000 to 4,200 rows of 100 bytes, and each walk moves only those that differ.
         #expect(count <= 300, "\(count) walks")
         #expect(bytes <= 3_000_000, "\(bytes) bytes")

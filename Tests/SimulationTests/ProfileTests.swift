@@ -92,7 +92,8 @@ struct ProfileTests {
         #expect(counts[1] - counts[0] < 96 * 7 * 3 / 2, "packets: \(counts)")
     }
 
-    @Test("Writes cross a new bridge within the idle time, and a known one at once", arguments: TransportKind.allCases)
+    @Test(
+        "Writes cross a new bridge within the idle time, and a known one in seconds", arguments: TransportKind.allCases)
     func bridgedWrites(transport: TransportKind) {
         let world = world([.wan, .wan, .wan], transport, roundTrip: 40)
         world.run(seconds: 30)
@@ -103,7 +104,7 @@ struct ProfileTests {
         world.run(seconds: 30)
         for sale in 0..<5 {
             #expect(world.write(.create(text: "x"), key: "sale \(sale)", on: 0))
-            #expect(world.reach(within: .seconds(3)) { $0.haveAll("sale \(sale)") })
+            #expect(world.reach(within: .seconds(6)) { $0.haveAll("sale \(sale)") })
             world.run(seconds: 7)
         }
     }
@@ -179,14 +180,6 @@ struct ProfileTests {
         world.kill(2)
         #expect(world.holds(seconds: 60) { $0.nodes[0].process?.core.replication.isSynced == true })
         #expect(try replication(world, 0).peers.count == 1)
-    }
-
-    @Test("Both ends of a bridge stay synced", arguments: TransportKind.allCases)
-    func bridge(transport: TransportKind) {
-        let world = world([.wan, .wan, .wan], transport)
-        world.network.cut(0, 1)
-        world.network.cut(1, 0)
-        #expect(!world.reach(within: .seconds(200), every: .milliseconds(250)) { !$0.areSynced })
     }
 
     @Test(

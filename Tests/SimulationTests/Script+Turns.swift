@@ -144,7 +144,7 @@ extension Script {
             }
             return world.isSynced(0)
         },
-        Script(.comparedUntil, nodes: 3, "the middle of a chain sweeps, although it has the highest id") { world in
+        Script(.sweep, nodes: 3, "the middle of a chain sweeps, although it has the highest id") { world in
             world.leaseRecord()
             let ends: [Int] = world.nodes.sorted { $0.nodeID < $1.nodeID }.map(\.index)
             world.network.cut(ends[0], ends[1])

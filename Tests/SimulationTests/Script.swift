@@ -38,7 +38,7 @@ struct Script: Sendable, CustomStringConvertible {
     }
 
     static let all: [Script] =
-        bridges + duplicates + foundings + oldFiles + outsideWrites + edits + records + creates + sessions + deployments
+        duplicates + foundings + oldFiles + outsideWrites + edits + records + creates + sessions + deployments
         + halfOpenLinks + batches + compactions + deltas + deletes + turns + returns + repeats + declarations
         + tills + hubs + rounds + [copyHold]
 
@@ -121,15 +121,6 @@ struct Script: Sendable, CustomStringConvertible {
             world.run(seconds: 5)
             return world.nodes.allSatisfy { $0.files?.rows[key]?.todo.text?.value == ByteString("sql") }
         },
-    ]
-
-    private static let bridges: [Script] = [
-        Script(.witnesses, nodes: 3, "both ends of a bridge stay synced") { world in
-            world.found(0..<3)
-            world.network.cut(0, 1)
-            world.network.cut(1, 0)
-            return world.holds(seconds: 15) { $0.areSynced }
-        }
     ]
 
     private static let duplicates: [Script] = [

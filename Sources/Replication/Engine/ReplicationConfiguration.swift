@@ -104,7 +104,7 @@ package struct ReplicationConfiguration: Hashable, Sendable {
     package enum Switch: String, Sendable {
         case turns, savedVisits, offlineStarts
         case deltas, recentRoots, startLimit, quietReceivers, wholeBatches, copyHold
-        case floorDoubt, witnesses, copyWatch, toldHeads, firstPeer, emptyStart, bulkLoad, resume, loneLoad
+        case floorDoubt, copyWatch, firstPeer, emptyStart, bulkLoad, resume, loneLoad
         case backfill, storeBackoff, secondPass
         case tokenWait, tokenWalks, catchUp, confirmations, sweep, sweepProof, clockHold, comparedUntil
         case knownCluster, wholeLoad, earlierStarts, fragments, confirmingWalks

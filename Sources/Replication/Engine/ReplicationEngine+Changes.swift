@@ -281,17 +281,4 @@ extension ReplicationEngine {
         }
         return effects
     }
-
-    /// Reconciles with the peers that have changes whose writers this node does not reach.
-    mutating func askTellers(at now: EngineInstant) -> [Effect] {
-        guard streams.tellers.count > 0, !lifecycle.isStopping else { return [] }
-        var effects: [Effect] = []
-        for teller in streams.tellersToAsk(waits.held, store, ledger, table, at: now) {
-            guard let request = streams.tellers.request(for: teller, table) else { continue }
-            guard let peer = grant(request, at: now).first else { continue }
-            streams.noteAsked(teller, table)
-            effects.append(.reconcile(peer))
-        }
-        return effects
-    }
 }

@@ -105,7 +105,8 @@ extension ReplicationEngine {
         case .ask(let request): return [.collect(request)]
         case .reconcile(let nodes, let purpose, let round):
             // The next heartbeat, or the end of a reconciliation, asks again.
-            var request = ReconciliationRequest(.round, with: nodes.compactMap { table[$0] }, until: now, configuration)
+            let peers: [ReplicationPeer] = sparingLoaders(nodes.compactMap { table[$0] }, at: now)
+            var request = ReconciliationRequest(.round, with: peers, until: now, configuration)
             request.purpose = purpose
             request.round = round
             return grant(request, at: now).map(Effect.reconcile)
@@ -129,7 +130,7 @@ extension ReplicationEngine {
                 hasExpiries: store.nextExpiry != nil, isSweepDue: gc.sweeper.isDue, table, at: now)
             : []
         reconciliations.wantComparisons(with: visitors + unswept)
-        effects += reconcile(.visit, with: visitors, until: now, at: now)
-        return effects + reconcile(.sweep, with: unswept, until: now, at: now)
+        effects += reconcile(.visit, with: sparingLoaders(visitors, at: now), until: now, at: now)
+        return effects + reconcile(.catchUp, with: sparingLoaders(unswept, at: now), until: now, at: now)
     }
 }

@@ -76,13 +76,10 @@ extension ReplicationEngine {
 
     func isWitness(at now: EngineInstant) -> Bool { isSynced && table.hearsAll(ledger, streams.followed, at: now) }
 
-    /// Asks for a reconciliation with each peer whose heartbeats do not arrive, and with a witness. Messages may be lost on
-    /// a way that exchanges do not take.
+    /// Asks for a reconciliation with each peer whose heartbeats do not arrive. Messages may be lost on a way that
+    /// exchanges do not take.
     private mutating func compareWithSilent(at now: EngineInstant) {
         for peer in peers where table.isQuiet(peer.nodeID, at: now) { enqueue(.comparison, with: peer.nodeID, at: now) }
-        if let witness = table.witnessToAsk(ledger, using: &generator, at: now) {
-            enqueue(.witness, with: witness, at: now)
-        }
     }
 
     // MARK: Receiving
@@ -106,7 +103,9 @@ extension ReplicationEngine {
         if hasUncomparedStarts, mayCompare { enqueue(.comparison, with: node, at: now) }
         guard followStream(of: heartbeat, isEqual: isHere, at: now) else { return effects }
         if isFresh, heartbeat.wallMilliseconds > 0 { effects.append(.clockRead(heartbeat)) }
-        noteToldHeads(of: heartbeat, isEqual: isHere, at: now)
+        for told in heartbeat.others.prefix(configuration.maxHeads) where table.has(told.stream.origin) {
+            if streams.noteTold(told) { reviewGap(of: told.stream.origin, at: now) }
+        }
 
         let before: PeerReport = table[report: node]
         greet(after: before, heartbeat, at: now)
@@ -119,9 +118,6 @@ extension ReplicationEngine {
             table.noteCovered(node)
         }
         if node == table.star.hub?.nodeID { effects += followHub(heartbeat, isEqual: isEqual, at: now) }
-        if let until = table.vouchedUntil(by: node, ledger) {
-            for other in peers where other.nodeID != node { ledger.note(.witness(until: until), from: other.nodeID) }
-        }
         // A hub vouches only for peers that it has covered.
         let needsCoverage: Bool = table.star.isHub && heartbeat.isReady && ledger.coveredUntil(node) == nil
         if needsCoverage || table.hasDifferedForLong(peer, at: now) { enqueue(.comparison, with: node, at: now) }
@@ -160,17 +156,6 @@ extension ReplicationEngine {
         streams.noteEnd(heartbeat.head, of: node, isEqual: isEqual)
         reviewGap(of: node, at: now)
         return true
-    }
-
-    private mutating func noteToldHeads(
-        of heartbeat: ReplicationMessage.Heartbeat, isEqual: Bool, at now: EngineInstant
-    ) {
-        for told in heartbeat.others.prefix(configuration.maxHeads) where table.has(told.stream.origin) {
-            if streams.noteTold(told) { reviewGap(of: told.stream.origin, at: now) }
-        }
-        // With equal roots, all data of the peer is here, even if changes were lost on the way.
-        guard !isEqual, lifecycle.isActive else { return }
-        if let due = streams.noteTeller(heartbeat, waits.held, ledger, table, at: now) { reconciliations.wake(at: due) }
     }
 
     /// Sends the next heartbeat early if this peer waits for one.

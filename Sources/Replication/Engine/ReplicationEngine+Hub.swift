@@ -100,7 +100,7 @@ extension ReplicationEngine {
             let covered: EngineInstant? = isEqual ? now : ledger.coveredUntil(hub)
             let vouched: [NodeID] = table.noteVouched(by: hub, except: report.doubted, covered: covered, at: now)
             if table.star.isAttached, let until = table.vouchedUntilByHub(ledger) {
-                for node in vouched { ledger.note(.witness(until: until), from: node) }
+                for node in vouched { ledger.note(.vouched(until: until), from: node) }
             }
         } else {
             table.noteUnvouched()
@@ -129,7 +129,7 @@ extension ReplicationEngine {
         guard let due = times.compactMap(\.self).min() else { return }
         guard now >= due else { return reconciliations.wake(at: due) }
         forwarding.forgetBatch()
-        enqueue(.batch, with: hub, at: now)
+        enqueue(.gap, with: hub, at: now)
     }
 
     // MARK: Requests that wait for no batch

@@ -7,10 +7,6 @@ extension ReplicationEngine {
 
     /// Begins the reconciliations of a request that may begin now, and returns their peers.
     mutating func grant(_ request: ReconciliationRequest, at now: EngineInstant) -> [ReplicationPeer] {
-        var request: ReconciliationRequest = request
-        if request.reason.sparesLoadingPeers {
-            request.candidates.removeAll { table.isLoading($0.nodeID, store, ledger, at: now) }
-        }
         let begun: [ReplicationPeer] = reconciliations.begin(request, at: now) { node, isWanted, backfill in
             guard !backfill.holdsBack(request.reason, with: node, store, table) else { return nil }
             let report: PeerReport = table[report: node]
@@ -38,6 +34,11 @@ extension ReplicationEngine {
             .map(Effect.reconcile)
     }
 
+    /// These peers without those that still fetch their data. See `PeerTable.isLoading`.
+    func sparingLoaders(_ peers: [ReplicationPeer], at now: EngineInstant) -> [ReplicationPeer] {
+        peers.filter { !table.isLoading($0.nodeID, store, ledger, at: now) }
+    }
+
     /// Asks for a reconciliation with this peer after a random delay.
     mutating func enqueue(_ reason: ReconciliationReason, with node: NodeID, at now: EngineInstant) {
         guard lifecycle.isOpen, let peer = table[node] else { return }
@@ -51,12 +52,14 @@ extension ReplicationEngine {
             // The peer may have moved since.
             guard let node = queued.candidates.first?.nodeID, let peer = table[node] else { continue }
             let mayDiffer: Bool = table[report: node].summary != store.summary || table.isQuiet(node, at: now)
-            let needsComparison: Bool = queued.reason == .batch || mayDiffer && queued.reason != .gap
-            guard needsComparison || streams[node]?.window.hasGap == true else {
+            // No window shows the loss of a batch.
+            let sendsBatches: Bool = table.star.isAttached && node == table.star.hub?.nodeID
+            let isGap: Bool = queued.reason == .gap
+            guard (isGap ? sendsBatches : mayDiffer) || streams[node]?.window.hasGap == true else {
                 reconciliations.dequeue(queued.reason, with: node)
                 continue
             }
-            queued.candidates = [peer]
+            queued.candidates = isGap ? [peer] : sparingLoaders([peer], at: now)
             effects += grant(queued, at: now).map(Effect.reconcile)
         }
         return effects

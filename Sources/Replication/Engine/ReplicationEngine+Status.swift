@@ -40,7 +40,7 @@ extension ReplicationEngine {
         guard isSynced, !ledger.misses(.absentReplica) else { return nil }
         let covered: [EngineInstant] = peers.compactMap { peer in
             table.star.isDistant(peer.nodeID)
-                ? ledger[peer.nodeID]?.stay?.witnessedUntil : ledger.coveredUntil(peer.nodeID)
+                ? ledger[peer.nodeID]?.stay?.vouchedUntil : ledger.coveredUntil(peer.nodeID)
         }
         guard covered.count == table.count else { return nil }
         // A heartbeat tells the data that its sender had a moment before.

@@ -42,8 +42,9 @@ extension ReplicationEngine {
         }
         let mayConfirm: Bool = lifecycle.isOpen && !demand.awaited.isEmpty
         guard mayConfirm, configuration.uses(.confirmingWalks) else { return effects }
-        let overdue: [NodeID] = reconciliations.byLastEnd(demand.overdue(table, at: now))
-        return effects + reconcile(.confirmation, with: overdue.compactMap { table[$0] }, until: now, at: now)
+        let overdue: [ReplicationPeer] =
+            reconciliations.byLastEnd(demand.overdue(table, at: now)).compactMap { table[$0] }
+        return effects + reconcile(.catchUp, with: sparingLoaders(overdue, at: now), until: now, at: now)
     }
 
     /// The sender holds these heads.

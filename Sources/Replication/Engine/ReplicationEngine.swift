@@ -85,7 +85,7 @@ package struct ReplicationEngine: Sendable {
         }
         compareWithHub(at: now)
         effects += advanceFirstSync(at: now) + judgeProof()
-        effects += advanceGaps(at: now) + advanceQueue(at: now) + askTellers(at: now)
+        effects += advanceGaps(at: now) + advanceQueue(at: now)
         return effects + advanceOutbox(at: now) + advanceHandOver(at: now)
     }
 

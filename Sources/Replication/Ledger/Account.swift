@@ -23,11 +23,11 @@ struct Account: Sendable {
         /// before its stay.
         var toldAt: EngineInstant
         var coveredUntil: EngineInstant?
-        var witnessedUntil: EngineInstant?
+        var vouchedUntil: EngineInstant?
         var missesNodes: Bool = false
 
         /// No data from before this time is missing, as far as this node can know.
-        var knownUntil: EngineInstant { max(since, coveredUntil ?? since, witnessedUntil ?? since) }
+        var knownUntil: EngineInstant { max(since, coveredUntil ?? since, vouchedUntil ?? since) }
     }
 
     private typealias HandedOver = (since: EngineInstant, edits: EditBarrier)
@@ -55,7 +55,7 @@ struct Account: Sendable {
     mutating func note(_ evidence: Evidence) {
         let old: Stay? = stay
         switch evidence {
-        case .witness(let until): stay?.witnessedUntil = max(old?.witnessedUntil ?? until, until)
+        case .vouched(let until): stay?.vouchedUntil = max(old?.vouchedUntil ?? until, until)
         case .coverage(let until): stay?.coveredUntil = max(old?.coveredUntil ?? until, until)
         case .missesNodes(let misses): stay?.missesNodes = misses
         case .roster(let since): stay?.toldAt = max(old?.toldAt ?? since, since)

@@ -2,8 +2,8 @@ internal import Transport
 
 /// What this node has learned of one replica's data, or of its own data there.
 enum Evidence: Sendable {
-    /// A witness had all that the peer had at this time, and that is here.
-    case witness(until: EngineInstant)
+    /// The hub had all that the peer had at this time, and that is here.
+    case vouched(until: EngineInstant)
     /// An equal root or a complete reconciliation has shown that all which the peer had at this time is here.
     case coverage(until: EngineInstant)
     case comparison(PeerComparison)

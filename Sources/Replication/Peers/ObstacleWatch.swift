@@ -2,8 +2,8 @@ internal import Transport
 
 /// Finds out what keeps a peer's data from this node.
 ///
-/// Different roots prove nothing, since every write makes them differ for a moment. Without coverage or a witness in the
-/// `Ledger` for 10 s, the peer counts as obstructed if for as long it was silent, its stream had a gap, or
+/// Different roots prove nothing, since every write makes them differ for a moment. Without coverage or the hub's word in
+/// the `Ledger` for 10 s, the peer counts as obstructed if for as long it was silent, its stream had a gap, or
 /// reconciliations with it failed. If this node's store makes reconciliations fail, two of them are enough.
 struct ObstacleWatch: Hashable, Sendable {
     /// Failed reconciliations in a row that count. A single one may have come at a bad moment.

@@ -19,8 +19,6 @@ struct PeerReport: Hashable, Sendable {
     private(set) var isBlank = false
     /// For which members the peer is a witness, as in `ReplicationMessage.Heartbeat`; `nil`: it is none.
     private(set) var witness: UInt32?
-    /// Since when `witness` has had this value.
-    private(set) var witnessSince: EngineInstant?
     /// Since when the peer's root has differed from this node's although all its changes are here; `nil`: it does not.
     private(set) var differsSince: EngineInstant?
     /// Since when each heartbeat has shown another root, for any reason.
@@ -57,7 +55,6 @@ struct PeerReport: Hashable, Sendable {
         lastSign = now
         (summary, gcDigest) = (heartbeat.summary, heartbeat.gcDigest)
         (isReady, isSynced, isBlank) = (heartbeat.isReady, heartbeat.isSynced, heartbeat.isBlank)
-        if witness != heartbeat.witness { witnessSince = now }
         witness = heartbeat.witness
         unequalSince = heartbeat.summary == own ? nil : unequalSince ?? now
         if heartbeat.summary == own {

@@ -1,13 +1,9 @@
 internal import Transport
 
-/// What is known of peers that this node does not hear, by way of peers that hear them.
+/// Whom this node hears.
 ///
-/// A and B cannot hear each other, but both hear C. C is a witness: it hears all of its peers and lacks none of their data,
-/// by their own messages and its own reconciliations alone. So if A has all that C had, it has all that B had a little
-/// earlier. Without a witness, A and B stop being synced.
-///
-/// The word of another witness does not make a node one. Otherwise two nodes could assure each other of a third that
-/// neither hears. A witness tells which members it hears, and only a node with the same members takes its word. A large
+/// A witness hears all of its peers and lacks none of their data, by their own messages and its own reconciliations alone.
+/// So it knows how old its data is at most, and may leave heartbeats out while all its peers are witnesses too. A large
 /// cluster has no witnesses, but it may have a hub: see `HubReport`.
 extension PeerTable {
     /// How far the data of a witness may be behind that of its peers: the age of the last heartbeat, that of the one
@@ -22,8 +18,7 @@ extension PeerTable {
 
     /// Whether this node is a witness, provided that it is synced.
     func hearsAll(_ ledger: Ledger, _ streams: FollowedStreams, at now: EngineInstant) -> Bool {
-        guard !isLarge, configuration.uses(.witnesses) else { return false }
-        return unheard(ledger, streams, at: now).isEmpty
+        !isLarge && unheard(ledger, streams, at: now).isEmpty
     }
 
     /// The peers that this node cannot vouch for, sorted.
@@ -45,27 +40,8 @@ extension PeerTable {
         }
     }
 
-    /// Up to when this node has the data of all other peers, by the word of this one; `nil`: it vouches for nothing. It must
-    /// have been a witness by the time up to which its own data is here.
-    func vouchedUntil(by witness: NodeID, _ ledger: Ledger) -> EngineInstant? {
-        let report: PeerReport = self[report: witness]
-        guard let members = report.witness, members == membersSum else { return nil }
-        guard let covered = ledger.coveredUntil(witness), let since = report.witnessSince else { return nil }
-        return covered >= since ? covered + (Duration.zero - witnessDelay) : nil
-    }
-
-    /// The same by the report that the hub has just made.
+    /// Up to when this node has the data of the peers in the report that the hub has just made.
     func vouchedUntilByHub(_ ledger: Ledger) -> EngineInstant? {
         star.hub.flatMap { ledger.coveredUntil($0.nodeID) }.map { $0 + (Duration.zero - witnessDelay) }
-    }
-
-    /// A witness to reconcile with, if a peer is silent and no witness has been covered lately.
-    func witnessToAsk(_ ledger: Ledger, using generator: inout SeededGenerator, at now: EngineInstant) -> NodeID? {
-        guard peers.contains(where: { isQuiet($0.nodeID, at: now) }) else { return nil }
-        let members: UInt32 = membersSum
-        let witnesses: [NodeID] = peers.map(\.nodeID).filter { self[report: $0].witness == members }
-        let recent: Duration = .seconds(3 * configuration.silenceFactor)
-        guard !witnesses.compactMap(ledger.coveredUntil).contains(where: { now - $0 < recent }) else { return nil }
-        return witnesses.randomElement(using: &generator)
     }
 }

@@ -30,8 +30,6 @@ struct ReconciliationScheduler: Sendable {
     private var histories: [NodeID: History] = [:]
     /// For each reason the last beginning, unless a reconciliation has ended since.
     private var staggeredAt: [ReconciliationReason: EngineInstant] = [:]
-    /// For each reason the latest beginning of a reconciliation that did its job.
-    private var servedAt: [ReconciliationReason: EngineInstant] = [:]
 
     init(_ configuration: ReplicationConfiguration) {
         backfill = Backfill(configuration)
@@ -66,7 +64,7 @@ struct ReconciliationScheduler: Sendable {
     func occupancy(_ table: PeerTable) -> [Occupancy] {
         [
             Occupancy("reconciliations led", count, limit: table.configuration.maxLedReconciliations),
-            Occupancy("reconciliations in the queue", queue.count, limit: table.count * 3),
+            Occupancy("reconciliations in the queue", queue.count, limit: table.count * 2),
             Occupancy("histories of reconciliations", histories.count, limit: table.count + 1),
         ]
     }
@@ -146,7 +144,6 @@ struct ReconciliationScheduler: Sendable {
     private func earliestBegin(of request: ReconciliationRequest, with node: NodeID) -> EngineInstant {
         let rule: ReconciliationRule = request.rule
         var earliest: EngineInstant = max(request.notBefore, request.reason.isRepair ? storeBackoff.end : .zero)
-        if let began = servedAt[request.reason] { earliest = max(earliest, began + rule.interval) }
         guard let history = histories[node] else { return earliest }
         if let (count, endedAt) = history.misses[request.reason] {
             earliest = max(earliest, endedAt + rule.wait(afterMisses: count))
@@ -186,7 +183,6 @@ struct ReconciliationScheduler: Sendable {
             !led.isAccepted && end.error?.isOfLoad == false || end.outcome?.peerEditLagMilliseconds == .max
         if led.reason.isServed(by: end.outcome) {
             history.misses[led.reason] = nil
-            servedAt[led.reason] = max(servedAt[led.reason] ?? .zero, led.began)
         } else {
             history.misses[led.reason] = ((history.misses[led.reason]?.count ?? 0) + 1, now)
         }

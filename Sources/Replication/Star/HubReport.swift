@@ -2,7 +2,7 @@ package import Transport
 
 /// What a hub's heartbeat says of the other nodes: it hears them, and has all data that they had a few seconds ago.
 ///
-/// A witness vouches for all of its peers or for none. Among a hundred shops some link is always down, so a hub names exceptions.
+/// Among a hundred shops some link is always down, so the hub names exceptions.
 package struct HubReport: Hashable, Sendable {
     /// A hub that doubts more peers makes no report. The fault is then probably its own.
     static let maxDoubted: Int = 24

@@ -41,12 +41,12 @@ extension PeerReplicationStatus {
         let report: PeerReport = table[report: node]
         let stay: Account.Stay? = ledger[node]?.stay
         let usualDifference: Duration = table.configuration.usualDifference
-        // A witness has shown that nothing older than this is missing.
-        let witnessed: EngineInstant? = stay?.witnessedUntil
-        func missing(since instant: EngineInstant) -> Duration { now - max(instant, witnessed ?? instant) }
+        // The hub has shown that nothing older than this is missing.
+        let vouched: EngineInstant? = stay?.vouchedUntil
+        func missing(since instant: EngineInstant) -> Duration { now - max(instant, vouched ?? instant) }
         let silence: Duration = report.silence(at: now)
         // A reconciliation with a silent peer shows the same.
-        let proved: EngineInstant? = [witnessed, stay?.coveredUntil].compactMap { $0 }.max()
+        let proved: EngineInstant? = [vouched, stay?.coveredUntil].compactMap { $0 }.max()
         var lag: Duration = table.isSilent(node, at: now) ? min(silence, proved.map { now - $0 } ?? silence) : .zero
         if lag <= usualDifference { lag = .zero }
         if let since = streams[node]?.gapSince { lag = max(lag, missing(since: since)) }

@@ -26,7 +26,6 @@ struct Streams: Sendable {
     private(set) var merges = PendingMerges()
     /// When to look at the gap in a peer's stream. Few peers have one, even in a large cluster.
     private var gapTimers: [NodeID: EngineInstant] = [:]
-    private(set) var tellers = Tellers()
     /// Until when the next merge waits. A commit writes some pages for each table, whatever it holds, so a batch should be one.
     private var batchDeadline: EngineInstant?
 
@@ -45,7 +44,6 @@ struct Streams: Sendable {
             Occupancy("numbers beyond gaps", followed.maxPendingCount, limit: StreamWindow.maxPending),
             Occupancy("peers with something due", gapTimers.count, limit: table.count),
             Occupancy("streams that moved", followed.movedCount, limit: configuration.maxStreams),
-            Occupancy("tellers of hearsay", tellers.count, limit: Tellers.limit),
             Occupancy("incomplete messages", reassembly.count, limit: Reassembly.limit),
             Occupancy("bytes of parked deltas", deltas.parkedBytes, limit: DeltaInbox.maxParkedBytes),
         ]
@@ -224,27 +222,6 @@ struct Streams: Sendable {
         return heads.filter { !ledger.mayLackRows(of: $0.stream.origin) }
     }
 
-    /// A peer whose data differs from this node's has told the heads of other streams. Returns when to look whether
-    /// their changes have come; `nil`: none is missing.
-    mutating func noteTeller(
-        _ heartbeat: ReplicationMessage.Heartbeat, _ held: HeldHeads, _ ledger: Ledger, _ table: PeerTable,
-        at now: EngineInstant
-    ) -> EngineInstant? {
-        guard configuration.uses(.toldHeads) else { return nil }
-        return tellers.note(heartbeat.others, from: heartbeat.stream.origin, configuration, at: now) {
-            followed.lacks($0, held, ledger, table)
-        }
-    }
-
-    /// See `Tellers.review`.
-    mutating func tellersToAsk(
-        _ held: HeldHeads, _ store: StoreState, _ ledger: Ledger, _ table: PeerTable, at now: EngineInstant
-    ) -> [NodeID] {
-        tellers.review(store, table, at: now) { followed.lacks($0, held, ledger, table) }
-    }
-
-    mutating func noteAsked(_ teller: NodeID, _ table: PeerTable) { tellers.noteAsked(teller, table) }
-
     // MARK: Gaps
 
     /// Starts or stops the timer after which a gap leads to a pull, and later to a reconciliation. A pull costs one round
@@ -321,8 +298,6 @@ struct Streams: Sendable {
             if end.isFirstSync { followed.expectNothing() }
             return []
         }
-        // In a large cluster a donor tells only some heads. It has probably brought what the other tellers have.
-        if table.isLarge, led.reason == .toldHead { tellers = Tellers() }
         // Rows that the resurrection filter has refused are not here, so their gaps stay until the peer has given them up.
         guard outcome.refusedCount == 0, outcome.postponedCount == 0 else { return [] }
         if outcome.isWhole, end.isFirstSync { followed.noteAnswered() }

@@ -6,21 +6,22 @@ internal import Transport
 /// A write soon reaches even a node that its writer cannot reach, as long as a third node reaches both.
 extension World {
     private static let soon: Duration = .seconds(2)
-    /// With a hub, nodes have a minute to talk directly again. With the profile `lan` they need far less.
-    private var soonWithHub: Duration { .seconds(options.replication.idleHeartbeatInterval == nil ? 12 : 60) }
+    /// The time for a write that needs a third node. With a hub, nodes have a minute to talk directly again. With the
+    /// profile `lan` they need far less.
+    private var later: Duration { .seconds(options.replication.idleHeartbeatInterval == nil ? 12 : 60) }
     /// A mended path may take this long until it is used again.
     private static let settling: Duration = .seconds(3)
 
     /// `writer` has acknowledged these rows. Checks 2 s later that every node has them which the writer could reach
-    /// directly or through one other node.
+    /// directly, and later those that it could reach through one other node.
     func expectSoon(_ rows: [EncodedRow], from writer: Int) {
         guard options.faults.onlyTouchPaths, nodes.count > 2 else { return }
         let since = ago(Self.settling)
         guard now - .zero > Self.settling else { return }
         let peers = nodes.indices.map(peerIndices)
         let near: [SimulatedNode] = nodes.filter { !options.hasHub || isNear($0, nodes[writer]) }
-        expect(rows, from: writer, on: near, within: Self.soon, peers, since: since, throughOthers: !options.hasHub)
-        if options.hasHub { expect(rows, from: writer, on: nodes, within: soonWithHub, peers, since: since) }
+        expect(rows, from: writer, on: near, within: Self.soon, peers, since: since, throughOthers: false)
+        expect(rows, from: writer, on: nodes, within: later, peers, since: since)
     }
 
     /// Whether a write goes from one node to the other without waiting for a batch of the hub.
@@ -41,9 +42,7 @@ extension World {
                 for row in rows
                 where reader.replica.rows[row.key.text]?.includes(row) != true {
                     // The longer time is enough for a delete, and for the collection of its tombstone.
-                    if world.options.hasHub, world.graveyard.hasEnded(row.key.text, row.header.presenceStamp) {
-                        continue
-                    }
+                    if throughOthers, world.graveyard.hasEnded(row.key.text, row.header.presenceStamp) { continue }
                     world.violate(.lateWrite, "\(reader.name) has not got \(row.key) of node-\(writer) in \(soon)")
                 }
             }

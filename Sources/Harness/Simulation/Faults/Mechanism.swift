@@ -64,12 +64,8 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case heads
     /// Seeds and failed members are tried again.
     case rejoining
-    /// A node walks with a peer that tells of changes which do not arrive from their writer.
-    case toldHeads
     /// A rejoining replica that needs a second pass of its donor begins it at once, and reconciles with no other peer meanwhile.
     case secondPass
-    /// A peer that hears all members vouches for those that this node does not hear.
-    case witnesses
     /// In a large cluster, nodes without a proof send their heartbeats to the node with the lowest id.
     case firstPeer
     /// An empty node discards changes until a donor has accepted its walk.

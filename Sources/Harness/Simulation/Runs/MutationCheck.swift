@@ -64,9 +64,6 @@ package struct MutationCheck: Sendable {
         Scene(.heartbeats, "loss", .udp, nodes: 12),
         // With few writes, no later change of the same writer reveals a missed one.
         Scene(.heads, "none", .udp, nodes: 90, seconds: 24, writes: 8),
-        // A node that a writer does not reach learns of its changes from the heartbeats of others.
-        Scene(.heads, "bridges", .udp),
-        Scene(.toldHeads, "bridges", .udp),
         Scene(.readiness, "none", .udp, seconds: 60, rates: ["crashes": 8]),
         Scene(.failover, "donors", .udp),
         // One node with few writes. Otherwise the other clocks or the rows would show the time after a restart.
