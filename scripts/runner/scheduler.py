@@ -18,6 +18,9 @@ SUITES_PER_CORE: int = 4
 LIMIT_SECONDS: dict[Kind, int] = {
     Kind.SUITE: 1200, Kind.MEASUREMENT: 5400, Kind.BACKGROUND: 3600, Kind.PREPARATION: 3600,
 }
+# Swift's runtime raises the priority of its threads if it may. `Headroom` would take their time for that of suites.
+KEEPS_PRIORITY: list[str] = ["setpriv", "--bounding-set=-sys_nice", "--inh-caps=-sys_nice"] if os.geteuid() == 0 else []
+IN_BACKGROUND: list[str] = [*KEEPS_PRIORITY, "nice", "-n", "19", "chrt", "--idle", "0"]
 
 
 def namespace_launcher() -> tuple[list[str], str]:
@@ -61,7 +64,7 @@ class Run:
         command = {
             Kind.SUITE: [*launcher, *job.command, str(self.report)],
             Kind.MEASUREMENT: [*launcher, *job.command, str(self.report)],
-            Kind.BACKGROUND: ["nice", "-n", "19", "chrt", "--idle", "0", *job.command],
+            Kind.BACKGROUND: [*IN_BACKGROUND, *job.command],
             Kind.PREPARATION: job.command,
         }[job.kind]
         with self.log.open("ab") as log:
