@@ -13,7 +13,7 @@ from .jobs import Job, Kind
 
 CORES: list[int] = sorted(os.sched_getaffinity(0))
 # Most suites wait for timers of the protocol, so several share a core.
-SUITES_PER_CORE: int = 4
+SUITES_PER_CORE: int = 6
 # A job that takes longer hangs. The trial is a measurement, and waits for a narrow line on each transport.
 LIMIT_SECONDS: dict[Kind, int] = {
     Kind.SUITE: 1200, Kind.MEASUREMENT: 5400, Kind.BACKGROUND: 3600, Kind.PREPARATION: 3600,
@@ -98,6 +98,8 @@ class Headroom:
 
     def __init__(self) -> None:
         self.time, self.ticks = time.monotonic(), self.read()
+        # The spare share of about the last two seconds. A busy machine has short pauses too.
+        self.average: float = 1
 
     @staticmethod
     def read() -> tuple[int, int]:
@@ -107,11 +109,17 @@ class Headroom:
         return sum(row[1] + row[3] + row[4] for row in ticks), sum(map(sum, ticks))
 
     def admits_one(self) -> bool:
-        """Whether a quarter of the processor was spare since the last look. It looks five times a second at most."""
-        if time.monotonic() - self.time < 0.2:
+        """Whether a quarter of the processor was spare, both since the last look and on average.
+
+        It looks five times a second at most.
+        """
+        seconds: float = time.monotonic() - self.time
+        if seconds < 0.2:
             return False
         before, self.ticks, self.time = self.ticks, self.read(), time.monotonic()
-        return 4 * (self.ticks[0] - before[0]) >= self.ticks[1] - before[1]
+        spare: float = (self.ticks[0] - before[0]) / max(1, self.ticks[1] - before[1])
+        self.average += (spare - self.average) * min(1, seconds / 2)
+        return min(spare, self.average) >= 0.25
 
 
 def run_all(jobs: list[Job], folder: Path, launcher: list[str], width: int) -> Generator[Run, None, None]:
@@ -142,7 +150,7 @@ def run_all(jobs: list[Job], folder: Path, launcher: list[str], width: int) -> G
                     waiting.remove(job)
                     name = re.sub(r"[^\w.]+", "-", job.name)[:100]
                     running.append(Run(job, folder / f"{len(jobs) - len(waiting):03}-{name}", launcher))
-            time.sleep(0.02)
+            time.sleep(0.05)
             for run in [run for run in running if run.has_ended()]:
                 running.remove(run)
                 yield run
