@@ -94,7 +94,7 @@ class Shop:
             self.ask("POST", "/api/products", {"text": "x" * 60_000}, address)
             return self.ask("GET", "/health/ready?writes=true", None, address)[0] == 503
 
-        eventually(f"{host.name} says that it cannot store", is_full)
+        eventually(f"{host.name} says that it cannot store", is_full, pause=0.02)
 
 
 @pytest.mark.parametrize("balancer", ["haproxy", "nginx"])
@@ -114,7 +114,7 @@ def test_clients_meet_neither_a_stopping_node_nor_a_full_one(tmp_path: pathlib.P
             return shop.nodes[a].poll() is not None
 
         shop.nodes[a].terminate()
-        eventually("the node has stopped", sells_until_the_end)
+        eventually("the node has stopped", sells_until_the_end, pause=0.02)
         shop.fill(b)
         eventually("the balancer avoids the full node", lambda: {shop.sell() for _ in range(6)} == {200})
         eventually("each sale counts once", lambda: json.loads(shop.ask("GET", TEA)[1])["sold"] == shop.sold)

@@ -119,7 +119,7 @@ def test_after_an_outage_on_a_slow_link_no_answer_claims_too_much(tmp_path, tran
             answers.append(Client(office).send("GET /api/totals", headers=LATEST))
             return answers[-1].status == 200 and "Sync-Missing" not in answers[-1].headers
 
-        eventually("the office has asked the shop", is_whole)
+        eventually("the office has asked the shop", is_whole, pause=0.02)
         assert answers[-1].json[0]["sold"] == 1_500
         assert {answer.status for answer in answers} == {200, 503}
 

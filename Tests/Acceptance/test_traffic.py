@@ -72,7 +72,7 @@ def await_cheap_writes(writes: Iterator[float], limit: float) -> None:
         print(f"{figures[-1]:.0f}", end=" ")
         return sum(figure <= limit for figure in figures) == SINGLE_WRITES
 
-    eventually(f"{SINGLE_WRITES} writes send at most {limit:.0f} bytes each", are_enough_cheap)
+    eventually(f"{SINGLE_WRITES} writes send at most {limit:.0f} bytes each", are_enough_cheap, pause=0.02)
 
 
 def create_pages(nodes: list[Node], suffix: int) -> tuple[str, str, str]:

@@ -24,11 +24,13 @@ def require(condition: object, complaint: str) -> None:
         raise Failure(complaint)
 
 
-def eventually(claim: str, condition: Callable[[], object], pause: float = 0.02) -> None:
-    end = time.monotonic() + PATIENCE_SECONDS
+def eventually(claim: str, condition: Callable[[], object], pause: float | None = None) -> None:
+    """A look costs requests, so a long wait looks less often. A condition that makes a load names its own `pause`."""
+    start = time.monotonic()
     while not condition():
-        require(time.monotonic() < end, f"not within {PATIENCE_SECONDS:.0f} s: {claim}")
-        time.sleep(pause)
+        seconds = time.monotonic() - start
+        require(seconds < PATIENCE_SECONDS, f"not within {PATIENCE_SECONDS:.0f} s: {claim}")
+        time.sleep(min(max(0.02, seconds / 20), 0.1) if pause is None else pause)
 
 
 def run(executable: str, *arguments: object, text: str = "", statuses: tuple[int, ...] = (0,)) -> str:
