@@ -72,16 +72,22 @@ struct OwnWrites: Sendable {
         } else {
             return
         }
+        precondition(contains(write, state), "the offline write \(write) is in no span")
         if !starts.contains(start) { starts = starts.suffix(OfflineStarts.maxCount - 1) + [start] }
     }
 
     /// Shares the withheld writes that this peer would take. `hasNewRounds`: its watermark is news to this replica.
+    ///
+    /// The start of a write is listed before any peer gets its row. Otherwise an image of this file would take the write
+    /// for undelivered, and bring it back after its delete.
     mutating func meet(_ peer: GCState, hasNewRounds: Bool, _ state: inout GCState) {
         if hasNewRounds, !peer.roster.has(shared.node) { shared = OfflineWrites() }
         var listed: OfflineStarts = state.offlineStarts ?? OfflineStarts()
         listed.join(peer.offlineStarts ?? OfflineStarts())
         let isTrusted: Bool = state.watermark.includes(peer.watermark) || state.prepared == peer.watermark
+        let sharedBefore: OfflineWrites = shared
         state.offlineWrites.meet(peer, ownStarts: starts, isTrusted: isTrusted, listingIn: &listed, shared: &shared)
+        precondition(shared == sharedBefore || state.awaitsMeeting, "writes are shared, but no peer is to list them")
         if !listed.isEmpty { state.offlineStarts = listed }
     }
 

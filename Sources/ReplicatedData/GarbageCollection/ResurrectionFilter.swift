@@ -75,6 +75,7 @@ package struct ResurrectionFilter: Sendable {
 
     /// `watermark`: the sender's watermark before it read the rows. A broadcast may be of any age, and counts as without one.
     func trust(in watermark: Watermark, _ state: GCState) -> Trust {
+        precondition(awaited.time >= state.watermark.time, "\(awaited.time) is awaited under \(state.watermark.time)")
         let applied: Watermark = watermark.isDoubted ? Watermark() : watermark
         let hasDeletes: Bool = state.watermark.includes(watermark) || isPrepared(state) && awaited.includes(watermark)
         return Trust(
@@ -83,6 +84,9 @@ package struct ResurrectionFilter: Sendable {
     }
 
     /// Whether `row` stays out, since it may be collected and no living row has its key.
+    ///
+    /// This replica has every covered row that is alive, so one that it lacks was deleted. A sender with the watermark has
+    /// applied those deletes too. Its row is one that this replica has lost or never got, and comes in.
     func refuses(_ row: RowHeader, over stored: RowHeader?, _ trust: Trust, _ state: GCState) -> Bool {
         guard !trust.hasWatermark, state.watermark.covers(row) else { return false }
         guard let stored else { return true }
@@ -90,6 +94,10 @@ package struct ResurrectionFilter: Sendable {
     }
 
     /// Keeps a life that may be deleted apart from the other lives of its key. `merged`: the merge of both rows.
+    ///
+    /// A deleted record and a later create of its id look like concurrent creates, and no merge can be taken back. Only the
+    /// side with the watermark can tell them apart. If that is this replica, it refuses the row. If it may be the sender,
+    /// this replica waits for its verdict. See DESIGN.md, "Old lives".
     func judge(
         _ row: EncodedRow, over stored: EncodedRow?, in merged: EncodedRow, _ trust: Trust, _ state: GCState,
         at wall: WallReading, isOfflineCreate: (EncodedRow) -> Bool
@@ -179,7 +187,11 @@ package struct ResurrectionFilter: Sendable {
     {
         raise(to: proposal.watermark, &state)
         collected.add(proposal.tombstones)
-        return try remove(proposal.tombstones, &rows, &state) { $0.header.isDeleted && $0.bytes == $1.bytes }
+        let removed: [RowHeader] = try remove(proposal.tombstones, &rows, &state) {
+            $0.header.isDeleted && $0.bytes == $1.bytes
+        }
+        precondition(removed.allSatisfy(\.isDeleted), "a round has removed a living row")
+        return removed
     }
 
     /// The replica joins a cluster in whose history its watermark has no part.
@@ -209,6 +221,9 @@ package struct ResurrectionFilter: Sendable {
     // MARK: Rejoining
 
     /// Takes the donor's watermark after a whole reconciliation, unless a row that the donor has not judged has come since.
+    ///
+    /// With the watermark, this replica vouches for all its covered rows, and every filter lets them in. So a single deleted
+    /// row that it keeps would return to the whole cluster.
     mutating func enter<Rows: CollectableRows>(
         _ watermark: Watermark, since earlier: Generation, _ rows: inout Rows, _ state: inout GCState
     ) throws(Rows.Failure) -> GCAnswer {
@@ -219,6 +234,7 @@ package struct ResurrectionFilter: Sendable {
             collected = CollectedKeys(under: state.watermark)
         }
         let named: [EncodedRow] = exchange(&refused, with: [:]).values.sorted { $0.key < $1.key }
+        precondition(named.allSatisfy(\.header.isDeleted), "a refused row that is alive has waited for the watermark")
         return .done(removed: try remove(named, &rows, &state) { $0.bytes == $1.bytes && watermark.covers($0.header) })
     }
 

@@ -19,6 +19,9 @@ struct Rounds: Sendable {
     mutating func limitRemovals(to rowCount: Int) { removableCount = rowCount }
 
     /// A round holds for one roster and one watermark, and a list for its proposal.
+    ///
+    /// A replica that comes or goes may bring rows which the leader has not gathered, and so may one with another watermark.
+    /// Call this at the start and after each request.
     mutating func endOutdated(_ state: inout GCState) {
         if state.round?.base != state.base { state.round = nil }
         if state.prepared == nil { listed = [] }
@@ -33,6 +36,8 @@ struct Rounds: Sendable {
     }
 
     /// Notes the create that a merge has ended, and a delete that has come late.
+    ///
+    /// The retention has to pass on each replica, since a backup from before the delete's arrival lacks it.
     mutating func noteMerge(of row: RowHeader, over stored: EncodedRow?, _ state: inout GCState, at wall: WallReading) {
         let isLate: Bool
         if let stored, case let old = stored.header {
@@ -72,6 +77,7 @@ struct Rounds: Sendable {
     {
         var round = Round(leader: plan.leader, base: state.base)
         if let stored = state.round, stored.leader == plan.leader { round = stored }
+        precondition(round.base == state.base, "a round goes on under another roster or watermark")
         guard round.stage != .collecting else { return nil }
         if round.stage == .over {
             try survey(age: plan.age, rows, &state, at: wall)
@@ -92,6 +98,7 @@ struct Rounds: Sendable {
                 (earlier ?? state.watermark).collecting(tombstones, superseded: superseded, by: plan.leader, at: now)
             }
         }
+        precondition([.choosing, .visiting].contains(round.stage), "a round that is \(round.stage) has been opened")
         state.round = round
         guard round.stage == .visiting else { return .choosing }
         return .opened(try round.proposal(limit(plan.pageSize), in: rows), hasBacklog: hasBacklog)
@@ -102,6 +109,7 @@ struct Rounds: Sendable {
         -> (round: Round, page: Proposal?)?
     {
         guard var round = state.round, [.visiting, .collecting].contains(round.stage) else { return nil }
+        precondition(round.base == state.base, "a round collects under another roster or watermark")
         let page: Proposal? = try round.collect(limit(size), in: rows)
         return (round, page)
     }

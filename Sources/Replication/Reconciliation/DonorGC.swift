@@ -29,6 +29,7 @@ struct DonorGC: Sendable {
 
     /// Equal digests mean equal offline starts, so an empty list will do.
     func greeting(_ state: GCState) -> ReconciliationMessage {
+        precondition(meeting.awaitsAnswer, "the donor greets, but takes no answer")
         var state: GCState = state
         if terms?.digest == state.digest { state.offlineStarts = nil }
         return .gc(meeting: state)
@@ -55,10 +56,13 @@ struct DonorGC: Sendable {
 
     /// The next question that ends a whole reconciliation. The answer to `topSums` goes to the initiator as a `report`.
     mutating func nextEnding() -> StoreQuestion? {
+        precondition(terms != nil, "a reconciliation ends that was never opened")
+        precondition(!meeting.awaitsAnswer, "a reconciliation ends before the initiator has told its watermark")
+        precondition(refusals.isEmpty, "a reconciliation ends before its refusals are sent")
         if let request = visit.nextRequest(hasSameWatermark: meeting.ownWatermark == peerWatermark) {
             return .collect(request)
         }
-        return terms.map { $0.step != .repair } == true ? .topSums : nil
+        return terms?.step == .repair ? nil : .topSums
     }
 
     /// The initiator reads no offline starts from it.
@@ -88,6 +92,7 @@ private struct Meeting: Sendable {
     private(set) var ownWatermark = Watermark()
     private(set) var peerWatermark = Watermark()
 
+    var awaitsAnswer: Bool { stage == .told }
     var hasFailed: Bool { stage == .failed }
 
     mutating func accepts(_ terms: ReconciliationTerms, _ own: GCState) throws(ReconciliationError) -> Bool {
@@ -154,6 +159,8 @@ private struct Refusals: Sendable {
 
     private var refused: (rows: [EncodedRow], bytes: Int) = ([], 0)
     private(set) var hasUntold: Bool = false
+
+    var isEmpty: Bool { refused.rows.isEmpty }
 
     /// Keeps the key and the stamp of presence of each refused row, in the form of a tombstone. `areWanted`: the initiator rejoins.
     mutating func note(_ merge: MergeOutcome, areWanted: Bool) {
