@@ -5,13 +5,13 @@ import TransportKit
 
 /// Runs an `ExchangeSession` on a `StreamConnection`, and keeps what the dialler needs to know after a failure.
 ///
-/// `@unchecked Sendable`: `lock` guards `nextRole` and `isHeard`. Only the thread of the exchanges uses `session`.
+/// `@unchecked Sendable`: `lock` guards `isAgent` and `isHeard`. Only the thread of the exchanges uses `session`.
 final class ExchangeConnection: ConnectionSession, @unchecked Sendable {
     private let keyring: Keyring
     private let events: EventSink
     private let lock: NSLock = NSLock()
     private var session: ExchangeSession
-    private var nextRole: ExchangeSession.Role?
+    private var isAgent: Bool = false
     private var isHeard: Bool = false
 
     /// `keyring`: the one that the keys of `session` come from.
@@ -19,8 +19,8 @@ final class ExchangeConnection: ConnectionSession, @unchecked Sendable {
         (self.session, self.keyring, self.events) = (session, keyring, events)
     }
 
-    /// The role for a second connection, when this one has failed after a knock.
-    var redialRole: ExchangeSession.Role? { lock.withLock { nextRole } }
+    /// Whether an agent has answered the knock, which ends this connection.
+    var hasFoundAgent: Bool { lock.withLock { isAgent } }
 
     /// Whether any byte has come from the peer.
     var hasHeard: Bool { lock.withLock { isHeard } }
@@ -55,8 +55,8 @@ final class ExchangeConnection: ConnectionSession, @unchecked Sendable {
             case .replayed:
                 events.dropped(.replayed)
                 return nil
-            case .redial(let role):
-                lock.withLock { nextRole = role }
+            case .redial:
+                lock.withLock { isAgent = true }
                 return .failed(.closed, refusal: nil, reply: [])
             }
         }

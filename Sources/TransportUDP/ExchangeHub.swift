@@ -83,8 +83,8 @@ final class ExchangeHub: ExchangePipeOwner, @unchecked Sendable {
                 return PipeExchange(peer: peer, pipe: pipe)
             } catch {
                 directory.doubt(peer)
-                if let next = connection.redialRole {
-                    (role, wasReset) = (next, false)
+                if connection.hasFoundAgent {
+                    (role, wasReset) = (.foreignDialler, false)
                     continue
                 }
                 guard error == .closed, !connection.hasHeard, !Task.isCancelled, lock.withLock({ orders != nil })

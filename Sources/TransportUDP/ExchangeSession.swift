@@ -27,8 +27,8 @@ struct ExchangeSession {
         case ended
         /// The peer has sent a recorded envelope. `failed` follows.
         case replayed
-        /// The session has ended after a knock. The acceptor needs a new connection with this role.
-        case redial(Role)
+        /// The session has ended, since an agent has answered the knock. It needs a new connection by a `foreignDialler`.
+        case redial
         /// The session has ended with an error. `reply` holds the last bytes to send, `refusal` is reported to the
         /// operator.
         case failed(ExchangeError, refusal: Refusal?, reply: [UInt8])
@@ -117,7 +117,7 @@ struct ExchangeSession {
             stream = .over
             let outputs = encrypted.receive(bytes)
             if role == .knocker, case .message(let answer) = outputs.first {
-                return answer.first == Knock.ackType ? redial(.foreignDialler) : fail(.closed)
+                return answer.first == Knock.ackType ? [.redial] : fail(.closed)
             }
             stream = .encrypted(encrypted)
             return outputs
@@ -152,7 +152,6 @@ struct ExchangeSession {
     mutating func receiveEnd(isReset: Bool = false) -> [Output] {
         switch stream {
         case .over: return []
-        case .knocked([]) where !isReset: return redial(.dialler(.membership))
         case .undecided, .knocked: return fail(.closed)
         case .encrypted(var encrypted):
             defer { stream = .encrypted(encrypted) }
@@ -210,11 +209,6 @@ struct ExchangeSession {
             return receive(bytes)
         case .failed(let error): return fail(error)
         }
-    }
-
-    private mutating func redial(_ role: Role) -> [Output] {
-        stream = .over
-        return [.redial(role)]
     }
 
     private mutating func fail(_ error: ExchangeError, refusal: Refusal? = nil, reply: [UInt8] = []) -> [Output] {

@@ -33,7 +33,7 @@ struct ForeignStreamTests {
                 case .message(let message): "\(message[0]) \(message.count)"
                 case .ended: "ended"
                 case .replayed: "replayed"
-                case .redial(let role): role == .foreignDialler ? "agent" : "older"
+                case .redial: "agent"
                 case .failed(let error, let refusal, _): refusal?.description ?? error.description
                 }
             }
@@ -98,12 +98,12 @@ struct ForeignStreamTests {
         #expect(node.hear(node.shared.envelope(error), as: .knocker) == expected)
     }
 
-    @Test("A knock tells agents, older versions and this version apart", arguments: [1, Int.max])
+    @Test("A knock tells agents and nodes apart", arguments: [1, Int.max])
     func knocks(readBytes: Int) throws {
         let node = Node(try .random())
         let answers: [([UInt8], String)] = [
             (node.shared.envelope(try Vectors.bytes(named: "stream_ack_compressed")), "agent"),
-            (Knock.bytes(sealedBy: node.shared), closed), ([], "older"),
+            (Knock.bytes(sealedBy: node.shared), closed), ([], closed),
             (BareStream.error(BareStream.remoteNotEncrypted), ExchangeError.otherKey.description),
             ([Knock.welcome], "write \(ExchangeSession.sealedHello)"),
             ([0xff], ExchangeError.otherTransport.description),

@@ -28,7 +28,7 @@ enum ExchangeFuzz {
                     messages.append(message)
                 case .ended: end = "ended"
                 case .replayed: break
-                case .redial(let role): end = "redial as \(role)"
+                case .redial: end = "redial"
                 case .failed(let error, let refusal, let reply):
                     end = "\(error) \(String(describing: refusal))"
                     written += reply
