@@ -14,8 +14,7 @@ struct AbsentReplicas {
     /// The value of `not_asked` in the command's result; `nil` without names.
     var json: JSONValue? { notAsked.json }
 
-    /// Takes the names from a dry run. A refusal stops nothing: an older node may lack the dry run, and any other cause
-    /// refuses the command's next request too.
+    /// Takes the names from a dry run. A refusal is left to the command's own request, which meets it too.
     mutating func find(by dryRun: () async throws -> JSONObject) async throws {
         do { note(try await dryRun()) } catch is NodeRefusal { return }
     }
