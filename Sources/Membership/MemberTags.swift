@@ -36,7 +36,7 @@ package struct MemberTags: Hashable, Sendable {
         package static let site: String = "site"
         /// With a hub: `1` while it relies on the hub, or else `0`.
         package static let attached: String = "attached"
-        /// The kinds of its warnings, with commas between them, or `none`. Missing up to release 0.7.0.
+        /// The kinds of its warnings, with commas between them, or `none`.
         package static let warnings: String = "warnings"
     }
 

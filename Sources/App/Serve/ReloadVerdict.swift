@@ -3,7 +3,7 @@ internal import AutoClusterSyncNode
 
 /// The file through which a node tells `check-config` how a reload has ended, since a signal has no result.
 ///
-/// The service empties the file before it sends SIGHUP. Releases up to 0.6.0 never make it.
+/// The service empties the file before it sends SIGHUP.
 struct ReloadVerdict: Sendable {
     /// Less than the 90 s after which systemd gives a reload up.
     static let patience: Duration = .seconds(80)

@@ -158,7 +158,7 @@ struct ExportedLines {
         return (name, FieldNames.key(name))
     }
 
-    /// The line as new input, if that makes the same record. This is the usual case, and nodes of 0.3.0 take it too.
+    /// The line as new input, if that makes the same record. This is the usual case.
     private func plain(_ line: Record, _ exported: ExportedRecord) -> JSONValue? {
         let members: ArraySlice<Record.Field> = line.fields.dropLast()
         guard members.map(\.name) == layout.columns.map(\.name),

@@ -19,7 +19,7 @@ package struct NodeRefusal: Error, CustomStringConvertible {
     package let description: String
     /// The first fault of the request, if the problem names any.
     let fault: RequestFault?
-    /// For an import: each record at fault. Releases up to 0.7.0 list none.
+    /// For an import: each record at fault.
     let faultyRecords: [JSONObject]
 
     /// A refusal as a client has read it.

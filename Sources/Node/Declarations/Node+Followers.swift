@@ -73,7 +73,7 @@ extension Node {
     private static func laggard(_ replica: Announcement) -> Laggard {
         let reason: String? =
             switch replica.obstacle {
-            case nil where replica.isKnown: "cluster.declarations is local, or the release is older than 0.7.0"
+            case nil where replica.isKnown: "cluster.declarations is local"
             case _ where !replica.isRunning: "out of reach"
             case .full?: "no disk space for the new tables"
             case .unreadable?: "the release is too old for these declarations"

@@ -42,8 +42,8 @@ extension ACSMembership.Member {
         }
     }
 
-    /// As it last announced them. `nil` if they are unknown: it announces none, as an agent or a node up to 0.7.0, or it
-    /// was well and does not answer now.
+    /// As it last announced them. `nil` if they are unknown: it announces none, as an agent does, or it was well and
+    /// does not answer now.
     package var warnings: [Warning]? {
         guard nodeID != nil, let value = tags.values[MemberTags.Key.warnings] else { return nil }
         let subject: String = status == .failed || status == .left ? "\(name) last reported that it" : name

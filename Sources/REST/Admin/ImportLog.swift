@@ -68,12 +68,10 @@ final class ImportLog: Sendable {
 }
 
 extension Operation.Parameter {
-    /// A header, since older nodes refuse members and parameters that they do not know.
     package static let importRun: Operation.Parameter = Operation.Parameter(
         "Import-Run", in: .header, .string(),
         "A word that all requests of one import share, and ` last` behind it in the last one. They get one line in the log."
     )
-    /// A header for the same reason.
     package static let importMode = Operation.Parameter(
         "Import-Mode", in: .header, .string(values: ["replace"]),
         "`replace`: the caller will delete all other records, so their unique keys are no obstacle.")

@@ -58,7 +58,7 @@ extension Schema {
             .optional(
                 "warnings",
                 array(of: Warning.schema).noted(
-                    "As it last announced them. Missing if unknown: for a release up to 0.7.0, a Serf agent, and a member that was well and does not answer now."
+                    "As it last announced them. Missing if unknown: for a Serf agent, and for a member that was well and does not answer now."
                 )),
         ])
 

@@ -23,7 +23,7 @@ enum NodeMetrics {
         ) { WarningKind.allCases.map($0.flag) },
         .metric(
             "acs_peer_warning", .gauge, by: ["peer", "kind"],
-            "1 for each warning that another member has last announced. The kind is unknown for a release up to 0.7.0, a Serf agent, a member that was well and does not answer now, and a replica that is no member now."
+            "1 for each warning that another member has last announced. The kind is unknown for a Serf agent, a member that was well and does not answer now, and a replica that is no member now."
         ) { $0.peerWarnings },
         .gauges(
             "acs_trouble", by: "cause",

@@ -3,7 +3,7 @@
 package struct RecordLimits: Hashable, Sendable {
     /// Those of a node. Simulations and tests choose smaller ones.
     package static let standard = RecordLimits()
-    /// The elements that one `$add`, `$remove` or cut may list. Releases up to 0.6.0 read no more entries at once.
+    /// The elements that one `$add`, `$remove` or cut may list.
     package static let maxListCount: Int = 16_384
 
     /// A write adds no element to a record with this many entries.

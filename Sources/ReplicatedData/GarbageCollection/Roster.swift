@@ -31,7 +31,6 @@ package struct Roster: Hashable, Sendable {
     }
 
     private static let unprovenMark = "?"
-    /// Releases up to 0.5.0 pass this on, and take the entry for any other that is out.
     private static let retiredMark: String = "."
     private static let maxNameBytes = 128
     /// With this many bytes of names, a whole `GCState` still fits into one message of an exchange.
