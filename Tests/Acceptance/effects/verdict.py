@@ -99,8 +99,7 @@ def faults(pair: Pair, before: Observation, after: Observation, answer: dict[str
 
 
 def announces(effect: dict[str, Any], harm: Harm) -> bool:
-    """Release 0.7.0 names no kind, so each of its warnings counts."""
-    return ("kind" not in effect or effect["kind"] in harm.kinds) and effect.get("count", 0) >= harm.count
+    return effect["kind"] in harm.kinds and effect.get("count", 0) >= harm.count
 
 
 def is_harmless(pair: Pair) -> bool:
