@@ -7,7 +7,7 @@ extension Cluster {
     private static let drainLimit: Duration = .seconds(10)
 
     /// The messages that one receiver received.
-    private struct Receipt: Sendable {
+    private struct Tally: Sendable {
         var numbers = NumberSet()
         /// Seconds from the start to the last new message.
         var lastArrival = 0.0
@@ -45,17 +45,17 @@ extension Cluster {
             return handed
         }
         let use = ResourceUse.now - before
-        var receipts: [Receipt] = []
+        var tallies: [Tally] = []
         for task in counting {
             task.cancel()
-            receipts.append(await task.value)
+            tallies.append(await task.value)
         }
         // A throttled link may pass a first burst and then nothing, so the last arrival can be early.
-        let lastArrival: Double = receipts.map(\.lastArrival).max() ?? 0
+        let lastArrival: Double = tallies.map(\.lastArrival).max() ?? 0
         return FlowResult(
             seconds: max(lastArrival, request.seconds), handed: handed,
-            gotByAll: NumberSet.commonCount(receipts.map(\.numbers)),
-            total: receipts.reduce(0) { $0 + $1.numbers.count }, use: use)
+            gotByAll: NumberSet.commonCount(tallies.map(\.numbers)),
+            total: tallies.reduce(0) { $0 + $1.numbers.count }, use: use)
     }
 
     private func hand(_ request: FlowRequest, _ run: UInt32, _ window: FlowWindow, _ watch: Stopwatch) async -> Int {
@@ -90,20 +90,20 @@ extension Cluster {
     private static func count(
         _ receiver: any Transport, _ index: Int, _ run: UInt32, _ window: FlowWindow, _ watch: Stopwatch,
         detectsLosses: Bool
-    ) async -> Receipt {
-        var receipt = Receipt()
+    ) async -> Tally {
+        var tally = Tally()
         while let batch = await receiver.arrivals(on: channel).next() {
-            let before = receipt.numbers.count
+            let before = tally.numbers.count
             for arrival in batch {
                 guard let number = Message.number(arrival.message, run: run) else { continue }
-                receipt.numbers.insert(number)
-                receipt.reach = max(receipt.reach, number + 1)
+                tally.numbers.insert(number)
+                tally.reach = max(tally.reach, number + 1)
             }
-            guard receipt.numbers.count > before else { continue }
-            receipt.lastArrival = watch.seconds
-            let lost: Int? = detectsLosses ? receipt.reach - receipt.numbers.count : nil
-            window.note(receiver: index, count: receipt.numbers.count, lost: lost)
+            guard tally.numbers.count > before else { continue }
+            tally.lastArrival = watch.seconds
+            let lost: Int? = detectsLosses ? tally.reach - tally.numbers.count : nil
+            window.note(receiver: index, count: tally.numbers.count, lost: lost)
         }
-        return receipt
+        return tally
     }
 }
