@@ -9,7 +9,7 @@ import pytest
 from harness import files
 from harness.clients import Client, cluster
 from harness.nodes import await_settled, eventually, executable, run
-from test_clocks import DAY, Machine, library  # noqa: F401
+from test_clocks import DAY, Machine, library, seconds  # noqa: F401
 from test_idempotency import SALE, SELL, SHOP, TEA, is_replay, keyed, stock
 from test_increments import lose_disk
 from test_owners import moment
@@ -56,7 +56,8 @@ def test_sales_count_once_and_crowd_no_record(pair):
             assert not any(map(is_replay, answers))
             ids.append({answer.json["responses"][0]["body"]["id"] for answer in answers})
     # A sweep leaves the last 3 s out. The corrections that it misses stay as long as their receipts.
-    time.sleep(3)
+    last_sale = seconds(answers[-1].json["responses"][0]["body"]["created_at"])
+    eventually("a sweep may take the last sale", lambda: time.time() > last_sale + 3)
     client = meet(*pair)
     assert stock(client) == -1_960 and set(client.get("/api/sales").ids) == ids[0] == ids[1]
     assert client.get("/api/_conflicts").json == []
