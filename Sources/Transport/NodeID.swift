@@ -1,22 +1,22 @@
 /// The random 64-bit id of a node's database. It identifies the writer of a value even when the node's name or address
 /// changes.
-public struct NodeID: Hashable, Comparable, Sendable, CustomStringConvertible {
+package struct NodeID: Hashable, Comparable, Sendable, CustomStringConvertible {
     /// The 64 bits; zero is never assigned.
-    public let rawValue: UInt64
+    package let rawValue: UInt64
 
     /// An id from its bits.
-    public init(_ rawValue: UInt64) { self.rawValue = rawValue }
+    package init(_ rawValue: UInt64) { self.rawValue = rawValue }
 
     /// Parses the 16 hexadecimal digits that `description` writes.
-    public init?(_ text: String) {
+    package init?(_ text: String) {
         guard text.utf8.count == 16, let value = UInt64(text, radix: 16), !"+-".utf8.contains(text.utf8.first ?? 0)
         else { return nil }
         rawValue = value
     }
 
     /// Compares the numbers, so that every node orders ids alike.
-    public static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
+    package static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
 
     /// Sixteen lower-case hexadecimal digits.
-    public var description: String { rawValue.hexText }
+    package var description: String { rawValue.hexText }
 }
