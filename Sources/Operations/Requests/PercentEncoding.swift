@@ -38,6 +38,7 @@ package enum PercentEncoding {
             || bytes.withBytes { $0.contains(UInt8(ascii: "%")) } && decode(bytes)?.isSame(as: text) == true
     }
 
+    /// Foundation's `removingPercentEncoding` takes bytes that are not UTF-8 once a `%00` has come.
     private static func text(of bytes: UnsafeBufferPointer<UInt8>, plus: UInt8) -> String? {
         guard bytes.contains(where: { $0 == UInt8(ascii: "%") || $0 == UInt8(ascii: "+") }) else {
             return String(decoding: bytes, as: UTF8.self)
