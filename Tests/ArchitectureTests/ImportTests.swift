@@ -217,4 +217,12 @@ struct ImportTests {
             for name in ["zmq", "zeromq"] + (isFirewall ? [] : ["udp"]) { #expect(!code.contains(name), "\(line)") }
         }
     }
+
+    @Test("The program and the laboratory have the same transports")
+    func sameTransports() throws {
+        let lists = try ["Executable", "LabExecutable"].map { module in
+            try Sources.lines(of: module).map(\.code).filter { $0.contains("static let transports") }
+        }
+        #expect(lists[0].count == 1 && lists[0] == lists[1])
+    }
 }
