@@ -14,6 +14,7 @@ COPY Sources Sources
 # Package.swift names the tests, so they have to be here. They are not built.
 COPY Tests Tests
 COPY scripts/swift-build scripts/
+COPY scripts/compiler scripts/compiler
 RUN scripts/swift-build --product auto-cluster-sync && scripts/swift-build --product auto-cluster-sync-lab
 COPY scripts/make-dist scripts/make-notices scripts/
 COPY deploy/licenses deploy/licenses
