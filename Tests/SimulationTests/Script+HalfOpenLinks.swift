@@ -30,7 +30,7 @@ extension Script {
                 for from in 1..<5 { for to in 1..<5 where from != to { world.network.cut(from, to) } }
                 for shop in 2..<5 { world.start(shop) }
                 world.run(seconds: 30)
-                guard !world.stalls(of: 1).contains(.majority) else { return false }
+                guard world.stalls(of: 1).contains(.majority) else { return false }
                 for shop in 2..<5 { world.leave(shop) }
                 world.run(seconds: 5)
                 let wait = Wait.replicas([.majority], upTo: world.token(afterWriteOn: 1).heads[0].head)

@@ -131,6 +131,6 @@ extension ReplicationEngine {
             : []
         reconciliations.wantComparisons(with: visitors + unswept)
         effects += reconcile(.visit, with: sparingLoaders(visitors, at: now), until: now, at: now)
-        return effects + reconcile(.catchUp, with: sparingLoaders(unswept, at: now), until: now, at: now)
+        return effects + reconcile(.sweep, with: sparingLoaders(unswept, at: now), until: now, at: now)
     }
 }

@@ -59,7 +59,7 @@ extension ReplicationEngine {
                 reconciliations.dequeue(queued.reason, with: node)
                 continue
             }
-            queued.candidates = isGap ? [peer] : sparingLoaders([peer], at: now)
+            queued.candidates = isGap && !sendsBatches ? [peer] : sparingLoaders([peer], at: now)
             effects += grant(queued, at: now).map(Effect.reconcile)
         }
         return effects

@@ -44,7 +44,7 @@ extension ReplicationEngine {
         guard mayConfirm, configuration.uses(.confirmingWalks) else { return effects }
         let overdue: [ReplicationPeer] =
             reconciliations.byLastEnd(demand.overdue(table, at: now)).compactMap { table[$0] }
-        return effects + reconcile(.catchUp, with: sparingLoaders(overdue, at: now), until: now, at: now)
+        return effects + reconcile(.catchUp, with: sparingLoaders(overdue, at: now), at: now)
     }
 
     /// The sender holds these heads.

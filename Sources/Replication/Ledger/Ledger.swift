@@ -254,7 +254,7 @@ struct Ledger: Sendable {
     }
 
     /// Whether a reconciliation has to tell this peer of a new replica. Two shops may reach only their office, and must
-    /// still count each other for a majority. Mostly the peer's heartbeats soon show that it knows the same replicas.
+    /// still count each other as replicas. Mostly the peer's heartbeats soon show that it knows the same replicas.
     mutating func mustTellRoster(
         after heartbeat: ReplicationMessage.Heartbeat, _ table: PeerTable, at now: EngineInstant
     ) -> Bool {

@@ -35,7 +35,7 @@ struct ActiveReconciliation: Sendable {
 
     /// Whether only the peer itself may answer. The reconciliation is to prove something of one replica, and its address
     /// may have changed hands.
-    var namesDonor: Bool { request.purpose != .repair || [.catchUp, .visit, .token].contains(reason) }
+    var namesDonor: Bool { request.purpose != .repair || [.catchUp, .sweep, .visit, .token].contains(reason) }
 
     /// The time up to which a complete reconciliation has brought the peer's writes, its edits included; `nil`: there is
     /// none. A donor whose edits still wait tells their lag, and the reconciliation counts as if it had begun that much

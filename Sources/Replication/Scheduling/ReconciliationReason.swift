@@ -1,7 +1,7 @@
 internal import Transport
 
-/// Why this node leads a reconciliation. Each reason has places and a backoff of its own, so work of one kind that hangs or
-/// fails keeps no other kind waiting.
+/// Why this node leads a reconciliation. Each reason has a backoff of its own, and most have places of their own. So
+/// upkeep that hangs or fails keeps no client waiting.
 enum ReconciliationReason: Hashable, Sendable, CaseIterable {
     case firstSync
     /// Changes are lost: pulls have not closed a gap in the peer's stream, or a batch of the hub has not come whole.
@@ -10,8 +10,10 @@ enum ReconciliationReason: Hashable, Sendable, CaseIterable {
     case comparison
     /// The peer holds writes that a client's token names. Any one such peer will do.
     case token
-    /// A request or the sweep waits until the peer and this node have each other's writes.
+    /// A request waits until the peer and this node have each other's writes: a catch-up, or one whose messages are lost.
     case catchUp
+    /// The peer may have renewed a record that has expired here.
+    case sweep
     /// The peer takes turns with other replicas, and may soon be gone.
     case visit
     /// A round of garbage collection.
@@ -32,10 +34,9 @@ enum ReconciliationReason: Hashable, Sendable, CaseIterable {
         case .firstSync, .comparison, .copy: return true
         case .gap: return outcome.isProductive
         case .token: return outcome.isComplete
-        case .catchUp:
-            let hasBothWays: Bool = outcome.isComplete && outcome.isHandedOver
-            return hasBothWays && outcome.peerEditLagMilliseconds == 0 && !outcome.lacksRoster
-        case .visit: return Self.catchUp.isServed(by: outcome) && outcome.namesAll
+        case .catchUp: return outcome.isComplete && outcome.isHandedOver && outcome.peerEditLagMilliseconds == 0
+        case .sweep: return Self.catchUp.isServed(by: outcome) && !outcome.lacksRoster
+        case .visit: return Self.sweep.isServed(by: outcome) && outcome.namesAll
         case .round: return outcome.isProof
         // Only the peer's next heartbeat tells.
         case .gcDigest: return false
@@ -80,6 +81,10 @@ extension ReconciliationReason {
         case .token:
             ReconciliationRule(
                 maxReconciliations: 2, stagger: .milliseconds(250), backoff: .milliseconds(200) ... .seconds(2))
+        case .sweep:
+            ReconciliationRule(
+                maxReconciliations: limit, isBackground: true, pause: .milliseconds(20),
+                backoff: .seconds(2) ... .seconds(2))
         // Reconciliations with peers that have just died may take all places in the background.
         case .visit:
             ReconciliationRule(

@@ -3,7 +3,7 @@ internal import ACSReplicatedData
 internal import ACSReplication
 internal import Transport
 
-/// A write soon reaches even a node that its writer cannot reach, as long as a third node reaches both.
+/// A write soon reaches the nodes that its writer reaches, and later those that only a third node reaches.
 extension World {
     private static let soon: Duration = .seconds(2)
     /// The time for a write that needs a third node. With a hub, nodes have a minute to talk directly again. With the
