@@ -192,10 +192,11 @@ package struct ClientLedger: Sendable {
 // What a replica must hold in the end.
 extension ClientLedger {
     /// Whether a delete of this key has anything left to end. An old image may delete a row again whose delete is collected.
-    func hasUncollectedCreate(of key: ByteString, before end: Stamp? = nil, _ graveyard: Graveyard) -> Bool {
+    /// An expired record that is reported as deleted has the stamp of its own create.
+    func hasUncollectedCreate(of key: ByteString, upTo end: Stamp? = nil, _ graveyard: Graveyard) -> Bool {
         guard graveyard.graves[key] != nil, let writes = todos[key]?.presence else { return true }
         return writes.contains { write in
-            write.value != .deleted && end.map { write.stamp < $0 } ?? true && !graveyard.hasEnded(key, write.stamp)
+            write.value != .deleted && end.map { write.stamp <= $0 } ?? true && !graveyard.hasEnded(key, write.stamp)
         }
     }
 

@@ -189,7 +189,7 @@ extension World {
             graveyard.rescued[row.key.text, default: []].append(row)
         }
         let isEnded = graveyard.hasEnded(row.key.text, row.presenceStamp)
-        let endsCreate: Bool = ledger.hasUncollectedCreate(of: row.key.text, before: row.presenceStamp, graveyard)
+        let endsCreate: Bool = ledger.hasUncollectedCreate(of: row.key.text, upTo: row.presenceStamp, graveyard)
         guard !row.isDeleted || !isEnded && endsCreate else { return }
         if node.rescued.insert(row.key.text).inserted { stats.rescued += 1 }
         let name: String = row.isDeleted ? "the tombstone of \(row.key.text)" : "\(row.key.text)"
