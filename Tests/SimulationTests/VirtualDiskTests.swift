@@ -327,9 +327,11 @@ struct VirtualDiskTests {
         plan.options.faults = Faults()
         plan.options.faults.powerLosses = 6
         plan.options.without = [.sync]
-        #expect(Run.result(of: plan, seed: 1).violations.contains { $0.checker == .lostWrite })
+        // A loss needs a cut between a commit and the next sync on each node.
+        let seeds: ClosedRange<UInt64> = 1...3
+        #expect(seeds.contains { Run.result(of: plan, seed: $0).violations.contains { $0.checker == .lostWrite } })
         plan.options.without = []
-        #expect(Run.result(of: plan, seed: 1).violations.isEmpty)
+        for seed in seeds { #expect(Run.result(of: plan, seed: seed).violations.isEmpty, "seed \(seed)") }
     }
 
     private func plan(_ transport: TransportKind) -> Run.Plan {
