@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <time.h>
 
-static const char settings[] = "PRAGMA synchronous = FULL; PRAGMA cache_size = -8000; PRAGMA secure_delete = FAST;"
+static const char settings[] = "PRAGMA synchronous = FULL; PRAGMA cache_size = -8000; PRAGMA secure_delete = ON;"
                                "PRAGMA wal_autocheckpoint = 4000; PRAGMA journal_size_limit = 67108864";
 static const char filler[] = "buy milk and call the plumber";
 

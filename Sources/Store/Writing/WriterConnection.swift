@@ -315,7 +315,7 @@ extension Connection {
             PRAGMA synchronous = \(configuration.synchronous.rawValue.uppercased());
             PRAGMA cache_size = -\(OpenedStore.cacheBytes >> 10);
             PRAGMA temp_store = MEMORY;
-            PRAGMA secure_delete = FAST;
+            PRAGMA secure_delete = ON;
             PRAGMA wal_autocheckpoint = 0;
             PRAGMA journal_size_limit = \(WriterConnection.maxUsualLogBytes);
             """)
