@@ -52,10 +52,16 @@ node:
     host: "::"
     # HTTP port; 0 takes any free one.
     port: 8080
+    # true: other machines need no token, unless token or tokens_file is set. Anyone who reaches the API can then read
+    # and change all data without access. Default: they need a token, a JWT or a client certificate.
+    allow_open:
+    # The networks whose clients need no TLS, up to 100, such as [10.0.0.0/24]; true: none does. Default: a token or JWT
+    # from another machine counts only over TLS.
+    allow_clear:
     # Further host names by which clients may call this node, up to 100. Addresses, names without a dot, this machine's
     # name, and the names in host, admin, bind_addr and advertise_addr are always allowed. A request to another name
-    # gets 421, so that no page in a browser reaches the data by pointing its own name at this node. With API tokens or
-    # tls all names are allowed, except for admin.
+    # gets 421, so that no page in a browser reaches the data by pointing its own name at this node. With API tokens,
+    # and over TLS, all names are allowed, except for admin.
     hosts:
     cors:
       # Origins whose pages may use the API from a browser, up to 100, such as https://todos.example. Pages of other

@@ -16,10 +16,12 @@ final class NodeRoutes: Sendable {
     let operations: [Operation]
     private let responder: Responder
     private let baseDepth: Int
+    private let hasTLS: Bool
     /// Its end stops the streams of events.
     private let stop: AsyncStream<Void>.Continuation
 
-    init(_ node: Node, base: String) throws(NodeError) {
+    init(_ node: Node, base: String, hasTLS: Bool) throws(NodeError) {
+        self.hasTLS = hasTLS
         let settings: Settings = node.configuration
         let tokens: HTTPTokens
         do {
@@ -31,11 +33,8 @@ final class NodeRoutes: Sendable {
             NodeParts(node, signals: nil), tokens: tokens, limits: settings.http.limits,
             basePath: settings.http.basePath + base)
         (operations, baseDepth) = (rest.api.endpoints.map(\.operation), base.split(separator: "/").count)
-        // The settings of TLS are for the program's listener, so they do not replace the check of host names here.
-        var plain: Settings = settings
-        plain.http.tls = nil
         responder = Responder(
-            rest.api, limits: settings.http.limits, browsers: plain.browserRules, tokens: tokens.general,
+            rest.api, limits: settings.http.limits, browsers: settings.browserRules, tokens: tokens.general,
             observer: rest.observer)
         let (stopped, stop) = AsyncStream<Void>.makeStream()
         self.stop = stop
@@ -48,7 +47,7 @@ final class NodeRoutes: Sendable {
         }
     }
 
-    func respond(to request: Request, from address: SocketAddress?) async throws -> Response {
+    func respond(to request: Request, _ context: some RequestContext) async throws -> Response {
         var head: HTTPRequest = request.head
         if baseDepth > 0 { head.path = head.path.map(withoutBase) }
         // Over HTTP/2 a body needs neither header.
@@ -56,7 +55,11 @@ final class NodeRoutes: Sendable {
             head.headerFields[.transferEncoding] = "chunked"
         }
         let (cuts, cut) = AsyncStream<Void>.makeStream()
-        let client: Client = Client(address: { address }, cut: { cut.finish() })
+        let address: SocketAddress? = (context as? any RemoteAddressRequestContext)?.remoteAddress
+        let isOnThisMachine: Bool =
+            address?.isOnThisMachine(reaching: (context as? AddressRequestContext)?.localAddress) == true
+        let client: Client = Client(
+            address: { address }, isOnThisMachine: isOnThisMachine, isEncrypted: hasTLS, cut: { cut.finish() })
         var response: Response = try await responder.respond(to: head, body: request.body, from: client)
         // The connection is the server's business.
         response.headers[.connection] = nil

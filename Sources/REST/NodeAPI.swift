@@ -71,6 +71,13 @@ package struct NodeAPI: Sendable {
             return isExport || $0.operation.tag == Operation.todosTag ? consistency.around($0) : $0
         }
         (common.adminTokens, common.identify) = (tokens.admin, tokens.identify)
+        common.isOpenOnPurpose = settings.isOpenOnPurpose
+        common.network.allowsOpen = settings.http.allowsOpen == true
+        common.network.allowsClear = { [http = settings.http] in http.allowsClear($0) }
+        // The settings of TLS are for the program's listener.
+        if let tls = settings.http.tls, !parts.isEmbedded {
+            common.network.tls = tls.clientCA == nil ? .server : .mutual
+        }
         common.now = { [clock = node.clock] in clock.milliseconds }
         let figures: NodeFigures = NodeFigures(
             http: HTTPMetrics(), commits: CommitMetrics(), transportKind: kind, fetcher: tokens.fetcher)

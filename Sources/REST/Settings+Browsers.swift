@@ -2,12 +2,10 @@ internal import ACSNodeConfiguration
 package import ACSOperations
 
 extension Settings {
-    /// The rules for web pages that use the REST API. The host name is checked only without tokens and TLS. Otherwise a
-    /// page that points its own name at this node has no token, or its name is not in the certificate.
+    /// The rules for web pages that use the REST API. The host name is checked only without tokens, since a page that
+    /// points its own name at this node has none.
     package var browserRules: BrowserRules {
-        let areNamesChecked = http.tokens == nil && http.tls == nil
-        return BrowserRules(
-            hosts: areNamesChecked ? ownNames : nil, origins: http.origins, settings: Self.browserSettings)
+        BrowserRules(hosts: http.tokens == nil ? ownNames : nil, origins: http.origins, settings: Self.browserSettings)
     }
 
     /// The rules for the listener for probes. The host name is always checked there, since that listener has neither

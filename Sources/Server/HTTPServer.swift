@@ -16,6 +16,7 @@ package struct HTTPServer: Service {
     private let port: UInt16
     private let limits: HTTPLimits
     private let tls: LockedBox<NIOSSLContext>?
+    private let takesClear: Bool
     private let responder: LockedBox<Responder>
     private let common: CommonRoom
     private let observer: (any ServerObserver)?
@@ -44,8 +45,9 @@ package struct HTTPServer: Service {
         self.port = port
         self.limits = limits
         self.tls = tls
-        // A token, or a certificate, keeps out a page that points its own name at the server.
-        let standard = BrowserRules(hosts: tokens == nil && tls == nil ? [] : nil, settings: api.browserSettings)
+        takesClear = api.network.tls == .server
+        // A token keeps out a page that points its own name at the server.
+        let standard = BrowserRules(hosts: tokens == nil ? [] : nil, settings: api.browserSettings)
         responder = LockedBox(
             Responder(api, limits: limits, browsers: browsers ?? standard, tokens: tokens, observer: observer))
         common = CommonRoom(
@@ -84,7 +86,8 @@ package struct HTTPServer: Service {
     private var channel: any ServerChildChannel {
         let plain = PlainChannel(responder: responder, limits: limits, common: common)
         guard let tls else { return PlacedChannel(places: common.places, connection: plain) }
-        return PlacedChannel(places: common.places, connection: SecureChannel(context: tls, plain: plain))
+        let secure = SecureChannel(context: tls, plain: plain, takesClear: takesClear)
+        return PlacedChannel(places: common.places, connection: secure)
     }
 
     private static func reason(_ error: any Error) -> String {

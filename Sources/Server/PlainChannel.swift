@@ -33,11 +33,17 @@ struct PlainChannel: ServerChildChannel {
     }
 
     func handle(value connection: ServedConnection, logger: Logger) async {
+        await serve(connection, isEncrypted: false)
+    }
+
+    func serve(_ connection: ServedConnection, isEncrypted: Bool) async {
         let (channel, isHTTP2) = (connection.channel, connection.isHTTP2)
         let unsent = common.unsent.share(of: channel.remoteAddress.flatMap { ClientNetwork($0) })
         let placed = isHTTP2 ? channel.parent ?? channel : channel
         let client = Client(
             isThere: { channel.isActive }, address: { channel.remoteAddress },
+            isOnThisMachine: channel.remoteAddress?.isOnThisMachine(reaching: channel.localAddress) == true,
+            isEncrypted: isEncrypted,
             isGuest: { [places = common.places] in places.isGuest(placed) }, unsent: unsent,
             admitUser: { [users = common.users] user, request in
                 let bytes: Int = request.headerFields.value(of: .contentLength).flatMap { Int($0) } ?? 0

@@ -16,7 +16,7 @@ internal import NIOTLS
 /// the limits of HTTP/2 at the library's defaults, and drop streams that arrive while they are cancelled, which traps.
 struct SecureChannel: ServerChildChannel {
     enum Connection: Sendable {
-        case http1(ServedConnection)
+        case http1(ServedConnection, isEncrypted: Bool)
         case http2(NIOHTTP2Handler.AsyncStreamMultiplexer<ServedConnection>)
     }
 
@@ -33,6 +33,8 @@ struct SecureChannel: ServerChildChannel {
     /// New connections use the current context. A connection keeps the context that it began with.
     let context: LockedBox<NIOSSLContext>
     let plain: PlainChannel
+    /// Whether a connection may also be without TLS. The responder judges its requests.
+    let takesClear: Bool
 
     private var limits: HTTPLimits { plain.limits }
     private var common: CommonRoom { plain.common }
@@ -45,13 +47,17 @@ struct SecureChannel: ServerChildChannel {
                 connectionGuard.finishHandshake()
                 switch result {
                 case .negotiated("h2"): return setupHTTP2(channel, logger).map { .http2($0) }
-                case .negotiated, .fallback: return plain.setup(channel: channel, logger: logger).map { .http1($0) }
+                case .negotiated, .fallback:
+                    let isEncrypted: Bool =
+                        (try? channel.pipeline.syncOperations.handler(type: NIOSSLServerHandler.self)) != nil
+                    return plain.setup(channel: channel, logger: logger).map { .http1($0, isEncrypted: isEncrypted) }
                 }
             }
             let pipeline = channel.pipeline.syncOperations
             try pipeline.addHandler(IdleStateHandler(allTimeout: limits.stallTimeout))
             try pipeline.addHandler(connectionGuard)
-            try pipeline.addHandler(NIOSSLServerHandler(context: context.value))
+            try pipeline.addHandler(
+                takesClear ? TLSDetector(context.value) : NIOSSLServerHandler(context: context.value))
             try pipeline.addHandler(negotiation)
             return Value(connection: negotiation.protocolNegotiationResult, channel: channel)
         }
@@ -62,11 +68,11 @@ struct SecureChannel: ServerChildChannel {
         // waits for its client would go on waiting. Cutting the connection ends both.
         let task = Task {
             switch try await value.connection.get() {
-            case .http1(let connection): await plain.handle(value: connection, logger: logger)
+            case .http1(let connection, let isEncrypted): await plain.serve(connection, isEncrypted: isEncrypted)
             case .http2(let multiplexer):
                 try await withThrowingDiscardingTaskGroup { group in
                     for try await connection in multiplexer.inbound {
-                        group.addTask { await plain.handle(value: connection, logger: logger) }
+                        group.addTask { await plain.serve(connection, isEncrypted: true) }
                     }
                 }
             }

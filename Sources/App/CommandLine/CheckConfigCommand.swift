@@ -32,6 +32,8 @@ struct CheckConfigCommand: AsyncParsableCommand {
     private static let notInUse = ExitCode(3)
 
     @Argument(help: "The YAML file.", completion: .file()) var file: String = PackagedService.configuration
+    @Flag(help: "Ends with status 1 if clients may be refused for lack of allow_open, allow_clear or token.")
+    var upgrade: Bool = false
     @OptionGroup var flags: SettingFlags
     @OptionGroup var result: ResultOptions
 
@@ -62,10 +64,14 @@ struct CheckConfigCommand: AsyncParsableCommand {
         logger.noteWarnings(of: settings)
         logger.noteMissingDirectory(of: settings)
         try await Blocking.run {
-            try HTTPCredentials(
-                settings.http, database: settings.database.path, locator: settings.locator, logger: logger
-            ).warnOfExposure()
+            _ = try HTTPCredentials(
+                settings.http, database: settings.database.path, locator: settings.locator, logger: logger)
             try settings.node.checkKeys(logger: logger)
+        }
+        logger.noteCutOffs(of: settings)
+        guard !upgrade || settings.cutOffs.isEmpty else {
+            throw CommandFailure(
+                "\(path) may refuse clients that an earlier version has served; add the lines above first")
         }
         try showValid(settings)
     }

@@ -19,8 +19,10 @@ extension HTTPServer {
         var limits = HTTPLimits()
         // Strangers may reach this listener, so it gets few of the descriptors and little memory.
         limits.maximumConnections = min(64, (OpenFiles.connectionShare ?? 64) / 4)
+        var api = API(title: "auto-cluster-sync", version: BuildInfo.version, endpoints: endpoints)
+        api.network.allowsOpen = true
         return HTTPServer(
-            API(title: "auto-cluster-sync", version: BuildInfo.version, endpoints: endpoints),
+            api,
             port: port, limits: limits, browsers: browsers,
             isTight: { Descriptors.isTight },
             observer: observer,

@@ -38,28 +38,6 @@ struct HTTPCredentials: Sendable {
             settings, database: database, download: download, files: files, clock: clock, logger: logger)
     }
 
-    /// Logs a warning if other hosts can use the API without credentials, or can read its tokens.
-    func warnOfExposure() {
-        let (tokens, adminTokens, roles) = (self.tokens.general, self.tokens.admin, self.tokens.roles)
-        if tokens != nil || adminTokens != nil || !roles.isEmpty || settings.jwt != nil, tls == nil,
-            !settings.isLoopback
-        {
-            logger.warning(
-                "Tokens without node.http.tls: any host that sees the traffic of this node can read and use them")
-        }
-        if case .url(let url)? = settings.jwt?.keys, url.hasPrefix("http:") {
-            logger.warning("node.http.jwt.jwks_url without https: any host that can change its answer can forge JWTs")
-        }
-        if !roles.isEmpty, adminTokens == nil {
-            logger.warning("Roles without node.http.admin_token: a backup needs a token that may read every collection")
-        }
-        if tokens == nil, settings.tls?.clientCA == nil, !settings.isLoopback {
-            logger.warning(
-                "Neither tokens nor node.http.tls.client_ca: any host that reaches the REST API can read and change all data"
-            )
-        }
-    }
-
     /// Reads the files again, for later connections and requests. Files of TLS that cannot be used change nothing. A token
     /// that cannot be read is withdrawn. Blocks. Returns the faults, which it has logged.
     @discardableResult

@@ -77,10 +77,11 @@ private func run(
 ) async throws {
     let limits = try limits(settings.http.limits, logger)
     let tokens = credentials.tokens.general
+    let pageWantsToken: Bool = tokens != nil || settings.http.hasCredentials && !settings.http.isLoopback
     let rest = NodeAPI(
         parts, tokens: credentials.tokens, limits: limits, certificateEnd: { credentials.certificateEnd },
         basePath: settings.http.basePath,
-        pages: { [PageEndpoint(health: $0, wantsToken: tokens != nil).endpoint, ClientScript.endpoint] })
+        pages: { [PageEndpoint(health: $0, wantsToken: pageWantsToken).endpoint, ClientScript.endpoint] })
     let waits: AddressWaits = parts.node.addressWaits
     let listener = Listener(
         for: "HTTP", key: "node.http.host", at: HostAndPort(host: settings.http.host, port: settings.http.port),
@@ -93,7 +94,7 @@ private func run(
         onListening: { port in
             let address = HostAndPort(host: settings.http.host, port: port)
             logger.log(.info, "Listening for HTTP", [.url: settings.http.url(address.forLocalClient)])
-            credentials.warnOfExposure()
+            logger.noteCutOffs(of: settings)
             listener.port.announce(port)
         })
     // Without a name, the library would describe each service by reflection, which takes a fifth of the start.

@@ -10,6 +10,11 @@ extension Logger {
         log(.warning, "Every user of this machine can read the configuration, which holds a secret", [.path: path])
     }
 
+    /// Names the lines that would let refused clients in.
+    package func noteCutOffs(of settings: Settings) {
+        for each in settings.cutOffs { log(.warning, "Some clients are refused", [.reason: each]) }
+    }
+
     /// Warns if a start would fail for lack of the database's directory. The directory may be made later, so the
     /// configuration is valid. Blocks.
     package func noteMissingDirectory(of settings: Settings) {

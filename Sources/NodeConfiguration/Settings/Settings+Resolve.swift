@@ -42,8 +42,10 @@ extension Settings {
         guard settings.declarationFaults.isEmpty else {
             throw ConfigurationError(path: path, faults: settings.declarationFaults)
         }
-        if let fault = draft.rpcFault { throw ConfigurationError(path: path, faults: [fault]) }
-        // A failed command leaves such a file, and the defaults are open to every host.
+        if let fault = draft.rpcFault ?? settings.clearKeysFault {
+            throw ConfigurationError(path: path, faults: [fault])
+        }
+        // A failed command leaves such a file.
         if let path, text.allSatisfy(\.isWhitespace) {
             if isReload { throw ConfigurationError(path: path, faults: [.emptyFile]) }
             settings.isFileEmpty = true

@@ -26,7 +26,11 @@ package struct Settings: Sendable, Equatable {
         package var drain: Duration = .zero
         /// `nil`: HTTP without TLS.
         package var tls: TLSFiles?
-        /// `nil`: requests need no token.
+        /// Whether other machines are served like this one; `nil`: the file does not say, so they are not.
+        package var allowsOpen: Bool?
+        /// The networks from which tokens count without TLS; `nil`: the file does not say, so there are none.
+        package var clearNetworks: [AddressRange]?
+        /// `nil`: requests from this machine need no token.
         package var tokens: TokenSource?
         /// `nil`: the operations below `/admin` answer only over loopback.
         package var adminTokens: TokenSource?
@@ -73,8 +77,8 @@ package struct Settings: Sendable, Equatable {
     package var warnings: [ConfigurationFault] = []
     /// The configuration file has nothing but white space.
     package var isFileEmpty: Bool = false
-    /// The file says `token: null` beside JWTs, and only this machine reaches the API.
-    var isOpenOnPurpose: Bool = false
+    /// The file says `token: null`.
+    package var isOpenOnPurpose: Bool = false
     /// Unique in the cluster.
     package var nodeName: String
     /// The REST API.
@@ -105,8 +109,7 @@ package struct Settings: Sendable, Equatable {
 
     /// Whether this process has keys or tokens.
     package var hasSecrets: Bool {
-        rpc?.auth != nil || cluster?.keyring.keys.isEmpty == false || http.tls != nil || http.tokens != nil
-            || http.adminTokens != nil || !http.roles.isEmpty || http.jwt != nil
+        rpc?.auth != nil || cluster?.keyring.keys.isEmpty == false || http.tls != nil || http.hasCredentials
     }
 }
 

@@ -14,6 +14,7 @@ package struct SettingsDraft: Sendable, Equatable {
     var nodeName: String?
     var hosts: [String]?
     var origins: [String]?
+    var clearNetworks: [[AddressRange]]?
     var certificate: String?
     var certificateKey: String?
     var clientCA: String?
@@ -49,6 +50,7 @@ package struct SettingsDraft: Sendable, Equatable {
         settings.nodeName = nodeName ?? hostName
         settings.http.hosts = hosts ?? []
         settings.http.origins = origins ?? []
+        settings.http.clearNetworks = clearNetworks.map { Array($0.joined()) }
         if let certificate, let certificateKey {
             settings.http.tls = Settings.TLSFiles(
                 certificate: certificate, key: certificateKey, clientCA: clientCA)

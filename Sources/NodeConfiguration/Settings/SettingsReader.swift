@@ -26,10 +26,9 @@ struct SettingsReader {
             read(root, at: "", into: &draft)
             let tokens = ["token", "tokens_file"].compactMap { root["node"]?["http"]?[$0] }
             // A copy of the reference file has both keys as null, which shows no purpose.
-            draft.settings.isOpenOnPurpose =
-                tokens.map(\.isAbsent) == [true] && draft.jwt.keys != nil && draft.settings.http.isLoopback
+            draft.settings.isOpenOnPurpose = tokens.map(\.isAbsent) == [true]
             if !placeholders.isEmpty, tokens.allSatisfy(\.isAbsent) {
-                let message = "empty, like tokens_file, so the API needs no token; write null if that is meant"
+                let message = "empty, like tokens_file, so the node has no API token; write null if that is meant"
                 draft.settings.warnings.append(
                     ConfigurationFault(location: "node.http.token", line: tokens.first?.line, message: message))
             }

@@ -11,11 +11,20 @@ extension SettingsTable {
             Setting("node.http.port", flag: "port", .port, default: "8080", "HTTP port; 0 takes any free one.") {
                 $0.settings.http.port = $1
             },
+            Setting(
+                "node.http.allow_open", .flag,
+                "true: other machines need no token, unless token or tokens_file is set. Anyone who reaches the API can then read and change "
+                    + "all data without access. Default: they need a token, a JWT or a client certificate."
+            ) { $0.settings.http.allowsOpen = $1 },
+            Setting.list(
+                "node.http.allow_clear", upTo: 100, "networks", .clearNetworks,
+                "The networks whose clients need no TLS, up to 100, such as [10.0.0.0/24]; true: none does. Default: a token or JWT from "
+                    + "another machine counts only over TLS.", \.clearNetworks),
             Setting.list(
                 "node.http.hosts", upTo: 100, "names", .clientHost,
                 "Further host names by which clients may call this node, up to 100. Addresses, names without a dot, this machine's name, and "
                     + "the names in host, admin, bind_addr and advertise_addr are always allowed. A request to another name gets 421, so that no "
-                    + "page in a browser reaches the data by pointing its own name at this node. With API tokens or tls all names are allowed, "
+                    + "page in a browser reaches the data by pointing its own name at this node. With API tokens, and over TLS, all names are allowed, "
                     + "except for admin.", \.hosts),
             Setting.list(
                 "node.http.cors.origins", upTo: 100, "origins", .origin,

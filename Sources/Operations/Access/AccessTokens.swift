@@ -1,6 +1,6 @@
 package import ACSAPIValues
 internal import ACSRuntime
-internal import HTTPTypes
+package import HTTPTypes
 
 /// The tokens that the server accepts (RFC 6750). The set can change while the server runs.
 package final class AccessTokens: Sendable {
@@ -72,4 +72,14 @@ package final class AccessTokens: Sendable {
         guard scheme.elementsEqual("bearer".utf8, by: { $0 | 0x20 == $1 }) else { return nil }
         return field.utf8.dropFirst(scheme.count).drop { $0 == space }
     }
+}
+
+extension HTTPField.Name {
+    /// See `API.adminTokenPath`. The path is percent-encoded.
+    package static let adminTokenFile: Self = {
+        guard let name = Self("Admin-Token-File") else {
+            preconditionFailure("Admin-Token-File is no name of a header")
+        }
+        return name
+    }()
 }

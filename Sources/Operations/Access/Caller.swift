@@ -2,10 +2,19 @@ package import ACSAPIValues
 package import ACSRuntime
 internal import HTTPTypes
 
-/// What the token of a request proves.
+/// Who has sent a request. This type alone decides who may pass.
+///
+/// With tokens of its own, a server asks everybody for one. Without them it serves its own machine, and others that show
+/// a role's token, a JWT or a certificate: see `NetworkPolicy`. An operation's `access` replaces both rules.
 package struct Caller: Sendable {
-    /// The server's own tokens admit the request, or the server has none.
+    /// The caller may ask for the server's state and description.
+    private var isAdmitted: Bool = true
+    /// The caller may also use the data that has no `access`.
     private var passesServer: Bool = true
+    /// The server has no tokens of its own, so a refusal tells how to let clients in.
+    private var hasNoServerTokens: Bool = false
+    /// The request has a token that strangers may have read. It counts as none.
+    private var isTokenExposed: Bool = false
     /// Those of its token.
     package private(set) var roles: Set<String> = []
     /// `nil`: the token is one of the server or of a role.
@@ -27,21 +36,38 @@ package struct Caller: Sendable {
 
     /// `isAdmin` and `admitsAdmin`: see `Operation`. `identity`: the result of `API.identify`.
     init(
-        _ request: HTTPRequest, isAdmin: Bool, admitsAdmin: Bool = false, tokens: AccessTokens?, api: API,
-        identity: Result<Identity, Identity.Fault>? = nil
+        _ request: HTTPRequest, from client: Client, isAdmin: Bool, admitsAdmin: Bool = false, tokens: AccessTokens?,
+        api: API, identity: Result<Identity, Identity.Fault>? = nil
     ) {
         realm = api.title
-        if isAdmin, let adminTokens = api.adminTokens {
-            (isJudgedAsAdmin, fault) = (true, adminTokens.refusal(of: request))
-            return
+        var request: HTTPRequest = request
+        var hasToken: Bool = request.headerFields.contains(.authorization)
+        if hasToken, !api.network.isPrivate(client) {
+            isTokenExposed = true
+            hasToken = false
+            request.headerFields[.authorization] = nil
         }
-        if admitsAdmin, (try? identity?.get()) == nil, let adminTokens = api.adminTokens,
-            adminTokens.refusal(of: request) == nil
-        {
+        let mayBeAdmin: Bool = isAdmin || (admitsAdmin || tokens == nil) && (try? identity?.get()) == nil
+        let hasAdminToken: Bool =
+            hasToken && mayBeAdmin && api.adminTokens.map { $0.refusal(of: request) == nil } == true
+        if isAdmin || admitsAdmin && hasAdminToken {
             isJudgedAsAdmin = true
+            if !hasAdminToken { fault = AccessTokens.refusal(of: request) { _ in false } }
             return
         }
+        readToken(of: request, tokens: tokens, api: api, identity: identity)
+        guard tokens == nil, !hasAdminToken else { return }
+        hasNoServerTokens = true
+        isAdmitted = !roles.isEmpty || api.network.trusts(request, from: client)
+        passesServer = isAdmitted && !api.guardsData
+        if !isAdmitted { fault = AccessTokens.refusal(of: request) { _ in false } }
+    }
+
+    private mutating func readToken(
+        of request: HTTPRequest, tokens: AccessTokens?, api: API, identity: Result<Identity, Identity.Fault>?
+    ) {
         let own = tokens?.refusal(of: request)
+        isAdmitted = own == nil
         passesServer = own == nil
         fault = own
         for (name, tokens) in api.roles {
@@ -80,11 +106,29 @@ package struct Caller: Sendable {
 
     /// The 401 or 403 for this caller; `nil`: it has access.
     package func refusal(by access: Access) -> Problem? {
-        hasRole(in: access) || access.isPublic && !isJudgedAsAdmin ? nil : refusal
+        guard !hasRole(in: access), !access.isPublic || isJudgedAsAdmin else { return nil }
+        var problem: Problem = refusal
+        guard access.followsServer, hasNoServerTokens, !isTokenExposed else { return problem }
+        problem.detail +=
+            isAdmitted
+            ? ". Beside JWTs or roles, data without access needs node.http.token, unless the configuration says token: null"
+            : ". This node serves other machines only with a token: set node.http.token, or node.http.allow_open: true"
+        return problem
+    }
+
+    /// The same for a request's operation, or for a path without one.
+    func refusal(by match: RouteTable.Match, isRead: Bool) -> Problem? {
+        // Otherwise a user's write to a public collection would silently count as a stranger's.
+        if isTokenExposed, !isRead, !passesServer { return .tokenInClear }
+        if match.isAlwaysServed, isAdmitted, !isJudgedAsAdmin { return nil }
+        // A role is no stranger, and learns that a path does not exist.
+        guard roles.isEmpty || match.route != nil else { return nil }
+        return refusal(by: match.access ?? Access(followsServer: true))
     }
 
     /// The answer for a right that this caller lacks.
     package var refusal: Problem {
+        guard !isTokenExposed else { return .tokenInClear }
         var problem: Problem = fault?.problem(realm: realm) ?? Self.forbidden(realm: realm)
         if isJudgedAsAdmin, problem.status == .unauthorized {
             problem.detail = fault == .missing ? "an admin token is required" : "the token is no admin token"
@@ -97,7 +141,7 @@ package struct Caller: Sendable {
     func hasRights(of earlier: Caller) -> Bool {
         if isJudgedAsAdmin { return fault == nil }
         return !earlier.isJudgedAsAdmin && roles.isSuperset(of: earlier.roles)
-            && (passesServer || !earlier.passesServer)
+            && (passesServer || !earlier.passesServer) && (isAdmitted || !earlier.isAdmitted)
     }
 
     /// RFC 6750 §3.1.

@@ -47,9 +47,14 @@ package struct API: Sendable {
     package var commonProblems: [Problem] = []
     /// The names of the operator's settings for hosts and origins, for refusals; `nil`: there are none.
     package var browserSettings: BrowserRules.SettingNames?
-    /// The tokens of operators. Admin operations accept no others. `nil`: admin operations answer only clients on this
-    /// machine, which need a token as for other operations: one of the server, or one for the operation's `access`.
+    /// What other machines have to show.
+    package var network = NetworkPolicy()
+    /// The tokens of operators. Admin operations accept no others. `nil`: they admit nobody.
     package var adminTokens: AccessTokens?
+    /// The file with an admin token. A request from this machine learns of it with its 401.
+    package var adminTokenPath: String?
+    /// Whether data without `access` stays open on a server that has roles or JWTs, and no tokens of its own.
+    package var isOpenOnPurpose: Bool = false
     /// The tokens of each role. They open only operations whose `access` names the role.
     package var roles: [String: AccessTokens] = [:]
     /// Checks a JWT, but not its end. A JWT opens only operations whose `access` names one of its roles, and no admin
@@ -79,9 +84,15 @@ package struct API: Sendable {
 }
 
 extension API {
+    /// A server that tells its callers apart gives none of them the data without `access`. That takes a token of its own.
+    var guardsData: Bool { (identify != nil || !roles.isEmpty) && !isOpenOnPurpose }
+
+    /// Whether a client on this machine needs a token.
+    ///
     /// - Parameter wantsToken: whether the server asks for a token.
     func needsToken(_ operation: Operation, wantsToken: Bool) -> Bool {
-        if operation.isAdmin, adminTokens != nil { return true }
+        if operation.isAdmin { return true }
+        let wantsToken: Bool = wantsToken || guardsData && !operation.isAlwaysServed
         if let access = operation.access { return !access.isPublic && (wantsToken || !access.followsServer) }
         return wantsToken && !operation.isOpen
     }
@@ -92,15 +103,15 @@ extension API {
     func problems(of operation: Operation, limits: HTTPLimits, wantsToken: Bool) -> [Problem] {
         var problems = operation.errors
         let browsers = BrowserRules(settings: browserSettings)
-        if needsToken(operation, wantsToken: wantsToken) || operation.access != nil {
+        if !operation.isOpen {
             problems += AccessTokens.Refusal.allCases.map { $0.problem(realm: title) }
             if !roles.isEmpty || identify != nil || operation.access != nil {
                 problems.append(Caller.forbidden(realm: title))
             }
+            problems.append(.tokenInClear)
             if identify != nil, !operation.isAdmin { problems.append(.noKeys) }
         }
         if !operation.isOpen, !wantsToken { problems.append(browsers.misdirected("a.example")) }
-        if operation.isAdmin, adminTokens == nil { problems.append(.notLocal) }
         if !operation.isRead { problems.append(browsers.foreignOrigin) }
         if !operation.reportsHealth { problems.append(.crowded) }
         if operation.isConditional { problems.append(.preconditionFailed) }

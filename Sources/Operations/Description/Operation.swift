@@ -76,7 +76,7 @@ package struct Operation: Sendable {
     package var answer: Answer
     /// The problems of this operation alone. `API.problems` adds those that follow from the description.
     package var errors: [Problem]
-    /// Whether the operation answers even while `API.refusal` refuses others.
+    /// Whether the operation answers even while `API.refusal` refuses others. Such an operation shows no records.
     package var isAlwaysServed: Bool
     /// Whether the operation reports the state of the service. Such an operation answers even when the server has no
     /// room for others.

@@ -46,7 +46,8 @@ struct OpenAPIDocument: Sendable {
         var byPath: [String: [Endpoint]] = Dictionary(grouping: shown, by: \.operation.path)
         paths = ArraySlice(shown.compactMap { byPath.removeValue(forKey: $0.operation.path) })
         if paths.isEmpty { head.append(Part(name: "paths", value: [:])) }
-        if wantsToken || api.adminTokens != nil || api.endpoints.contains(where: { $0.operation.access != nil }) {
+        let hasRights: Bool = api.endpoints.contains { $0.operation.isAdmin || $0.operation.access != nil }
+        if wantsToken || api.guardsData || hasRights {
             let schemes: JSONValue = [Writer.tokenScheme: ["type": "http", "scheme": "bearer"]]
             tail = [Part(place: ["components"], name: "securitySchemes", value: schemes)]
         }

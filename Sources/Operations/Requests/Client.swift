@@ -8,6 +8,10 @@ package final class Client: Sendable {
     package let isThere: @Sendable () -> Bool
     /// `nil` once the connection has ended.
     package let address: @Sendable () -> SocketAddress?
+    /// See `SocketAddress.isOnThisMachine`. The client may be a proxy.
+    let isOnThisMachine: Bool
+    /// Whether the connection has TLS.
+    let isEncrypted: Bool
     /// Whether the connection has no place in `ConnectionPlaces`. Only operations that report the state of the service
     /// answer it.
     let isGuest: @Sendable () -> Bool
@@ -23,11 +27,14 @@ package final class Client: Sendable {
     /// See the properties. The defaults are those of a client without a connection.
     package init(
         isThere: @escaping @Sendable () -> Bool = { true }, address: @escaping @Sendable () -> SocketAddress? = { nil },
+        isOnThisMachine: Bool = true, isEncrypted: Bool = false,
         isGuest: @escaping @Sendable () -> Bool = { false }, unsent: SharedRoom.Share? = nil,
         admitUser: @escaping @Sendable (UserID, HTTPRequest) -> Bool = { _, _ in true },
         askForBody: @escaping @Sendable () -> Void = {}, cut: @escaping @Sendable () -> Void = {}
     ) {
         (self.isThere, self.address, self.isGuest) = (isThere, address, isGuest)
+        self.isOnThisMachine = isOnThisMachine
+        self.isEncrypted = isEncrypted
         (self.unsent, self.admitUser, self.askForBody, self.cut) = (unsent, admitUser, askForBody, cut)
     }
 

@@ -32,6 +32,9 @@ package final class Responder: Sendable {
             (self.request, self.body, self.match, self.client, self.refusal) = (request, body, match, client, refusal)
             isGuest = client.isGuest()
         }
+
+        /// Only then can the request lose its rights while it is answered.
+        var hasToken: Bool { request.headerFields.contains(.authorization) }
     }
 
     private static let noSniffing = HTTPField(name: .xContentTypeOptions, value: "nosniff")
@@ -144,7 +147,7 @@ package final class Responder: Sendable {
         if let answer = browsers.preflight(call.request) { return answer }
         if let origin = browsers.unlistedOrigin(of: call.request) { observer?.originRefused(origin) }
         if let identify = api.identify, !call.match.isAdmin, !call.match.isOpen,
-            let token = AccessTokens.jwt(in: call.request)
+            let token = AccessTokens.jwt(in: call.request), api.network.isPrivate(call.client)
         {
             call.identity = await identify(token)
         }
@@ -183,7 +186,7 @@ package final class Responder: Sendable {
             // A cancellation ends the chunks early, and without an error.
             try Task.checkCancellation()
             // A client can hold its body back until its token is withdrawn.
-            if hasTokens {
+            if call.hasToken {
                 try checkToken(call)
                 arguments.caller = call.caller
             }
@@ -225,11 +228,13 @@ package final class Responder: Sendable {
     /// The endpoint that may serve the request, and the segments of the path that stand for parameters.
     private func admit(_ call: Call) throws(Problem) -> (Endpoint, [Substring.UTF8View]) {
         let (request, match) = (call.request, call.match)
-        if !match.isOpen { try browsers.checkHost(of: request) }
+        let isProbe: Bool = match.isOpen && match.reportsHealth
+        if api.network.tls != .none, !isProbe, !api.network.isPrivate(call.client) { throw .needsTLS }
+        // The certificate has no name of a page that points its own at this server.
+        if !match.isOpen, !call.client.isEncrypted { try browsers.checkHost(of: request) }
         try browsers.checkOrigin(of: request)
         // The token comes before 404 and 405, so a stranger cannot tell which paths exist.
         try checkToken(call)
-        if match.isAdmin, api.adminTokens == nil, !request.isLocal(from: call.client.address()) { throw .notLocal }
         switch match {
         case .nothing: throw api.notFound(routes.segments(of: request.pathBytes), call.caller) ?? Problem.notFound
         case .methodNotAllowed(let allow): throw .methodNotAllowed(allow: allow)
@@ -242,12 +247,15 @@ package final class Responder: Sendable {
     private func checkToken(_ call: Call) throws(Problem) {
         guard !call.match.isOpen else { return }
         call.caller = Caller(
-            call.request, isAdmin: call.match.isAdmin, admitsAdmin: call.match.admitsAdmin, tokens: tokens, api: api,
-            identity: call.identity)
-        // A role is no stranger, and learns that a path does not exist.
-        guard call.caller.roles.isEmpty || call.match.route != nil,
-            let refusal = call.caller.refusal(by: call.match.access ?? Access(followsServer: true))
-        else { return }
+            call.request, from: call.client, isAdmin: call.match.isAdmin, admitsAdmin: call.match.admitsAdmin,
+            tokens: tokens, api: api, identity: call.identity)
+        guard var refusal = call.caller.refusal(by: call.match, isRead: call.request.method.isRead) else { return }
+        if call.match.isAdmin, let path = api.adminTokenPath, refusal.status == .unauthorized,
+            call.request.isLocal(from: call.client)
+        {
+            refusal.detail += "; this node's is in \(path)"
+            refusal.headers[.adminTokenFile] = PercentEncoding.encode(path, keeping: "-._~/")
+        }
         if call.caller.fault == .unknown { observer?.tokenRefused(client: call.client.address()) }
         throw refusal
     }
@@ -256,18 +264,17 @@ package final class Responder: Sendable {
     private func repeatedCheck(of call: Call, _ operation: Operation) -> (@Sendable () -> Bool)? {
         // A public list may show more to a token, such as the records that it refers to.
         let isPublic: Bool = operation.access?.isPublic == true && !operation.isAdmin && !operation.showsMoreToTokens
-        guard hasTokens, !operation.isOpen, !isPublic else { return nil }
+        guard call.hasToken, !operation.isOpen, !isPublic else { return nil }
         return {
-            [self, request = call.request, first = call.caller, identity = call.identity]
+            [self, request = call.request, client = call.client, first = call.caller, identity = call.identity]
             in
             Caller(
-                request, isAdmin: operation.isAdmin, admitsAdmin: operation.admitsAdmin, tokens: tokens, api: api,
+                request, from: client, isAdmin: operation.isAdmin, admitsAdmin: operation.admitsAdmin, tokens: tokens,
+                api: api,
                 identity: identity
             ).hasRights(of: first)
         }
     }
-
-    private var hasTokens: Bool { tokens != nil || api.adminTokens != nil || !api.roles.isEmpty || api.identify != nil }
 
     /// Stops when the body exceeds `limit`, whatever length the client has announced.
     private func collect(_ chunks: RequestBody, limit: Int) async throws -> ByteBuffer {

@@ -21,6 +21,7 @@ package struct RouteTable: Sendable {
         var operationID: String { found?.operation.id ?? "" }
         /// Whether the request needs no token.
         var isOpen: Bool { found?.operation.isOpen == true }
+        var isAlwaysServed: Bool { found?.operation.isAlwaysServed == true }
         var access: Access? { found?.operation.access }
 
         /// Whether the operation is for operators alone.
