@@ -2,6 +2,8 @@
 #
 #   docker build -f deploy/Dockerfile -t auto-cluster-sync .
 #   docker run -p 127.0.0.1:8080:8080 -v todos:/data auto-cluster-sync
+#
+# Requests need the API token in /data/tokens, which the node makes at its first start.
 
 FROM swift:6.3-bookworm AS build
 RUN apt-get update \
@@ -36,11 +38,13 @@ USER 10001:10001
 ENV LIBDISPATCH_LOG=NO
 # The root file system may be read-only.
 ENV TMPDIR=/data
+# A node without -config makes this file, and commands in the container show its token.
+ENV AUTO_CLUSTER_SYNC_TOKENS=tokens
 WORKDIR /data
 VOLUME /data
 # 8080: the REST API. 7946: other nodes, with udp over UDP and TCP. 7947: what a node publishes with zmq, if
 # publish_addr has this port.
 EXPOSE 8080 7946 7946/udp 7947
-# A node with another port, or with TLS, needs a check with the --url of node.http.admin.
+# A node with another port, or with client_ca, needs a check with the --url of node.http.admin.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=60s CMD ["auto-cluster-sync", "probe"]
 ENTRYPOINT ["auto-cluster-sync"]

@@ -1,7 +1,9 @@
 # Three nodes on one machine, at http://localhost:8080 to 8082. Needs Docker Compose 2.23.1. See docs/deploy.md.
 #
 #   docker build -f deploy/Dockerfile -t auto-cluster-sync .
-#   (umask 077 && echo "CLUSTER_KEY=$(docker run --rm auto-cluster-sync -keygen)" >deploy/.env)
+#   (umask 077 && for name in CLUSTER_KEY API_TOKEN ADMIN_TOKEN; do
+#     grep -qs "^$name=" deploy/.env || echo "$name=$(docker run --rm auto-cluster-sync -keygen)" >>deploy/.env
+#   done)
 #   docker compose -f deploy/compose.yaml up --detach --wait
 
 name: auto-cluster-sync
@@ -10,17 +12,21 @@ x-node: &node
   image: auto-cluster-sync
   pull_policy: never
   command: [-config, /etc/auto-cluster-sync/config.yaml]
+  # The token of the commands in a container.
+  environment: { AUTO_CLUSTER_SYNC_TOKENS: /run/secrets/admin-tokens }
   configs:
     - { source: node, target: /etc/auto-cluster-sync/config.yaml }
   secrets:
     - { source: cluster-key, target: /run/secrets/cluster-key, uid: "10001", gid: "10001", mode: 0400 }
+    - { source: tokens, target: /run/secrets/tokens, uid: "10001", gid: "10001", mode: 0400 }
+    - { source: admin-tokens, target: /run/secrets/admin-tokens, uid: "10001", gid: "10001", mode: 0400 }
   restart: unless-stopped
   # Must be more than node.http.drain and 6 s together.
   stop_grace_period: 20s
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
 
-# The host name is the name of the node. Only this machine reaches the ports, since the nodes ask for no API token.
+# The host name is the name of the node. Only this machine reaches the ports: other machines would need TLS.
 services:
   node-1:
     <<: *node
@@ -44,7 +50,12 @@ configs:
       node:
         transport:
           kind: udp # or zmq; to change it later, see docs/transports.md
-        http: { balanced: true } # clients may use any node: docs/todos.md#behind-a-load-balancer
+        http:
+          balanced: true # clients may use any node: docs/todos.md#behind-a-load-balancer
+          tokens_file: /run/secrets/tokens
+          admin_tokens_file: /run/secrets/admin-tokens
+          # Tokens count without TLS only from the network below: from its containers, and from this machine.
+          allow_clear: [10.79.47.0/24]
         database: { path: /data/todos.db }
       cluster:
         name: todos
@@ -66,6 +77,15 @@ configs:
 secrets:
   cluster-key:
     environment: CLUSTER_KEY
+  tokens:
+    environment: API_TOKEN
+  admin-tokens:
+    environment: ADMIN_TOKEN
+
+networks:
+  default:
+    ipam:
+      config: [{ subnet: 10.79.47.0/24 }]
 
 volumes:
   node-1:

@@ -1,7 +1,8 @@
-# Three nodes in any namespace. See docs/deploy.md. Put your image into the StatefulSet, and make the secret first:
+# Three nodes in any namespace. See docs/deploy.md. Put your image into the StatefulSet, and the network of your pods
+# into allow_clear. Make the secret first:
 #
-#   kubectl create secret generic auto-cluster-sync \
-#     --from-file=cluster-key=<(auto-cluster-sync -keygen) --from-file=tokens=<(openssl rand -hex 32)
+#   kubectl create secret generic auto-cluster-sync --from-file=cluster-key=<(auto-cluster-sync -keygen) \
+#     --from-file=tokens=<(openssl rand -hex 32) --from-file=admin-tokens=<(openssl rand -hex 32)
 #   kubectl apply -f deploy/kubernetes.yaml
 
 apiVersion: v1
@@ -21,6 +22,10 @@ data:
         balanced: true
         # With API tokens, the node also accepts every name under which clients call the Service.
         tokens_file: /run/secrets/auto-cluster-sync/tokens
+        admin_tokens_file: /run/secrets/auto-cluster-sync/admin-tokens
+        # Tokens count without TLS only from the network of the pods: `kubectl get pods --output wide` shows yours.
+        # If others can listen on it, set tls instead: docs/security.md#tls.
+        allow_clear: [10.244.0.0/16]
         admin: "[::]:9090"
         # For balancers that ask /health/ready themselves.
         drain: 5
@@ -126,6 +131,9 @@ spec:
         - name: node
           image: registry.example/auto-cluster-sync:VERSION
           args: [-config, /etc/auto-cluster-sync/config.yaml]
+          # The token of the commands in the container.
+          env:
+            - { name: AUTO_CLUSTER_SYNC_TOKENS, value: /run/secrets/auto-cluster-sync/admin-tokens }
           ports:
             - { name: http, containerPort: 8080 }
             - { name: probes, containerPort: 9090 }

@@ -1,7 +1,7 @@
 """Checks the files for Docker, Compose and Kubernetes, without an engine or a cluster: against their schemas, and
 whether they fit each other and the program.
 """
-import pathlib, re, subprocess, sys, tempfile
+import ipaddress, pathlib, re, subprocess, sys, tempfile
 
 import pytest
 import yaml
@@ -17,11 +17,6 @@ STOP_SECONDS = 6
 
 def check(claim, holds):
     require(holds, f"not true: {claim}")
-
-
-@pytest.fixture
-def key():
-    return run(executable(), "-keygen")
 
 
 def check_node(source, arguments, configurations, secrets):
@@ -41,6 +36,11 @@ def check_node(source, arguments, configurations, secrets):
     check(f"{source}: the configuration is that of a member\n{result.stderr}",
           result.returncode == 0 and "a member" in result.stdout)
     settings = yaml.safe_load(text)
+    http = settings["node"]["http"]
+    check(f"{source}: the node has both tokens, and no warning of its clients\n{result.stderr}",
+          {"tokens_file", "admin_tokens_file"} <= set(http) and "allow_" not in result.stderr)
+    check(f"{source}: it trusts one private network",
+          [ipaddress.ip_network(each).is_private for each in http["allow_clear"]] == [True])
     readme = re.search(r"^```yaml\n(collections:.*?)^```", (PROJECT / "README.md").read_text(), re.MULTILINE | re.DOTALL)
     check(f"{source}: the node declares the README's collection",
           settings.get("collections") == yaml.safe_load(readme[1])["collections"])
@@ -56,13 +56,15 @@ def test_the_dockerfile_copies_only_files_that_it_gets():
             check(f".dockerignore lets {source} through", re.sub(r"[][]", "", source) in sent)
 
 
-def test_the_compose_file_makes_a_cluster(key):
+def test_the_compose_file_makes_a_cluster():
     compose = yaml.safe_load((PROJECT / "deploy/compose.yaml").read_text())
     for name, service in compose["services"].items():
         settings = check_node(
             name, service["command"],
             {entry["target"]: compose["configs"][entry["source"]]["content"] for entry in service["configs"]},
-            {entry["target"]: key for entry in service["secrets"] if entry["source"] in compose["secrets"]})
+            {entry["target"]: run(executable(), "-keygen") for entry in service["secrets"] if entry["source"] in compose["secrets"]})
+        check("the trusted network is that of the containers", settings["node"]["http"]["allow_clear"] ==
+              [each["subnet"] for each in compose["networks"]["default"]["ipam"]["config"]])
         seeds = {seed.split(":")[0] for seed in settings["cluster"]["seeds"]}
         check("the seeds are the services", seeds == set(compose["services"]))
         check(f"{name} has its own name and volume",
@@ -72,7 +74,7 @@ def test_the_compose_file_makes_a_cluster(key):
     check("the manual's loop applies a changed configuration", "--force-recreate" in command.split())
 
 
-def test_the_kubernetes_manifest_makes_a_cluster(key):
+def test_the_kubernetes_manifest_makes_a_cluster():
     documents = yaml.safe_load_all((PROJECT / "deploy/kubernetes.yaml").read_text())
     objects = {(document["kind"], document["metadata"]["name"]): document for document in documents}
     nodes = objects["StatefulSet", "auto-cluster-sync"]["spec"]
@@ -83,7 +85,7 @@ def test_the_kubernetes_manifest_makes_a_cluster(key):
     files = objects["ConfigMap", volumes["config"]["configMap"]["name"]]["data"]
     settings = check_node(
         "Kubernetes", container["args"], {f"{mounts['config']}/{name}": text for name, text in files.items()},
-        {f"{mounts['secrets']}/cluster-key": key, f"{mounts['secrets']}/tokens": "0123456789abcdef\n"})
+        {f"{mounts['secrets']}/{name}": run(executable(), "-keygen") for name in ["cluster-key", "tokens", "admin-tokens"]})
 
     for (kind, name), document in objects.items():
         if selector := document.get("spec", {}).get("selector"):

@@ -126,7 +126,7 @@ def running(buildah: Buildah, container: str) -> Iterator[Endpoint]:
     eventually("the container is healthy", is_healthy)
     # Only the test's own processes are visible.
     node = int(run("pgrep", "--uid=10001", "--group=10001", "--full", "--exact", f"(/[^ ]*/)?{NAME}"))
-    yield Endpoint(8080, container)
+    yield Endpoint(8080, container, buildah("run", container, "cat", "/data/tokens"))
     os.kill(node, signal.SIGTERM)
     assert process.wait(PATIENCE_SECONDS) == 0
 
@@ -136,12 +136,14 @@ def check_image(buildah: Buildah, notice: str) -> None:
     with buildah.container(NAME) as container:
         with running(buildah, container) as node:
             node.add("Buy milk")
+            assert Endpoint(8080, container).request("GET", "/todos")[0] == 401
+            assert "Buy milk" in buildah("run", container, NAME, "todos", "list")
             buildah("run", container, NAME, "backup", "backup.db")
         with running(buildah, container) as node:
             assert node.todo("Buy milk")
         assert "Buy milk" in buildah("run", container, NAME, "export", "--from", "backup.db")
-        modes = buildah("run", container, "stat", "--format=%u:%a", "/data", "/data/todos.db", "/data/backup.db")
-        assert modes.split() == ["10001:700", "10001:600", "10001:600"]
+        modes = buildah("run", container, "stat", "--format=%u:%a", "/data", "todos.db", "backup.db", "tokens")
+        assert modes.split() == ["10001:700", "10001:600", "10001:600", "10001:600"]
         assert "zmq" in buildah("run", container, NAME, "simulate", "transports")
         assert notice in buildah("run", container, "cat", f"/usr/local/share/doc/{NAME}/NOTICES")
         assert "cluster:" in buildah("run", container, "cat", f"/usr/local/share/doc/{NAME}/reference.yaml")

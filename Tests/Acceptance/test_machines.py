@@ -134,9 +134,7 @@ def outlast_full_disk(way: starts.Way) -> None:
 
 
 def admin_options(way: starts.Way) -> list[str]:
-    return {starts.Init: ["--token-file", "admin-tokens"], starts.Kubernetes: ["--token-file", "tokens"]}.get(
-        type(way), []
-    )
+    return ["--token-file", "admin-tokens"] if isinstance(way, starts.Init | starts.Compose) else []
 
 
 def play(directory: pathlib.Path, kind: type[starts.Way], transport: str, machine: Machine) -> None:

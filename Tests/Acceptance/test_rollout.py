@@ -28,13 +28,14 @@ class Pod:
 
 
 def check(action: str, pods: list[Pod], *, status: int, deleted: list[int],
-          successor: tuple[int, int] = (2, NEVER), observed_from: int = 0) -> None:
+          successor: tuple[int, int] = (2, NEVER), observed_from: int = 0,
+          http: str = "tokens_file: tokens, allow_clear: [10.244.0.0/16]") -> None:
     """`successor`: after how many seconds a new pod is synced, and for how many. `observed_from`: when the controller
-    takes up the new template."""
+    takes up the new template. `http`: the settings below node.http."""
     with tempfile.TemporaryDirectory() as name:
         scene = pathlib.Path(name)
         lines = {f"pod-{number}": astuple(pod) for number, pod in enumerate(pods)}
-        lines |= {"clock": (0,), "controller": (observed_from, *successor), "deleted": (), "steady": ()}
+        lines |= {"clock": (0,), "controller": (observed_from, *successor), "deleted": (), "steady": (), "http": (http,)}
         for file, values in lines.items():
             (scene / file).write_text(" ".join(map(str, values)) + "\n")
         (scene / "sleep").write_text('#!/bin/sh\nread -r now <"$SCENE/clock"\necho $((now + $1)) >"$SCENE/clock"\n')
@@ -77,6 +78,11 @@ def test_an_upgrade_takes_no_pod_while_two_are_not_synced() -> None:
 def test_an_upgrade_begins_with_the_one_pod_that_a_bad_image_has_broken() -> None:
     check("upgrade",
           [Pod("new"), Pod("bad", synced_from=NEVER), Pod()], status=0, deleted=[1, 2])
+
+
+@pytest.mark.parametrize("http", ["tokens_file: tokens", "token: secret, allow_open: true", "admin_token: secret"])
+def test_an_upgrade_takes_no_pod_if_its_successor_would_refuse_the_clients(http: str) -> None:
+    check("upgrade", [Pod(), Pod(), Pod()], status=1, deleted=[], http=http)
 
 
 def test_a_wait_fails_for_one_pod_that_is_not_synced() -> None:

@@ -43,7 +43,7 @@ class Deployment:
         self.acknowledged: list[str] = []
         self.nodes: list[Endpoint] = []
         for host in make_hosts(*HOSTS[platform]):
-            self.nodes.append(Endpoint(8080, host.name, TOKEN if platform == "kubernetes" else None))
+            self.nodes.append(Endpoint(8080, host.name, None if platform == "package" else TOKEN))
             self.nodes[-1].host = host.address
         self.make_files()
         os.environ.update(SCENE=str(SCENE), HOSTS=" ".join(HOSTS[platform]), PATH=f"{SCENE}/bin:{os.environ['PATH']}")
@@ -69,9 +69,11 @@ class Deployment:
         os.umask(0o077)
         os.makedirs(f"/run/secrets/{NAME}")
         key = run(executable(), "-keygen").strip()
-        for file, secret in ("cluster-key", key), (f"{NAME}/cluster-key", key), (f"{NAME}/tokens", TOKEN):
-            pathlib.Path("/run/secrets", file).write_text(secret)
-        packaged = (ROOT / "deploy/debian/config.yaml").read_text().replace("host: 127.0.0.1", "host: 0.0.0.0")
+        for file, secret in ("cluster-key", key), ("tokens", TOKEN), ("admin-tokens", f"admin-{TOKEN}"):
+            for folder in "", NAME:
+                pathlib.Path("/run/secrets", folder, file).write_text(secret)
+        packaged = (ROOT / "deploy/debian/config.yaml").read_text()
+        packaged = packaged.replace("host: 127.0.0.1", "host: 0.0.0.0\n    allow_open: true")
         packaged += f'cluster:\n  seeds: ["a:7946", "b:7946", "c:7946"]\n  encrypt_key: "{key}"\n'
         for node in self.nodes:
             for folder in "etc", "data":

@@ -45,12 +45,14 @@ struct ServeCommand: AsyncParsableCommand {
         // Without this, SIGHUP would end the process. A signal that arrives early waits in the sequence.
         let hangups: UnixSignalsSequence = await UnixSignalsSequence(trapping: .sighup)
         let (flags, transports): ([String: String], TransportRegistry) = (options.values, .current)
-        let settings: Settings = try Settings.resolve(flags, transports: transports)
+        let given: GivenSettings = options.config == nil ? Container.settings : GivenSettings()
+        let settings: Settings = try Settings.resolve(flags, given: given, transports: transports)
         if options.config == nil || settings.isFileEmpty {
             try Self.checkUnconfigured(settings, isNamed: flags["db"]?.isEmpty == false)
         }
+        if options.config == nil { try Container.provideToken() }
         try await serve(settings, signals, hangups: hangups) {
-            try Settings.resolve(flags, transports: transports, isReload: true)
+            try Settings.resolve(flags, given: given, transports: transports, isReload: true)
         }
     }
 

@@ -119,7 +119,9 @@ class Compose(Way):
             "config.yaml": text.replace("kind: udp", f"kind: {self.transport}"),
             "cluster-key": run(executable(), "-keygen"),
             "tokens": TOKEN,
+            "admin-tokens": f"admin-{TOKEN}",
         }
+        self.token = TOKEN
         for host in self.hosts:
             for name, content in files.items():
                 (host.disk / name).touch(0o600)
@@ -129,10 +131,6 @@ class Compose(Way):
 class Kubernetes(Compose):
     host_names = [(pod, f"{pod}.{SERVICE}", SERVICE) for pod in PODS]
     file, key = "kubernetes.yaml", r"config\.yaml"
-
-    def install(self) -> None:
-        super().install()
-        self.token = TOKEN
 
     def await_ready(self, host: Host) -> None:
         host.probe("--port", 9090)
