@@ -248,7 +248,7 @@ let package = Package(
             [
                 "ACSAPIValues", "ACSBenchmarks", "ACSCluster", "ACSCommands", "ACSImport", "ACSMembership",
                 "ACSNodeConfiguration", "ACSOperations", "ACSREST", "ACSReplicatedData", "ACSRuntime", "ACSServer",
-                "ACSStore", "ACSWorkloads", "AutoClusterSyncNode", "CACSPages", "CACSSodium",
+                "ACSStore", "ACSWorkloads", "AutoClusterSyncNode", "CACSPages", "CACSSignatures", "CACSSodium",
                 "Keys", "Transport", "TransportKit", argumentParser, deques, httpTypes, hummingbirdCore, lifecycle,
                 logging, nioCore, nioHTTP1, nioPosix, nioSSL, unixSignals,
             ], exclude: ["Serf/DESIGN.md"], settings: unoptimized),

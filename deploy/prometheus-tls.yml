@@ -11,7 +11,7 @@ scrape_configs:
     authorization:
       credentials_file: token
     tls_config:
-      # The CA of the nodes' certificates, or a self-signed certificate.
+      # The CA of the nodes' certificates, or a self-signed certificate. That of init is ca.pem.
       ca_file: node.pem
       # If the nodes have node.http.tls.client_ca:
       # cert_file: client.pem

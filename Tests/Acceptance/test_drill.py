@@ -98,6 +98,9 @@ class Desk:
         (self.folder / "bin").mkdir(parents=True)
         (self.folder / "bin" / NAME).symlink_to(program)
         (self.folder / PACKAGE.name).hardlink_to(PACKAGE)
+        # What clients trust, and the page with the recipe for nginx.
+        self.authority: str = "shop/ca.pem"
+        self.nginx_page: str = "internals/packaging.md"
 
     def type(self, script: str, seconds: float = PATIENCE) -> str:
         print(f"$ {script.strip()}", flush=True)
@@ -105,9 +108,8 @@ class Desk:
         return run("bash", "-ec", script, cwd=self.folder, stdin=subprocess.DEVNULL, timeout=seconds)
 
     def init(self, command: str, transport: str) -> list[str]:
-        """Writes the folders with TLS, and returns the printed commands."""
+        """Writes the folders, and returns the printed commands."""
         self.type(f"{command.strip()} --transport {transport} >steps")
-        self.type(blocks("deploy.md", "TLS")[0])
         return [line for line in self.read("steps").splitlines() if line and not line.startswith("#")]
 
     def init_shop(self, command: str, transport: str) -> list[str]:
@@ -124,14 +126,14 @@ class Desk:
 
     def follow(self, commands: list[str]) -> None:
         for command in commands:
-            self.type(command.replace("--url http:", "--cacert node.pem --url https:"))
+            self.type(command)
 
     def read(self, name: str) -> str:
         return (self.folder / name).read_text().strip()
 
     def ask(self, host: str, path: str, method: str = "GET", body: object = None, token: str = "") -> tuple[int, Any]:
         """Asks a host or "nginx", by default with the ordinary token."""
-        context = ssl.create_default_context(cafile=self.folder / "node.pem")
+        context = ssl.create_default_context(cafile=self.folder / self.authority)
         context.check_hostname = host != "nginx"
         address = "127.0.0.1:443" if host == "nginx" else f"{host}:8080"
         headers = {"Authorization": f"Bearer {token or self.read('shop/a/tokens')}", "Content-Type": "application/json"}
@@ -161,7 +163,8 @@ class Desk:
 @contextlib.contextmanager
 def no_failed_request(desk: Desk) -> Iterator[None]:
     """Clients read and increment through the manual's nginx. Each increment must count exactly once."""
-    [block] = blocks("internals/packaging.md", "Several nodes behind nginx")
+    [block] = blocks(desk.nginx_page, "Several nodes behind nginx")
+    desk.type(f"cp {desk.authority} ca.pem; cat shop/a/node.pem shop/a/node.key >front.pem")
     (desk.folder / "nginx.conf").write_text(NGINX % block)
     program = shutil.which(PROJECT / ".build/tools/nginx") or "/usr/sbin/nginx"
     stopped = threading.Event()
@@ -337,7 +340,10 @@ def set_up_release(program: str, transport: str) -> Desk:
     make_released_package(program, RELEASE)
     desk = Desk("desk", program)
     init, _ = blocks(f"{WORK}/old/docs/deploy.md", "A new cluster")
-    desk.follow([command.replace(f"{NAME}_*.deb", "../old.deb") for command in desk.init_shop(init, transport)])
+    commands = "\n".join(desk.init_shop(init, transport)).replace(f"{NAME}_*.deb", "../old.deb")
+    desk.type(blocks(f"{WORK}/old/docs/deploy.md", "TLS")[0])
+    desk.authority, desk.nginx_page = "node.pem", f"{WORK}/old/docs/internals/packaging.md"
+    desk.follow(commands.replace("--url http:", "--cacert node.pem --url https:").splitlines())
     return desk
 
 

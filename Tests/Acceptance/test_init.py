@@ -13,6 +13,7 @@ import pathlib
 import re
 import shlex
 import sqlite3
+import ssl
 import subprocess
 import tempfile
 import time
@@ -103,6 +104,10 @@ class Desk:
             self.type(command.replace("curl ", "curl --fail "))
         return [init, *commands]
 
+    def get(self, host: str, path: str, token: str | None, status: int = 200) -> Any:
+        """Asks a host of the cluster `shop`."""
+        return get(host, path, token, status, ssl.create_default_context(cafile=self.folder / "shop/ca.pem"))
+
     def stop_all(self) -> None:
         for path in self.folder.parent.rglob("node.pid"):
             file = shlex.quote(str(path))
@@ -123,25 +128,28 @@ def new_desk() -> Iterator[Desk]:
             desk.stop_all()
 
 
-def get(host: str, path: str, token: str | None, status: int = 200) -> Any:
+def get(host: str, path: str, token: str | None, status: int = 200, trust: ssl.SSLContext | None = None) -> Any:
     """The JSON of an answer, with all pages of a list."""
-    with contextlib.closing(http.client.HTTPConnection(host, 8080, timeout=PATIENCE_SECONDS)) as connection:
+    connection = http.client.HTTPConnection(host, 8080, timeout=PATIENCE_SECONDS)
+    if trust:
+        connection = http.client.HTTPSConnection(host, 8080, timeout=PATIENCE_SECONDS, context=trust)
+    with contextlib.closing(connection):
         connection.request("GET", path, headers={"Authorization": f"Bearer {token}"} if token else {})
         answer = connection.getresponse()
         value = json.loads(answer.read())
     same(answer.status, status, f"the status of {path} on {host}")
     following = re.fullmatch(r'<(.*)>; rel="next"', answer.headers.get("Link", ""))
-    return value + get(host, following[1], token) if following else value
+    return value + get(host, following[1], token, trust=trust) if following else value
 
 
 def synced_records(desk: Desk, token: str) -> dict[str, list[Any]]:
     """The records by collection, once all hosts have the same."""
     for host in HOSTS:
-        probe = f"auto-cluster-sync probe --synced --url {host}:8080 --token-file shop/a/tokens"
+        probe = f"auto-cluster-sync probe --synced --url https://{host}:8080 --token-file shop/a/tokens"
         desk.type(f"{probe} --wait 90")
-    eventually("the hosts agree", lambda: len({get(host, "/health/info", token)["fingerprint"] for host in HOSTS}) == 1)
-    names = [collection["name"] for collection in get("a", "/api", token)]
-    first, *others = ({name: get(host, f"/api/{name}?limit=1000", token) for name in names} for host in HOSTS)
+    eventually("all agree", lambda: len({desk.get(host, "/health/info", token)["fingerprint"] for host in HOSTS}) == 1)
+    names = [collection["name"] for collection in desk.get("a", "/api", token)]
+    first, *others = ({name: desk.get(host, f"/api/{name}?limit=1000", token) for name in names} for host in HOSTS)
     require(all(records == first for records in others), "the hosts serve different records")
     return first
 
@@ -155,10 +163,10 @@ def row_counts(path: pathlib.Path) -> list[int]:
 
 def restore(desk: Desk, token: str) -> None:
     """Follows "Going back in time" in docs/backup.md, with a backup that the host b has made by itself."""
-    fingerprint = get("b", "/health/info", token)["fingerprint"]
+    fingerprint = desk.get("b", "/health/info", token)["fingerprint"]
 
     def is_saved() -> bool:
-        file = get("b", "/health/info", token)["backup"].get("file")
+        file = desk.get("b", "/health/info", token)["backup"].get("file")
         return bool(file) and fingerprint in desk.type(f"ssh b 'cd shop && auto-cluster-sync verify {file}'")
 
     eventually("a scheduled backup has all data", is_saved)
@@ -189,8 +197,8 @@ def test_a_database_reaches_three_hosts_and_survives_their_loss(transport: str, 
             same({each["name"] for each in records["customers"]}, {"Zoë", "O'Neil"}, "the customers")
             same({each.get("total") for each in records["orders"]}, {3.5, None, 12.25}, "the totals")
         for host in HOSTS:
-            get(host, "/todos", None, status=401)
-            get(host, "/admin/export", token, status=401)
+            desk.get(host, "/todos", None, status=401)
+            desk.get(host, "/admin/export", token, status=401)
         for folder in [desk.folder / "shop", *desk.homes.glob("*/shop")]:
             same(desk.type(f"find {shlex.quote(str(folder))} -perm /077 2>/dev/null; true"), "", "the open files")
         require("runs already" in desk.type("ssh a shop/start", status=1), "a node starts twice")

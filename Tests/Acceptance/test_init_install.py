@@ -118,6 +118,21 @@ def test_a_repetition_makes_the_restart_that_an_interruption_has_prevented(tmp_p
     assert RESTART not in install(desk, "firm/south")
 
 
+def test_a_new_certificate_needs_only_a_reload_and_a_new_package_one_restart(tmp_path: pathlib.Path) -> None:
+    desk = make_host(tmp_path)
+    install(desk, "firm/south")
+    assert not pathlib.Path(f"/etc/{NAME}/ca.key").exists()
+    desk.type(f"rm firm/south/node.pem; {NAME} init firm; touch /run/interrupts")
+    install(desk, "firm/south", status=130)
+    desk.type(f"rm /run/interrupts; cmp firm/south/node.pem /etc/{NAME}/node.pem")
+    output = install(desk, "firm/south")
+    assert f"reload {NAME}\n" in output and RESTART not in output
+    assert f"reload {NAME}\n" not in install(desk, "firm/south")
+    # As the package marks a node that it has left running.
+    desk.type(f"rm /run/{NAME}; mkdir -p /run/{NAME}/outdated")
+    assert RESTART in install(desk, "firm/south")
+
+
 def test_a_fault_of_the_filter_shows(tmp_path: pathlib.Path) -> None:
     desk = make_host(tmp_path)
     for ports in "= 8080 9100", "= 8080,", "= 65536", "= ssh", "=8080", "=", r"= 1\n# Ports = 2":

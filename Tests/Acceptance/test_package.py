@@ -3,7 +3,7 @@
 The test needs root. It installs nothing on this machine. The root of the machines stays in .build/debian.
 After scripts/make-test-root has made it, the test needs no network.
 """
-import http.client, itertools, json, os, re, subprocess, threading
+import http.client, itertools, json, os, re, socket, ssl, subprocess, threading
 
 import pytest
 from harness.machines import PATIENCE, PROJECT, SHARED, WORK, Failure, Machine, eventually, make_network, run
@@ -30,7 +30,8 @@ def step(text):
 
 
 def call(machine, method, path, body=None):
-    connection = http.client.HTTPConnection(machine.address, 8080, timeout=30)
+    trust = ssl.create_default_context(cafile=WORK / "shop/ca.pem")
+    connection = http.client.HTTPSConnection(machine.name, 8080, timeout=30, context=trust)
     try:
         headers = {"Content-Type": "application/json", "Authorization": f"Bearer {TOKEN}"}
         connection.request(method, path, body and json.dumps(body), headers)
@@ -99,8 +100,7 @@ def check_executable(machine):
 
     machine.wait_for_boot()
     machine.run(f"systemd-run --unit=bare /mnt/{NAME} -db /root/todos.db")
-    todo = {"extern_id": "bare", "todo": "Run without Swift"}
-    eventually("the executable stores a todo", lambda: call(machine, "POST", "/todos", todo)[0] == 201)
+    machine.run(f"/mnt/{NAME} probe --wait 60; /mnt/{NAME} todos add 'Run without Swift'")
     expect("the list of todos", machine.run(f"/mnt/{NAME} todos list --json").count("Run without Swift"), 1)
     machine.run("systemctl stop bare")
     step("the stripped executable needs four libraries, and serves on a machine without Swift")
@@ -135,7 +135,7 @@ def check_installation(machine):
     expect("the user of the node", machine.run(f"stat -c %U /proc/{unit(machine, 'MainPID')}/"), NAME)
     check_modes(machine)
     try:
-        call(machine, "GET", "/todos")
+        socket.create_connection((machine.address, 8080), 30).close()
         raise Failure("a node with the default configuration answers other machines")
     except ConnectionRefusedError:
         pass
@@ -150,6 +150,24 @@ def check_installation(machine):
 def check_modes(machine):
     expect("owners and modes", machine.run(f"stat -c '%U:%G %a' /etc/{NAME} {CONFIGURATION} {DATA}").splitlines(),
            [f"root:{NAME} 750", f"root:{NAME} 640", f"{NAME}:{NAME} 700"])
+
+
+def check_cut_off(machine):
+    """The token comes from a variable that only the service has."""
+    override = f"/run/systemd/system/{NAME}.service.d"
+    machine.run(f"""cp -p {CONFIGURATION} /root/shipped.yaml
+        sed -i 's/host: 127.0.0.1/host: 0.0.0.0\\n    token: ${{TOKEN}}/' {CONFIGURATION}
+        mkdir {override}; printf '[Service]\\nEnvironment=TOKEN={TOKEN}\\n' >{override}/test.conf
+        systemctl daemon-reload; systemctl restart {NAME}""")
+    pid = unit(machine, "MainPID")
+    output = machine.run("if dpkg --install /mnt/new.deb 2>&1; then exit 1; fi")
+    expect("the advice", ["allow_clear" in output, "the old one still runs" in output], [True, True])
+    expect("the process after the refusal", unit(machine, "MainPID"), pid)
+    machine.run(f"sed -i 's/^  http:/&\\n    allow_clear: true/' {CONFIGURATION}; dpkg --configure {NAME}")
+    expect("the upgrade has restarted the node", unit(machine, "MainPID") != pid, True)
+    machine.run(f"cp -p /root/shipped.yaml {CONFIGURATION}; rm -r {override}; dpkg --install /mnt/old.deb")
+    wait_until_ready(machine)
+    step("an upgrade that would refuse clients stops, and goes on once the file has the line")
 
 
 def configure(machines):
@@ -233,7 +251,8 @@ def check_removal(machine, todos):
     expect("the unit after a purge", unit(machine, "ActiveState"), "inactive")
     expect("the files after a purge", machine.run(f"find /etc /usr /var -name '*{NAME}*'").split(),
            [f"/etc/{NAME}", BACKUPS])
-    expect("the added files", machine.run(f"ls -A /etc/{NAME}").split(), ["admin-tokens", "collections.yaml", "tokens"])
+    expect("the added files", machine.run(f"ls -A /etc/{NAME}").split(),
+           ["admin-tokens", "ca.pem", "collections.yaml", "node.key", "node.pem", "tokens"])
     machine.run(f"ls {BACKUPS}/*.db*")
     expect("the overrides after a purge", NAME in machine.run("dpkg-statoverride --list", check=False), False)
     step("a purge leaves only backups, and the operator's files")
@@ -249,6 +268,7 @@ def test_the_package_installs_upgrades_under_load_and_is_purged(control_group):
         for machine in machines:
             check_installation(machine)
         step("the package starts a node as a user of its own, for its own machine only")
+        check_cut_off(machines[0])
         todos = check_upgrade(machines, version, configure(machines))
         check_supervision(machines[0])
         wait_until_equal(machines)

@@ -102,7 +102,7 @@ def test_the_scrape_file_follows_the_hosts_their_tokens_and_their_settings(tmp_p
 
     edits = f"""cd {firm}; rm prometheus.yml; sed -i '/ # b$/d' office/wg0.conf
         printf '# Two\\nthe-first-of-two-tokens\\nthe-second-of-two-tokens\\n' >a/tokens
-        sed -i 's/port: 8080/port: 8443/; s/# tls:/tls:/' c/config.yaml
+        sed -i 's/port: 8080/port: 8443/' c/config.yaml
         openssl req -x509 -newkey ed25519 -nodes -subj /CN=c -keyout c/node.key -out c/node.pem"""
     run("sh", "-ec", edits)
     run(executable(), "init", firm)
@@ -113,6 +113,7 @@ def test_the_scrape_file_follows_the_hosts_their_tokens_and_their_settings(tmp_p
     }
     secure = jobs(firm)["c"]
     assert (secure["scheme"], secure["tls_config"]) == ("https", {"server_name": "c", "ca_file": "c/node.pem"})
+    assert (jobs(firm)["a"]["scheme"], jobs(firm)["a"]["tls_config"]) == ("https", {"server_name": "a", "ca_file": "ca.pem"})
 
     (firm / "prometheus.yml").write_text("# Mine\n")
     run(executable(), "init", firm, "--hosts", "d")

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 
 import pytest
 from harness import shops
-from harness.nodes import eventually, executable, run
+from harness.nodes import PATIENCE_SECONDS, eventually, executable, run
 from harness.shops import HUB, Internet, ip
 from harness.sites import in_network
 from harness.stand_ins import write_scripts
@@ -89,6 +89,24 @@ def test_firewalls_that_drop_admit_only_the_cluster_and_only_while_the_tunnel_is
         for host in internet.hosts:
             on(host, "wg-quick down wg0")
         eventually("the firewalls are as before", lambda: all(on(each, show) == owners[each] for each in owners), 0.25)
+
+
+def test_an_address_of_the_tunnel_comes_in_by_no_other_interface() -> None:
+    """The nodes take tokens without TLS from these addresses."""
+    with firm({"north": ["north-1"]}), contextlib.ExitStack() as ends:
+        on(HUB, "sysctl net.ipv4.conf.{all,wan}.rp_filter=0; ./tunnel")
+        ip("-n north-router address add 10.79.46.9/32 dev lo")
+        run("ip", "netns", "exec", "north-router", "nft", "flush", "ruleset")
+        with in_network(f"/run/netns/{HUB}"):
+            listener = ends.enter_context(socket.socket(type=socket.SOCK_DGRAM))
+        listener.bind(("", OTHER))
+        listener.settimeout(PATIENCE_SECONDS)
+        for source in "10.79.46.9", "192.0.2.2":
+            with in_network("/run/netns/north-router"), socket.socket(type=socket.SOCK_DGRAM) as sender:
+                sender.bind((source, 0))
+                sender.sendto(b"hello", (shops.HUB_ADDRESS, OTHER))
+        assert listener.recvfrom(5)[1][0] == "192.0.2.2"
+        assert shops.reaches(HUB, ADDRESSES[HUB], NODE)
 
 
 def test_a_firewall_that_takes_no_rule_is_named() -> None:

@@ -109,6 +109,7 @@ def check() -> None:
         require(counter(host, "Ip", "FragCreates") == 0, f"{host} has fragmented a packet")
 
     reach_only_the_nodes()
+    show_tokens_only_where_they_are_encrypted()
 
     internet.change_address("south", 33)
     eventually("the hub follows a shop's new address", lambda: "192.0.2.33:" in on(HUB, "wg show wg0 endpoints"))
@@ -138,6 +139,17 @@ def reach_only_the_nodes() -> None:
     on("north-1", "key=$(wg show wg0 allowed-ips | awk '/0\\/24/ { print $1 }')\n" + SEND_PAST_THE_HUB)
     eventually("the later packet has arrived", lambda: counter("south", "Udp", "NoPorts") > before[1])
     assert counter("south-router", "Udp", "NoPorts") == before[0]
+
+
+def show_tokens_only_where_they_are_encrypted() -> None:
+    """As "Who needs TLS" in docs/sites.md has it."""
+    for client, host, url, status in [
+        ("south", HUB, f"https://{HUB}", "200"), ("south", HUB, f"http://{HUB}", "403"),
+        ("north-2", "north-1", "https://north-1", "200"), ("north-2", "north-1", "http://north-1", "403"),
+        (HUB, "south", "https://10.79.46.4", "200"), (HUB, "south", "http://10.79.46.4", "200"),
+    ]:
+        curl = "curl --silent --noproxy '*' --output /dev/null --write-out '%{http_code}' --cacert ca.pem"
+        assert on(client, f'{curl} --oauth2-bearer "$(cat ../{host}/tokens)" {url}:8080/todos') == status, url
 
 
 def close_a_shop(internet: Internet) -> None:

@@ -16,7 +16,7 @@ struct ImportTests {
             "Foundation", "Glibc",
             "HTTPTypes", "HummingbirdCore", "Import", "Workloads", "Keys", "Logging", "Membership", "NIOCore", "NIOSSL",
             "Operations",
-            "CPages", "CSodium", "NIOHTTP1", "NIOPosix",
+            "CPages", "CSignatures", "CSodium", "NIOHTTP1", "NIOPosix",
             "ReplicatedData", "Runtime", "ServiceLifecycle", "Store", "Transport", "TransportKit",
             "UnixSignals",
             "APIValues", "NodeConfiguration", "REST", "Server", "Yams",

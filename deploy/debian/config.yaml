@@ -7,7 +7,8 @@ node:
   transport:
     kind: udp # or zmq; the same on all nodes
   http:
-    # Only this machine reaches the data. "::" is every interface: set token and tls with it.
+    # Only this machine reaches the data. "::" is every interface. Other machines then need a token, and TLS for it:
+    # set tokens_file and tls, or let `auto-cluster-sync init` write all files.
     host: 127.0.0.1
     port: 8080
     # Behind a balancer, set this on all nodes. It refuses /todos/{id}, which names another todo on each node.

@@ -20,9 +20,24 @@ struct ClusterDirectory {
         let hasHub: Bool
         /// Those of a new host.
         let settings: Settings
+        /// The new hosts that have a copy of the operator's certificate.
+        let uncertified: [String]
     }
 
-    static let updateAdvice: String = "Without options, init renews the scripts"
+    /// What `update` has done.
+    struct Update {
+        /// Whether any script or tunnel is another.
+        var hasNewScripts: Bool = false
+        /// Whether any host has another file of TLS.
+        var hasNewCertificates: Bool = false
+        var hasNewAuthority: Bool = false
+        /// The hosts whose configurations had no TLS.
+        var secured: [String] = []
+        /// The addresses of the tunnel, with a hub.
+        var tunnelRange: String?
+    }
+
+    static let updateAdvice: String = "Without options, init renews the scripts and the certificates"
 
     let path: String
     /// The names of the folders, sorted.
@@ -41,8 +56,8 @@ struct ClusterDirectory {
         self.hosts = hosts
     }
 
-    /// Brings the scripts, the tunnels and the scrape file up to date, and prepares new keys. Returns whether the hosts need files.
-    func update(renewing renewed: [String]) throws -> Bool {
+    /// Brings the scripts, TLS, the tunnels and the scrape file up to date, and prepares new keys.
+    func update(renewing renewed: [String]) throws -> Update {
         var tunnels: Tunnels? = try readTunnels()
         guard tunnels != nil || renewed.isEmpty else {
             throw CommandFailure(
@@ -50,10 +65,41 @@ struct ClusterDirectory {
         }
         for host in renewed { try tunnels?.renewKey(of: host) }
         return try FileChanges.make { changes in
-            let hasNewScripts: Bool = try renewScripts(hub: tunnels?.hub.host, &changes)
-            try ScrapeFile(directory: path, hosts: hosts, tunnels: tunnels).write(&changes)
-            return try !replace(tunnels, &changes).isEmpty || hasNewScripts
+            var update = Update(tunnelRange: tunnels?.hub.range)
+            var authority = try Authority(directory: path)
+            for host in hosts {
+                let file: String = folder(host).path + HostFolder.configuration
+                let text: String = try folder(host).read(HostFolder.configuration).text
+                let secure: String = try TLSLines(tunnel: tunnels?[host]).added(to: text, path: file)
+                if secure != text {
+                    try changes.replace(file, secure.utf8)
+                    update.secured.append(host)
+                }
+                if try certify(host, tunnels, by: &authority, &changes) { update.hasNewCertificates = true }
+            }
+            update.hasNewAuthority = authority.isNew
+            update.hasNewScripts = try renewScripts(hub: tunnels?.hub.host, &changes)
+            if try !replace(tunnels, &changes).isEmpty { update.hasNewScripts = true }
+            try ScrapeFile(directory: path, hosts: hosts, tunnels: tunnels, certified: authority.certified)
+                .write(&changes)
+            return update
         }
+    }
+
+    /// Leaves a host alone whose configuration names other files. Returns whether any file is new.
+    @discardableResult
+    private func certify(
+        _ host: String, _ tunnels: Tunnels?, by authority: inout Authority, _ changes: inout FileChanges
+    )
+        throws -> Bool
+    {
+        let file: String = changes.draft(of: folder(host).path + HostFolder.configuration)
+        // The configuration may need files or variables that only the host has.
+        guard let http = Settings.HTTP.salvage(from: file, locator: FileLocator(), transports: .current)?.http,
+            http.hasFilesOfInit
+        else { return false }
+        let aliases: [String] = http.hosts + (tunnels?[host].map { [$0.address] } ?? [])
+        return try authority.certify(host, aliases: aliases, in: folder(host), &changes)
     }
 
     /// Writes the folders of the new hosts. In the old folders it replaces only `first.db`, `wg0.conf` and the scripts.
@@ -68,6 +114,7 @@ struct ClusterDirectory {
         guard let cluster = settings.cluster else { throw CommandFailure("\(folder(model).path) has no cluster") }
         return try FileChanges.make { changes in
             let first: [UInt8]? = try firstDatabase(of: model, cluster: cluster.name, members: hosts + newHosts)
+            var authority = try Authority(directory: path)
             let written: [Settings] = try newHosts.map { host in
                 let seeds: [HostAndPort] =
                     tunnels.map { Placement.seeds($0.seeds(of: host, in: list)) }
@@ -75,24 +122,26 @@ struct ClusterDirectory {
                 let placement = Placement(
                     host: host, tunnelAddress: tunnels?[host]?.address, seeds: seeds,
                     site: cluster.hub == nil ? nil : tunnels.map { siteName(of: host, $0) })
-                var files: [String: [UInt8]] = try files(of: model, settings, for: placement)
+                var files: [String: [UInt8]] = try files(of: model, settings, for: placement, tunnel: tunnels?[host])
                 files[Tunnel.fileName] = tunnels?[host].map { Array($0.text.utf8) }
                 files[HostFolder.firstDatabase] = first
                 try changes.createFolder(folder(host).path)
                 for (name, content) in files { try changes.create(folder(host).path + name, content) }
                 try folder(host).createScripts(for: host, cluster: cluster.name, hub: old?.hub.host, &changes)
+                try certify(host, tunnels, by: &authority, &changes)
                 return try checkedSettings(of: placement, model: model)
             }
             let wasOutdated: Bool = try renewScripts(hub: old?.hub.host, &changes)
             let changed: [String] = try replace(tunnels, &changes)
-            try ScrapeFile(directory: path, hosts: hosts + newHosts, tunnels: tunnels).write(&changes)
+            try ScrapeFile(directory: path, hosts: hosts + newHosts, tunnels: tunnels, certified: authority.certified)
+                .write(&changes)
             // An old host that loses its disk has to wait for the new ones too.
             for host in hosts where folder(host).has(HostFolder.firstDatabase) {
                 if let first { try changes.replace(folder(host).path + HostFolder.firstDatabase, first) }
             }
             return Addition(
                 newHosts: newHosts, changedHosts: changed, wasOutdated: wasOutdated, model: model, hasHub: old != nil,
-                settings: written[0])
+                settings: written[0], uncertified: newHosts.filter { !authority.certified.contains($0) })
         }
     }
 
@@ -191,7 +240,9 @@ struct ClusterDirectory {
     }
 
     /// The configuration, and the files in the model's folder that it names. With a hub, tokens and a JWT secret are new.
-    private func files(of model: String, _ settings: Settings, for placement: Placement) throws -> [String: [UInt8]] {
+    private func files(of model: String, _ settings: Settings, for placement: Placement, tunnel: Tunnel?) throws
+        -> [String: [UInt8]]
+    {
         let source: HostFolder = folder(model)
         let text: String = try source.read(HostFolder.configuration).text
         let words: Set<Substring> = Set(text.split { $0.isWhitespace || "\"',{}[]/".contains($0) })
@@ -205,7 +256,15 @@ struct ClusterDirectory {
             let isSecret: Bool = secrets.contains { $0 == name || $0.hasSuffix("/" + name) }
             files[name] = isSecret ? Array(HostFolder.newToken().utf8) : try source.read(name).bytes
         }
-        files[HostFolder.configuration] = Array(placement.applied(to: text).utf8)
+        // Only a certificate that the operator has made for this host too is of use to it.
+        let certificate: Certificate? = try source.certificate(Authority.hostCertificateFile)
+        let isShared: Bool = certificate.map { !$0.isOfInit && $0.names(placement.host) } ?? false
+        if !isShared, settings.http.tls == nil || settings.http.hasFilesOfInit {
+            for name in [Authority.hostCertificateFile, Authority.hostKeyFile] { files[name] = nil }
+        }
+        let configuration: String = try TLSLines(tunnel: tunnel)
+            .added(to: placement.applied(to: text), path: source.path + HostFolder.configuration)
+        files[HostFolder.configuration] = Array(configuration.utf8)
         return files
     }
 
@@ -231,6 +290,13 @@ extension Settings.HTTP {
         var paths: [String] = tokenSources.compactMap { if case .file(let path) = $0 { path } else { nil } }
         if case .secretFile(let path)? = jwt?.keys { paths.append(path) }
         return paths
+    }
+
+    /// Whether `tls` names the files that `Authority` writes, as they lie in the folder or on the host.
+    fileprivate var hasFilesOfInit: Bool {
+        ["", "./", PackagedService.folder + "/"].contains {
+            tls?.certificate == $0 + Authority.hostCertificateFile && tls?.key == $0 + Authority.hostKeyFile
+        }
     }
 
     /// Whether the configuration itself has a token.

@@ -46,18 +46,24 @@ struct ClusterFiles {
                 ? nil
                 : try HostFolder(of: nil, in: directory).content(
                     of: FirstDatabase(clusterName: name), members: hosts.all)
+            var authority = try Authority(directory: directory)
             let nodes: [String?] = hosts.all.isEmpty ? [nil] : hosts.all
             let settings: [Settings] = try nodes.map { host in
                 let folder = HostFolder(of: host, in: directory)
                 if host != nil { try changes.createFolder(folder.path) }
+                let tunnel: Tunnel? = host.flatMap { tunnels?[$0] }
                 var files: [String: String] = tunnels == nil ? common : newSecrets()
-                files[HostFolder.configuration] = configuration(host.map { placement(of: $0, tunnels) }, key: key)
+                files[HostFolder.configuration] = configuration(
+                    host.map { placement(of: $0, tunnels) }, tunnel: tunnel, key: key)
                 files["collections.yaml"] = declaration ?? Self.noDeclaration
-                files[Tunnel.fileName] = host.flatMap { tunnels?[$0]?.text }
+                files[Tunnel.fileName] = tunnel?.text
                 for (name, text) in files.sorted(by: { $0.key < $1.key }) {
                     try changes.create(folder.path + name, text.utf8)
                 }
                 if let first { try changes.create(folder.path + HostFolder.firstDatabase, first) }
+                if let host {
+                    try authority.certify(host, aliases: tunnel.map { [$0.address] } ?? [], in: folder, &changes)
+                }
                 try folder.createScripts(for: host, cluster: name, hub: hosts.hub, &changes)
                 return try folder.settings()
             }
@@ -65,7 +71,7 @@ struct ClusterFiles {
                 let script: String = HostFolder(of: nil, in: directory).path + InstallScript.fileName
                 try changes.create(script, RolloutScript.text.utf8, mode: 0o700)
             }
-            try ScrapeFile(directory: directory, hosts: nodes, tunnels: tunnels).write(&changes)
+            try ScrapeFile(directory: directory, hosts: nodes, tunnels: tunnels, certified: hosts.all).write(&changes)
             return settings[0]
         }
     }
@@ -85,7 +91,7 @@ struct ClusterFiles {
     }
 
     /// `nil` is the node that stands alone.
-    private func configuration(_ placement: Placement?, key: String) -> String {
+    private func configuration(_ placement: Placement?, tunnel: Tunnel?, key: String) -> String {
         var lines: [String] = [
             "# The files that the node reads lie beside this one. configs/reference.yaml explains every setting.",
             "collections_file: collections.yaml", "node:", placement?.nameLine ?? "  name: \"\(name)\"",
@@ -95,8 +101,9 @@ struct ClusterFiles {
         if let placement { lines += placement.addressLines + (publishes ? [placement.publishLine] : []) }
         lines += [
             "  http:", placement?.httpLine ?? "    host: \"127.0.0.1\"", "    port: \(port)", "    tokens_file: tokens",
-            "    admin_tokens_file: admin-tokens", "    # tls: {cert: node.pem, key: node.key}",
+            "    admin_tokens_file: admin-tokens",
         ]
+        lines += placement == nil ? [TLSLines.unusedLine] : TLSLines(tunnel: tunnel).all
         if !roles.isEmpty {
             lines.append("    roles:")
             lines += roles.map { "      \"\($0)\": {tokens_file: \"\($0).tokens\"}" }

@@ -23,6 +23,9 @@ struct FileChanges {
         return value
     }
 
+    /// Where the coming content of a file is.
+    func draft(of path: String) -> String { replaced.contains(path) ? path + Self.draftSuffix : path }
+
     mutating func createFolder(_ path: String) throws {
         guard mkdir(path, 0o700) == 0 else { throw SystemFailure(cannot: "create \(path)") }
         made.append(path)

@@ -14,16 +14,17 @@ struct InitCommand: ParsableCommand {
     static let configuration = CommandConfiguration.ofOperator(
         "init", "Writes the files of a cluster's hosts, and prints the commands that remain.",
         """
-        Each host gets a folder with its configuration, the cluster key, API tokens, the declaration, and two scripts: \
+        Each host gets a folder with its configuration, the cluster key, API tokens, a certificate, the declaration, and two scripts: \
         'install' runs the node with the Debian package, and 'start' without it. Only you can read them. Nothing is \
         started or copied to a host. The directory's own 'install' runs that of each host, and its \
-        prometheus.yml scrapes them all.
+        prometheus.yml scrapes them all. Clients trust its ca.pem, whose key ca.key stays in the directory.
 
         With --hub, the hosts connect through WireGuard, so only the hub needs a public address. Each host then has \
         tokens of its own, and exchanges changes only with the hub and its own site.
 
         In the directory of a cluster, it adds hosts. They get the settings of an old one. In the old folders it replaces \
-        only first.db, wg0.conf and the scripts. Without options, it brings these up to this release.
+        only first.db, wg0.conf and the scripts. Without options, it brings all folders up to this release, \
+        and renews their certificates.
 
         With --from it takes the options of 'declare', and repeats them in the printed import. From a backup it takes \
         the declarations, and the printed commands restore the data. A .yaml or .yml file becomes the declarations.

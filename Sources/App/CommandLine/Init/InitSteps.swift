@@ -30,8 +30,7 @@ struct InitSteps {
         }
         var notes: [String] = [wrote + " They hold the cluster key and the API tokens."] + network
         notes += [
-            "# The API at port \(cluster.port) has no TLS, so API tokens travel unencrypted. Unless you trust the network, first",
-            "# turn it on: docs/deploy.md#tls.",
+            "# Clients call https at port \(cluster.port), and trust \(authority). Commands find it beside the token file.",
             "# These commands need the Debian package in this directory or on the hosts, and ssh with root or sudo.",
             cluster.hosts.hub == nil ? "# For other hosts, see docs/deploy.md#without-the-package." : Self.withoutSSH,
         ]
@@ -88,7 +87,7 @@ struct InitSteps {
         let tokens: String = file(mayBeClosed && !collections.isEmpty ? "admin-tokens" : "tokens")
         return [
             "# To look at the result:", "#   auto-cluster-sync status \(options("tokens"))",
-            "#   curl --oauth2-bearer \"$(cat \(tokens))\" \(list)",
+            "#   curl \(hosts.isEmpty ? "" : "--cacert \(authority) ")--oauth2-bearer \"$(cat \(tokens))\" \(list)",
             cluster.hosts.isLocal
                 ? "# No node starts again after a reboot. For production, name other machines in --hosts: docs/deploy.md#a-new-cluster."
                 : "# On each host, root's commands need no options. The manual is in /usr/share/doc/auto-cluster-sync.",
@@ -98,7 +97,13 @@ struct InitSteps {
     private var rollout: String { (HostFolder(of: nil, in: cluster.directory).path + InstallScript.fileName).shellPath }
 
     /// That of the first node.
-    private var url: String { "http://\(HostAndPort(host: hosts.first ?? "127.0.0.1", port: cluster.port))" }
+    private var url: String {
+        (hosts.isEmpty ? "http" : "https") + "://\(HostAndPort(host: hosts.first ?? "127.0.0.1", port: cluster.port))"
+    }
+
+    private var authority: String {
+        (HostFolder(of: nil, in: cluster.directory).path + Authority.certificateFile).shellPath
+    }
 
     private func options(_ tokens: String) -> String { "--url \(url.shellWord) --token-file \(file(tokens))" }
 
@@ -112,16 +117,45 @@ extension ClusterDirectory {
         "# The scripts are now those of this release. For hosts without the package, see docs/upgrading.md."
 
     /// What remains after `update`, in the form of `InitSteps`.
-    func steps(afterUpdate hasChanged: Bool, renewing renewed: [String]) -> [String] {
+    func steps(afterUpdate update: Update, renewing renewed: [String]) -> [String] {
+        let needsPackage: Bool = update.hasNewScripts || !update.secured.isEmpty
+        let package: String = " auto-cluster-sync_*.deb"
+        let notes: [String] = notes(onTLS: update)
         guard renewed.isEmpty else {
-            return [
+            return notes + [
                 "# The next WireGuard keys of \(renewed.joined(separator: ", ")) are in \(path). Tokens and the cluster key stay.",
                 "# A former key counts until this has reached the host and all its peers. Then copy \(path) to a safe place.",
-                "", rolloutScript.shellPath,
+                "", rolloutScript.shellPath + (update.secured.isEmpty ? "" : package),
             ]
         }
-        guard hasChanged else { return ["# \(path) is up to date. To add hosts, name them with --hosts."] }
-        return [Self.renewedScripts] + (isLocal ? [] : ["", rolloutScript.shellPath + " auto-cluster-sync_*.deb"])
+        guard needsPackage || update.hasNewCertificates else {
+            return ["# \(path) is up to date. To add hosts, name them with --hosts."]
+        }
+        return notes + (update.hasNewScripts ? [Self.renewedScripts] : [])
+            + (isLocal ? [] : ["", rolloutScript.shellPath + (needsPackage ? package : "")])
+    }
+
+    private var authority: String { (HostFolder(of: nil, in: path).path + Authority.certificateFile).shellPath }
+
+    /// What the clients have to change.
+    private func notes(onTLS update: Update) -> [String] {
+        guard update.secured.isEmpty else {
+            let ranges: String = (update.tunnelRange.map { $0 + ", " } ?? "") + "192.168.1.0/24"
+            let exempt: String = update.tunnelRange == nil ? "" : " or in the tunnel"
+            return [
+                "# TLS is now set in the config.yaml of \(update.secured.joined(separator: ", ")). It counts from a node's next start.",
+                "# Clients on other machines then have to call https, and to trust \(authority). Those on the host\(exempt) need no change.",
+                "# To keep serving http to a network that you trust, first name it below node.http in each config.yaml:",
+                "#     allow_clear: [\(ranges)]",
+            ]
+        }
+        guard update.hasNewCertificates else { return [] }
+        return [
+            update.hasNewAuthority
+                ? "# The certificates are from a new authority. First let all clients trust \(authority) too."
+                : "# The certificates are up to date again. Clients keep their \(Authority.certificateFile).",
+            "# A node without the package needs the files *.pem and node.key of its folder, and SIGHUP.",
+        ]
     }
 
     /// What remains after `add`, in the form of `InitSteps`.
@@ -143,9 +177,16 @@ extension ClusterDirectory {
         } else {
             lines.append("# The other hosts need no change.")
         }
-        if addition.settings.http.tls != nil {
+        if !addition.uncertified.isEmpty {
             lines.append(
                 "# The TLS certificate and its key are copies. Replace them first, unless they are for all hosts.")
+        }
+        if addition.uncertified != addition.newHosts {
+            lines.append("# Clients of a new host call https, and trust \(authority).")
+        }
+        if !addition.settings.http.hosts.isEmpty {
+            lines.append(
+                "# node.http.hosts is a copy too, and a certificate of init has these names: docs/deploy.md#tls.")
         }
         let old: [String] = addition.changedHosts.map { (HostFolder(of: $0, in: path).path + "install").shellPath }
         return lines + [""] + old + addition.newHosts.map { HostFolder(of: $0, in: path).command(for: $0) }

@@ -37,6 +37,8 @@ struct InstallScript {
         record=$etc/.installed-\#(id)
         # What a run that has failed or was interrupted leaves to the next.
         pending=$record.pending
+        # A new certificate needs no restart.
+        reload=$record.reload
 
         fail() { echo "$host: $1" >&2; exit 1; }
         is_recorded() { grep -qsxF "$(sha256sum <"$1") ${1##*/}" "$record"; }
@@ -185,6 +187,7 @@ struct InstallScript {
         flock -w 600 9 || fail "another install still runs"
         cd "$stage/files"
         must_restart=false
+        must_reload=false
         awaited=
         [ ! -s $pending ] || read -r must_restart awaited <$pending
         owes_restart=$must_restart
@@ -199,7 +202,8 @@ struct InstallScript {
             [ ! -e "$target" ] || cmp -s "./$file" "$target" || is_recorded "$target" || is_shipped "$target" ||
                 fail "$target exists, and is not from this folder: copy it into the folder, or remove it"
             case $file in wg0.conf | tunnel) continue ;; esac
-            { cmp -s "./$file" "$target" && is_recorded "$target"; } || must_restart=true
+            if cmp -s "./$file" "$target" && is_recorded "$target"; then continue; fi
+            case $file in node.pem | node.key | ca.pem) must_reload=true ;; *) must_restart=true ;; esac
         done
         if [ -z "$hub" ] && [ -e wg0.conf ] && [ -e $tunnel ]; then
             grep -qF "$(grep -o '^PrivateKey = [^ ]*' wg0.conf)" $tunnel || fail "wg0.conf has another key than the hub, \
@@ -219,11 +223,14 @@ struct InstallScript {
         if [ ! -e wg0.conf ] && is_up --synced; then awaited=synced; elif is_up; then awaited=${awaited:-ready}; fi
         if [ -e ../package.deb ]; then
             [ -z "$awaited" ] || note_pending "$owes_restart"
+            # The package then checks this configuration, and leaves the restart to us, who bring the files first.
+            export AUTO_CLUSTER_SYNC_NEXT_CONFIG="$stage/files/config.yaml"
             install_packages "$stage/package.deb"
             (umask 022 && echo "$(sha256sum <../package.deb) $(sh -c "$version")" >$receipt)
         fi
         [ -x /usr/bin/$name ] || fail "the package is not installed: name its file, ${name}_VERSION_ARCH.deb"
         $name check-config config.yaml
+        [ ! -e /run/$name/outdated ] || must_restart=true
         if [ -e wg0.conf ] && ! { command -v wg-quick && command -v ip; } >/dev/null; then
             install_packages --no-install-recommends wireguard-tools iproute2
         fi
@@ -235,6 +242,7 @@ struct InstallScript {
         fi
 
         note_pending "$must_restart"
+        if $must_reload; then touch $reload; fi
         if [ -e ../backup.db ]; then
             if has_first; then $name init . --check-backup ../backup.db; fi
             install -d -m 700 -o $name -g $name $data
@@ -303,6 +311,8 @@ struct InstallScript {
         action=start
         if $must_restart; then action=restart; fi
         run_unit $action $name || fail "the node did not start"
+        $must_restart || [ ! -e $reload ] || run_unit reload $name || fail "the node has not taken its new certificate"
+        rm -f $reload
         note_pending false
         [ -z "$fault" ] || fail "$fault"
         # The next host may stop only after this one is back.

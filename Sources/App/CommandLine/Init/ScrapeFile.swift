@@ -17,6 +17,8 @@ struct ScrapeFile {
     /// `nil` is the node that stands alone.
     let hosts: [String?]
     let tunnels: Tunnels?
+    /// The hosts that get a certificate with these changes, which their folders do not show yet.
+    let certified: [String]
 
     /// Reads the hosts' folders, and leaves a file of the operator alone.
     func write(_ changes: inout FileChanges) throws {
@@ -49,10 +51,12 @@ struct ScrapeFile {
             }
             lines.append("  authorization: {credentials: \(Self.quoted(String(decoding: token.bytes, as: UTF8.self)))}")
         }
-        if let tls = settings.http.tls {
+        if certified.contains(name) || settings.http.tls != nil {
             lines += ["  scheme: https", "  tls_config:", "    server_name: \(Self.quoted(name))"]
-            let certificate: String = Self.lastPart(of: tls.certificate)
-            if folder.has(certificate) {
+            let certificate: String = Self.lastPart(of: settings.http.tls?.certificate ?? "")
+            if certified.contains(name) || (try? folder.certificate(certificate))?.isOfInit == true {
+                lines.append("    ca_file: \(Authority.certificateFile)")
+            } else if folder.has(certificate) {
                 lines.append("    ca_file: \(Self.quoted((host.map { $0 + "/" } ?? "") + certificate))")
             }
         }

@@ -65,6 +65,9 @@ struct Tunnel {
 
     func hasPeer(named name: String) -> Bool { lines.contains("[Peer] # \(name)") }
 
+    /// All addresses of the tunnel.
+    var range: String { network + "0/24" }
+
     /// The first three numbers of each address, with their dots.
     private var network: String { address.components(separatedBy: ".").dropLast().joined(separator: ".") + "." }
 
@@ -83,7 +86,7 @@ struct Tunnel {
 
     /// For a site. All traffic goes to the hub, except that to a host of the same site.
     mutating func dial(_ other: Self) {
-        setPeer(other, routing: other.isHub ? network + "0/24" : other.address + "/32", dials: true)
+        setPeer(other, routing: other.isHub ? range : other.address + "/32", dials: true)
     }
 
     /// Whether this file knows a key that `other` has not taken on its host yet.

@@ -66,6 +66,7 @@ enum TunnelScript {
         forward() { ! is_hub || echo 1 >/proc/sys/net/ipv4/conf/wg0/forwarding; }
 
         # The hub reaches all of a site. A site reaches only the listed ports, and no network behind a host.
+        # The node takes tokens without TLS from the tunnel's addresses, so no other interface may bring these.
         rules() {
             for family in ip ip6; do echo "table $family $table; delete table $family $table"; done
             has_ports || return 0
@@ -92,6 +93,7 @@ enum TunnelScript {
                 }
                 chain on_input {
                     type filter hook input priority -500
+                    iifname != { \"wg0\", \"lo\" } ip saddr $network.0/24 drop
                     iifname \"wg0\" jump mark_needed
                     iifname \"wg0\" jump from_wg0
                     $outer
