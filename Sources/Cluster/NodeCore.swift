@@ -380,6 +380,10 @@ package struct NodeCore: Sendable {
     }
 
     private mutating func start(_ decision: StartDecision, _ moment: Moment, _ out: inout [Effect]) {
+        if decision == .first, replication.hasNewDatabase {
+            let seeds: [MissingSeed] = awaitedSeeds(at: moment)
+            if !seeds.isEmpty, seeds.allSatisfy({ $0.outcome == .ownAddress }) { replication.foundAlone() }
+        }
         let effects =
             decision == .joined
             ? replication.beginFirstSync(at: moment.time)

@@ -215,6 +215,7 @@ final class MemberService: Sendable {
         membership.joining.isBootstrap = cluster.isBootstrap
         var replication: ReplicationConfiguration = profiled
         replication.awaitsEdits = true
+        replication.newDatabase = settings.database.collections.isEmpty ? .serves : .waits
         // A full node cannot store what it fetches, so it waits no longer than one behind a slow link.
         if !store.takesWrites { replication.startLimit = ReplicationConfiguration(.wan).startLimit }
         replication.syncTimeout = cluster.syncTimeout

@@ -306,8 +306,15 @@ package actor NodeDriver {
         if case .replication(.retirementEnded(let end)) = event { callers.endRetirements(with: end) }
         if case .membership(let event) = event { callers.report(event) }
         if case .clock(let state) = event { clock.note(state) }
+        // Membership goes on alone, but the node does not.
+        if case .membership(.startDecided(let decision)) = event, decision != .joined, Self.staysClosed(&core) {
+            return
+        }
         log.note(event, at: now)
     }
+
+    @inline(never)
+    private static func staysClosed(_ core: inout NodeCore) -> Bool { core.replication.awaitsFirstMeeting }
 
     /// Without `inout` the compiler copies the whole core for this question.
     @inline(never)

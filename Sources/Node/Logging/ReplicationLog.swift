@@ -161,6 +161,10 @@ struct ReplicationLog {
         case .otherKey, .otherTransport:
             logger.error(
                 "A seed has another cluster key or transport, and this node has no data: it serves no data meanwhile")
+        case .newDatabase:
+            logger.warning(
+                "This database is new, and serves no data until it has met a member or all seeds: start those that 'auto-cluster-sync status' names. If none has data, set cluster.bootstrap: true for one start"
+            )
         case .awaitingSeeds, .syncing, .halfLoaded: break
         case .retiring: logger.info("Leaving for good: this node serves no more clients, and hands its data over")
         case .copy:

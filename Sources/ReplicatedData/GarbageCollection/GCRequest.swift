@@ -7,6 +7,8 @@ package enum GCRequest: Hashable, Sendable {
         Roster, absences: VersionVector? = nil, hasKnownCluster: Bool = false, comparisons: SavedComparisons? = nil)
     /// Remember this for the next start.
     case keep(SavedTime)
+    /// The same for `GCState.meeting`.
+    case noteMeeting(GCState.Meeting)
     /// A reconciliation has brought the state of a peer. Collect, if its watermark is the prepared one.
     case meet(GCState)
     /// A whole reconciliation has brought all rows of a peer. Join its superseded creates with the stored ones.

@@ -10,6 +10,15 @@ package struct GCState: Hashable, Sendable {
         case absences, proposed
     }
 
+    /// Whether a database that began empty has met its cluster.
+    package enum Meeting: Sendable {
+        /// No member has run on it while it was empty, or only one of release 0.8.0 or earlier.
+        case unknown
+        case pending
+        /// It has had the data of a member, or has founded the cluster.
+        case done
+    }
+
     /// The replicas that a garbage collection waits for.
     package var roster = Roster() { didSet { if roster != oldValue { rehash() } } }
     /// What was collected.
@@ -29,6 +38,8 @@ package struct GCState: Hashable, Sendable {
     var delays = DeleteDelays()
     /// What the last process knew of the time.
     package var time = SavedTime()
+    /// Reconciliations do not carry it.
+    package var meeting: Meeting = .unknown
     /// The watermark of the last proposal, for as long as this replica has all of that round's tombstones.
     var prepared: Watermark?
     /// The last round that this node has led.
@@ -89,7 +100,7 @@ package struct GCState: Hashable, Sendable {
         case .proposed:
             proposed != other.proposed || delays != other.delays || time != other.time || prepared != other.prepared
                 || round != other.round || offlineStarts != other.offlineStarts
-                || offlineWrites != other.offlineWrites
+                || offlineWrites != other.offlineWrites || meeting != other.meeting
         }
     }
 
@@ -125,9 +136,11 @@ package struct GCState: Hashable, Sendable {
         if !reader.isAtEnd { _ = try reader.slice(9 * Int(try reader.integer(UInt16.self))) }
     }
 
-    /// Flags u8 for the three optional values, these values, and the offline writes.
+    /// Flags u8 for the three optional values and for `meeting`, these values, and the offline writes.
     private var encodedProgress: [UInt8] {
-        var bytes: [UInt8] = [UInt8(bits: prepared != nil, round != nil, offlineStarts != nil)]
+        var bytes: [UInt8] = [
+            UInt8(bits: prepared != nil, round != nil, offlineStarts != nil, meeting == .pending, meeting == .done)
+        ]
         prepared?.append(to: &bytes)
         round?.append(to: &bytes)
         offlineStarts?.append(to: &bytes)
@@ -141,6 +154,7 @@ package struct GCState: Hashable, Sendable {
         round = flags & 2 == 0 ? nil : try Round(from: &reader)
         offlineStarts = flags & 4 == 0 ? nil : try OfflineStarts(from: &reader)
         offlineWrites = try OfflineWrites(from: &reader)
+        meeting = flags & 8 != 0 ? .pending : flags & 16 != 0 ? .done : .unknown
     }
 
     /// Replaces one part. Throws for bytes that neither `encoded` nor `stored` has made.

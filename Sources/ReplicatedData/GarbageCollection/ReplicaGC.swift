@@ -182,6 +182,7 @@ package struct ReplicaGC: Sendable {
             return .done(removed: try filter.collect(proposal, &rows, &state))
         case .confirmWatermark: state.knowsWatermark = true
         case .keep(let time): state.time = time
+        case .noteMeeting(let meeting): state.meeting = meeting
         case .noteSuperseded(let creates): state.superseded.join(creates)
         case .open(let plan):
             if let answer = try rounds.open(plan, rows, &state, at: wall) { return answer }

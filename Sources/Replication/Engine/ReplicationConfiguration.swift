@@ -81,6 +81,8 @@ package struct ReplicationConfiguration: Hashable, Sendable {
     package var emptyWait: Duration = .seconds(10)
     /// The operator's word that no data lies behind any seed, of this node or of its peers.
     package var isBootstrap = false
+    /// What a node with a new database does until it has met its cluster.
+    package var newDatabase: NewDatabaseRule = .unwatched
     /// Unsynced peers that a starting node reconciles with before it opens. That many mean that
     /// the whole cluster is starting.
     package var maxUnsyncedDonors = 3
@@ -100,6 +102,16 @@ package struct ReplicationConfiguration: Hashable, Sendable {
     /// Empty outside of the simulator.
     package var disabled: Set<Switch> = []
 
+    /// See `FirstMeeting`.
+    package enum NewDatabaseRule: Sendable {
+        /// It opens after `emptyWait`, and its file notes nothing. For drivers without declarations.
+        case unwatched
+        /// It opens after `emptyWait`, as the Go service does.
+        case serves
+        /// It stays closed.
+        case waits
+    }
+
     /// A rule that the simulator can switch off. Its `Mechanism` of the same name describes it.
     package enum Switch: String, Sendable {
         case turns, savedVisits, offlineStarts
@@ -107,7 +119,7 @@ package struct ReplicationConfiguration: Hashable, Sendable {
         case floorDoubt, copyWatch, firstPeer, emptyStart, bulkLoad, resume, loneLoad
         case backfill, storeBackoff, secondPass
         case tokenWait, tokenWalks, catchUp, confirmations, sweep, sweepProof, clockHold, comparedUntil
-        case knownCluster, wholeLoad, earlierStarts, fragments, confirmingWalks
+        case knownCluster, wholeLoad, firstMeeting, earlierStarts, fragments, confirmingWalks
         case hubForwarding, hubDoubts, hubFallback, hubBypass, batchCommits, repeatedHeads, overdueBatches
     }
 

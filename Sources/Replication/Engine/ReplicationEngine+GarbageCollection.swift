@@ -84,7 +84,7 @@ extension ReplicationEngine {
     /// The store has carried out the request of `.collect`; `nil`: it has failed.
     package mutating func collected(_ request: GCRequest, _ answer: GCAnswer?, at now: EngineInstant) -> [Effect] {
         switch request {
-        case .amend, .confirmWatermark, .survey, .keep: []
+        case .amend, .confirmWatermark, .survey, .keep, .noteMeeting: []
         default: gc.answered(answer, store, ledger, at: now).map { [.collect($0)] } ?? advanceRound(at: now)
         }
     }

@@ -18,6 +18,8 @@ extension ReplicationEngine {
             effects = (end == .done ? [] : stay()) + [.emit(.retirementEnded(end))]
         }
         if lifecycle.reviewSuspension(store, ledger, table, at: now) { effects.append(.emit(.closed(suspension))) }
+        if let request = lifecycle.meeting.request(store, at: now) { effects.append(.collect(request)) }
+        if lifecycle.meeting.takeNotice(ledger, at: now) { effects.append(.emit(.closed(.newDatabase))) }
         return effects
     }
 
@@ -31,8 +33,13 @@ extension ReplicationEngine {
     /// Opens without a first sync, since no other node is there. Only the first call of this or `beginFirstSync` counts.
     package mutating func open(at now: EngineInstant) -> [Effect] {
         guard lifecycle.isJoining else { return [] }
-        return lifecycle.awaitsRestOfLoad(store, ledger, table) ? beginFirstSync(at: now) : endStart(at: now)
+        let mustWait: Bool =
+            lifecycle.awaitsRestOfLoad(store, ledger, table) || lifecycle.meeting.keepsClosed(ledger, table)
+        return mustWait ? beginFirstSync(at: now) : endStart(at: now)
     }
+
+    /// All seeds lead to this node alone, so it founds a cluster of one, unless its roster has others. Call this before `open`.
+    package mutating func foundAlone() { if !ledger.misses(.absentReplica) { lifecycle.meeting.end() } }
 
     /// Members are known: syncs from one of them, then opens. Only the first call of this or `open` counts.
     package mutating func beginFirstSync(at now: EngineInstant) -> [Effect] {
@@ -61,6 +68,7 @@ extension ReplicationEngine {
     }
 
     mutating func endStart(at now: EngineInstant) -> [Effect] {
+        lifecycle.meeting.noteOpening(ledger, table)
         lifecycle.open()
         guard lifecycle.isOpen else { return [.endBulkLoad] }
         _ = judgeProof()

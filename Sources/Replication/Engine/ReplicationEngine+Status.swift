@@ -15,6 +15,10 @@ extension ReplicationEngine {
     package var isSynced: Bool { lifecycle.isSynced(table) }
     /// Whether a proof is still to be given, for which `setSurroundings` has to tell the state of the seeds.
     package var needsProof: Bool { !lifecycle.isProved }
+    /// Whether the database is new, and has neither had the data of a member nor founded the cluster.
+    package var hasNewDatabase: Bool { lifecycle.meeting.isPending }
+    /// Whether no time-out ends the start of such a node.
+    package var awaitsFirstMeeting: Bool { lifecycle.meeting.isRequired }
     /// What the proof waits for, besides seeds, and the members that have to be upgraded.
     package var awaited: [Awaited] { Awaited.all(ledger, table) }
     /// How long this start may take; `nil`: as long as it makes progress. Known after `begin`.

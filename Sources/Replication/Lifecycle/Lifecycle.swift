@@ -35,6 +35,7 @@ struct Lifecycle: Sendable {
     private var phase: Phase = .joining
     private var proof: Proof = .pending
     private(set) var start: Start
+    var meeting: FirstMeeting
     private(set) var admission = Admission()
     private(set) var copies: CopyWatch
     private var departure: (retirement: Retirement?, handOver: HandOver?)
@@ -45,6 +46,7 @@ struct Lifecycle: Sendable {
         _configuration = Shared(wrappedValue: configuration)
         self.copies = copies
         start = Start(configuration)
+        meeting = FirstMeeting(configuration)
     }
 
     // MARK: Does the node serve?
@@ -70,7 +72,8 @@ struct Lifecycle: Sendable {
         if case .indexing = phase { return .syncing }
         if firstSync?.isIdle(table, configuration) == false { return .syncing }
         if let mismatch = ledger.seedMismatch(store) { return mismatch }
-        return awaitsRestOfLoad(store, ledger, table) ? .halfLoaded : .awaitingSeeds
+        if awaitsRestOfLoad(store, ledger, table) { return .halfLoaded }
+        return meeting.keepsClosed(ledger, table) ? .newDatabase : .awaitingSeeds
     }
 
     /// Why an answer to a client could be wrong or get lost now. The first reason that applies counts.
@@ -116,7 +119,9 @@ struct Lifecycle: Sendable {
     mutating func begin(_ store: StoreState, id: NodeID, isBulkLoading: Bool, at now: EngineInstant) {
         precondition(isJoining, "the start begins in the phase \(phase)")
         if !store.isEmpty, !store.gc.roster.knows(id) { admission.noteNewcomer() }
-        start.begin(isEmpty: store.isEmpty, isBulkLoading: isBulkLoading, isMember: admission.past == .member, at: now)
+        meeting.begin(store, beganEmpty: store.isEmpty || isBulkLoading, at: now)
+        let isMember: Bool = admission.past == .member && !meeting.isRequired
+        start.begin(isEmpty: store.isEmpty, isBulkLoading: isBulkLoading, isMember: isMember, at: now)
     }
 
     /// Membership has found other nodes. Until one of them has sent its data, this node would tell clients that records do
@@ -153,6 +158,7 @@ struct Lifecycle: Sendable {
     mutating func prove() {
         precondition(!isProved, "a node with a proof gives another one")
         proof = .held
+        meeting.end()
     }
 
     /// The store has found damage, or has joined a cluster with a history of its own. It may lack rows that no earlier
@@ -211,6 +217,7 @@ struct Lifecycle: Sendable {
     var invariants: KeyValuePairs<String, Bool> {
         [
             "an open node is in no bulk load": !isOpen || !start.isBulkLoading,
+            "an open node awaits no first meeting": !isOpen || !meeting.isRequired,
             "only a bulk load is followed by indexing": !isIndexing || start.isBulkLoading,
         ]
     }
@@ -219,8 +226,8 @@ struct Lifecycle: Sendable {
 
     var isJoining: Bool { if case .joining = phase { true } else { false } }
     var isIndexing: Bool { if case .indexing = phase { true } else { false } }
-    /// All data of this node came from other nodes.
-    var isBlank: Bool { !isOpen && start.beganEmpty }
+    /// All data of this node came from other nodes, or says nothing about the cluster's.
+    var isBlank: Bool { !isOpen && (start.beganEmpty || meeting.isRequired) }
 
     private var firstSync: FirstSync? {
         get { if case .firstSync(let sync) = phase { sync } else { nil } }
@@ -247,7 +254,7 @@ struct Lifecycle: Sendable {
     {
         guard !isStopping, var sync = firstSync else { return .wait }
         if let latest = start.latestOpening, now >= latest { return .open }
-        let earliest: EngineInstant = start.earliestOpening(sync, store, ledger, table, at: now)
+        let earliest: EngineInstant = start.earliestOpening(sync, meeting, store, ledger, table, at: now)
         defer { firstSync = sync }
         return sync.advance(table, configuration, own: store.summary, waitsUntil: earliest, at: now)
     }
@@ -262,7 +269,9 @@ struct Lifecycle: Sendable {
     /// A donor that has not ended the first sync may be able to by now. No node becomes synced before it has compared
     /// with a half-loaded one, so that one must not wait for a synced donor.
     mutating func noteHeartbeat(of node: NodeID, _ ledger: Ledger, _ table: PeerTable) {
+        meeting.notePeer(node, ledger, table)
         guard firstSync != nil else { return }
+        if meeting.needsData(of: node, ledger, table) { firstSync?.forgetDonors() }
         if table[report: node].isSynced || start.hasRestOfLoad(at: node, lacksRoster: false, ledger, table) {
             firstSync?.donorRecovered(node)
         }
@@ -281,6 +290,7 @@ struct Lifecycle: Sendable {
             firstSync?.reconciliationFailed(with: end.peer, isStoreFault: isStoreFault)
             return Progress()
         }
+        meeting.notePeer(end.peer, ledger, table)
         let isDonorSynced: Bool = outcome.isPeerSynced && ledger.trustsSyncedPeer(store)
         let hasSyncedDonor: Bool = isDonorSynced && outcome.isComplete
         guard var sync = firstSync else { return Progress(hasSyncedDonor: hasSyncedDonor, next: .judgeProof) }

@@ -32,10 +32,13 @@ struct Start: Sendable {
 
     /// Until when a start without a synced donor waits for further nodes.
     func earliestOpening(
-        _ sync: FirstSync, _ store: StoreState, _ ledger: Ledger, _ table: PeerTable, at now: EngineInstant
+        _ sync: FirstSync, _ meeting: FirstMeeting, _ store: StoreState, _ ledger: Ledger, _ table: PeerTable,
+        at now: EngineInstant
     ) -> EngineInstant {
-        // These two waits have no end. Each heartbeat of this node moves them on.
-        if ledger.seedMismatch(store) != nil || awaitsRestOfLoad(sync, store, ledger, table) {
+        // These three waits have no end. Each heartbeat of this node moves them on.
+        if ledger.seedMismatch(store) != nil || awaitsRestOfLoad(sync, store, ledger, table)
+            || meeting.keepsClosed(ledger, table)
+        {
             return now + configuration.heartbeatInterval * 2
         }
         // Members that are only heard of get a short time, since an attacker can invent them.

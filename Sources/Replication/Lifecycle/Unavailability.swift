@@ -6,6 +6,8 @@ package enum Unavailability: Hashable, Sendable, CaseIterable {
     case syncing
     /// The node has a part of the data, and reaches no node with the rest.
     case halfLoaded
+    /// The node declares collections, and its new database has not met the cluster.
+    case newDatabase
     /// The node has no data, and a seed has another key.
     case otherKey
     /// The node has no data, and a seed has another transport.

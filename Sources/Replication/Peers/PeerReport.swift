@@ -17,6 +17,8 @@ struct PeerReport: Hashable, Sendable {
     private(set) var isSynced = false
     /// All its data came from other nodes.
     private(set) var isBlank = false
+    /// Since when its heartbeats have said that it is not blank.
+    private(set) var notBlankSince: EngineInstant?
     /// For which members the peer is a witness, as in `ReplicationMessage.Heartbeat`; `nil`: it is none.
     private(set) var witness: UInt32?
     /// Since when the peer's root has differed from this node's although all its changes are here; `nil`: it does not.
@@ -55,6 +57,7 @@ struct PeerReport: Hashable, Sendable {
         lastSign = now
         (summary, gcDigest) = (heartbeat.summary, heartbeat.gcDigest)
         (isReady, isSynced, isBlank) = (heartbeat.isReady, heartbeat.isSynced, heartbeat.isBlank)
+        notBlankSince = isBlank ? nil : notBlankSince ?? now
         witness = heartbeat.witness
         unequalSince = heartbeat.summary == own ? nil : unequalSince ?? now
         if heartbeat.summary == own {

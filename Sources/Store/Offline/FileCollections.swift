@@ -9,6 +9,14 @@ package struct FileCollections: Sendable {
     /// The collections with a history, declared or not.
     package private(set) var histories: [String] = []
 
+    /// Whether the node of this file has followed shared declarations. `false` for a missing or unreadable file. Blocks.
+    package static func areShared(in name: String) -> Bool {
+        do throws(StoreError) {
+            let connection: Connection = try FileCheck.open(SystemFiles.resolved(name) ?? name)
+            return try connection.source() != nil
+        } catch { return false }
+    }
+
     /// Reads a few pages, changes nothing, and blocks. Throws if the file is missing or is not a node's.
     package init(_ name: String) throws(StoreError) {
         let connection: Connection = try FileCheck.open(SystemFiles.resolved(name) ?? name)

@@ -29,8 +29,9 @@ package struct FirstDatabase: Equatable {
         identity = found
     }
 
-    /// Makes the file, which must not exist. After a throw it may be left.
-    package func write(to path: String, members: [String]) throws(StoreError) {
+    /// Makes the file, which must not exist. After a throw it may be left. `isFounder`: a node serves on it before it has met a
+    /// member, so only the very first start of a cluster may use it.
+    package func write(to path: String, members: [String], isFounder: Bool = false) throws(StoreError) {
         var configuration = StoreConfiguration(path: path)
         configuration.place = ClusterPlace(name: clusterName, leads: "")
         configuration.newCluster = { [identity] _ in identity }
@@ -42,7 +43,10 @@ package struct FirstDatabase: Equatable {
             _ = try Schema.migrate(connection, path: path, newNodeID: configuration.newNodeID)
             try RecordTable.install(connection)
             _ = try ClusterRecord.open(connection, configuration)
-            try GCRecord.change(connection) { $0.roster = roster }
+            try GCRecord.change(connection) { state in
+                state.roster = roster
+                if isFounder { state.meeting = .done }
+            }
         }
     }
 

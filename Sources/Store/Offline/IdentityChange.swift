@@ -52,6 +52,7 @@ package enum IdentityChange: Sendable {
                 try connection.execute("DELETE FROM cluster")
             case .newCluster:
                 try GCRecord.forgetMembers(connection)
+                try GCRecord.change(connection) { if $0.meeting == .pending { $0.meeting = .done } }
                 guard let (_, old) = try ClusterRecord.read(connection) else { break }
                 try ClusterRecord.write(old.branched(nodeID.rawValue).founded, connection)
             }

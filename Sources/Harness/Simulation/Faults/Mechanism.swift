@@ -198,6 +198,8 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case knownCluster
     /// A node with a part of a donor's rows stays closed.
     case wholeLoad
+    /// A node with collections and a new database stays closed until it has met a member, or has founded the cluster.
+    case firstMeeting
     /// With the profile `wan`, a member with data opens within seconds, however slow its first sync is.
     case startLimit
     /// A comparison with one start of a node proves the tokens of all its earlier starts.

@@ -17,6 +17,7 @@ final class SimulatedNode {
     /// The hub and the site that its next start names.
     var hub: String?
     var site: String?
+    var newDatabase: ReplicationConfiguration.NewDatabaseRule = .unwatched
     var link = LinkLoad()
     /// Those of all its databases.
     var commitCount: Int = 0

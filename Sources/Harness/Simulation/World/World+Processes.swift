@@ -119,6 +119,7 @@ extension World {
         var replication: ReplicationConfiguration = replicationConfiguration(of: node)
         replication.retirementLimit = .seconds(4)
         replication.disabled = disabledRules()
+        replication.newDatabase = node.newDatabase
         replication.awaitsEdits = node.files != nil && !options.without.contains(.editBarrier)
         if hasShortMemory { replication.syncTimeout = .seconds(5) }
         let model: any TransportModel
