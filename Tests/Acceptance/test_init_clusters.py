@@ -181,7 +181,7 @@ def test_a_later_site_gets_the_edits_and_no_secret_of_another_host() -> None:
         desk.type("sed -i 's/port: 8080/port: 8088/' firm/north/config.yaml; cp -a firm before")
         desk.type("auto-cluster-sync init firm --hosts east")
         changed = desk.type("diff -rq before firm | grep -o ' firm[^ ]*' | sort; true").split()
-        hub = ["firm/192.0.2.1/first.db", "firm/192.0.2.1/wg0.conf"]
+        hub = ["firm/192.0.2.1/first.db", "firm/192.0.2.1/founder.db", "firm/192.0.2.1/wg0.conf"]
         assert changed == [*hub, "firm/north/first.db", "firm/prometheus.yml", "firm:"]
         assert "port: 8088" in desk.type("cat firm/east/config.yaml")
         assert len(set(desk.type("grep -h encrypt_key firm/*/config.yaml").splitlines())) == 1

@@ -171,6 +171,18 @@ def test_install_waits_for_each_lock_of_apt_and_dpkg(tmp_path: pathlib.Path) -> 
     assert "held by process 7" in output and "for 10 minutes" in output
 
 
+@pytest.mark.parametrize("lost", [f"/var/lib/{NAME}", f"/var/lib/{NAME} /etc/{NAME}"])
+def test_only_the_first_installation_of_the_first_host_takes_founder_db(tmp_path: pathlib.Path, lost: str) -> None:
+    desk = make_host(tmp_path, "--hosts a,b")
+    assert desk.type("ls firm/*/founder.db").split() == ["firm/a/founder.db"]
+    desk.type("cp firm/a/founder.db founder.db")
+    for source in "founder.db", "firm/a/first.db":
+        install(desk, "firm/a")
+        desk.type(f"cmp {source} /var/lib/{NAME}/todos.db")
+        assert desk.type(f"find firm /etc/{NAME} -name founder.db") == ""
+        desk.type(f"rm -r {lost}; mkdir -p /etc/{NAME}")
+
+
 def test_a_restore_founds_a_cluster_only_on_request(tmp_path: pathlib.Path) -> None:
     def restore(folder: str, options: str = "") -> str:
         desk.type(f"rm -rf /etc/{NAME} /var/lib/{NAME}; mkdir /etc/{NAME}")

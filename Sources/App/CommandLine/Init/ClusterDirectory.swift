@@ -138,6 +138,11 @@ struct ClusterDirectory {
             // An old host that loses its disk has to wait for the new ones too.
             for host in hosts where folder(host).has(HostFolder.firstDatabase) {
                 if let first { try changes.replace(folder(host).path + HostFolder.firstDatabase, first) }
+                guard first != nil, folder(host).has(HostFolder.founderDatabase) else { continue }
+                let path: String = folder(host).path + HostFolder.founderDatabase
+                try changes.replace(
+                    path,
+                    folder(host).content(of: FirstDatabase(path: path), members: hosts + newHosts, isFounder: true))
             }
             return Addition(
                 newHosts: newHosts, changedHosts: changed, wasOutdated: wasOutdated, model: model, hasHub: old != nil,

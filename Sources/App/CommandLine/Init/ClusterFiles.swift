@@ -41,11 +41,10 @@ struct ClusterFiles {
         let common: [String: String] = newSecrets()
         return try FileChanges.make { changes in
             if access(directory, F_OK) != 0 { try changes.createFolder(directory) }
-            let first: [UInt8]? =
-                hosts.all.isEmpty || isRestored
-                ? nil
-                : try HostFolder(of: nil, in: directory).content(
-                    of: FirstDatabase(clusterName: name), members: hosts.all)
+            let cluster: FirstDatabase? = hosts.all.isEmpty || isRestored ? nil : FirstDatabase(clusterName: name)
+            let first: [UInt8]? = try cluster.map {
+                try HostFolder(of: nil, in: directory).content(of: $0, members: hosts.all)
+            }
             var authority = try Authority(directory: directory)
             let nodes: [String?] = hosts.all.isEmpty ? [nil] : hosts.all
             let settings: [Settings] = try nodes.map { host in
@@ -61,6 +60,10 @@ struct ClusterFiles {
                     try changes.create(folder.path + name, text.utf8)
                 }
                 if let first { try changes.create(folder.path + HostFolder.firstDatabase, first) }
+                if let cluster, host == hosts.all.first {
+                    let founder: [UInt8] = try folder.content(of: cluster, members: hosts.all, isFounder: true)
+                    try changes.create(folder.path + HostFolder.founderDatabase, founder)
+                }
                 if let host {
                     try authority.certify(host, aliases: tunnel.map { [$0.address] } ?? [], in: folder, &changes)
                 }
@@ -124,7 +127,6 @@ struct ClusterFiles {
         if let placement {
             lines += [
                 "cluster:", "  name: \"\(name)\"", placement.seedsLine, "  encrypt_key: \"\(key)\"",
-                "  declarations: shared # After the first 'auto-cluster-sync apply', collections.yaml no longer counts.",
             ]
             if let hub = hosts.hub { lines += ["  profile: wan", "  hub: \"\(hub)\""] }
         }

@@ -9,6 +9,8 @@ internal import TransportKit
 struct HostFolder {
     static let configuration: String = "config.yaml"
     static let firstDatabase: String = "first.db"
+    /// Stands in for `first.db` at the first start of the first host. The script that has used it removes it.
+    static let founderDatabase: String = "founder.db"
     private static let maxFileBytes: Int = 16 << 20
 
     /// Ends with a slash.
@@ -38,10 +40,10 @@ struct HostFolder {
     }
 
     /// The content of `first.db`. SQLite makes it in this folder.
-    func content(of database: FirstDatabase, members: [String]) throws -> [UInt8] {
+    func content(of database: FirstDatabase, members: [String], isFounder: Bool = false) throws -> [UInt8] {
         let name: String = "draft-\(Self.newToken().prefix(16)).db"
         defer { remove(path + name) }
-        try database.write(to: path + name, members: members)
+        try database.write(to: path + name, members: members, isFounder: isFounder)
         return try read(name).bytes
     }
 

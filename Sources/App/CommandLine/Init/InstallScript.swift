@@ -108,6 +108,8 @@ struct InstallScript {
             for _ in $(seq "$1"); do if reaches_hub && dials_hub; then return 0; else sleep 2; fi; done
             [ "$1" = 0 ]
         }
+        # After the loss of its disk, the first host waits for a member like any other.
+        forget_founder() { rm -f "$folder/founder.db" || echo "$host: remove founder.db from its folder" >&2; }
         stage_as() {
             [ -f "$2" ] || fail "$2 is no file; expected [--here] [--restore BACKUP [--new-cluster]] [PACKAGE.deb]"
             [ -r "$2" ] || fail "cannot read $2"
@@ -143,7 +145,7 @@ struct InstallScript {
         mkdir "$stage/files"
         for file in "$folder"/*; do
             case ${file##*/} in
-            first.db) stage_as files/first.db "$file" ;;
+            first.db | founder.db) stage_as "files/${file##*/}" "$file" ;;
             install | start | wg0.conf.new | node.log | node.pid | *.deb | *.db | *.db[-.]*) ;;
             *) [ -d "$file" ] || stage_as "files/${file##*/}" "$file" ;;
             esac
@@ -179,6 +181,7 @@ struct InstallScript {
                 cat output; cat errors >&2; exit $status' || status=$?
             [ $status != 255 ] || fail "the connection broke, and the host has not come back"
             [ $status = 0 ] || exit 1
+            forget_founder
             exit
         fi
 
@@ -194,7 +197,7 @@ struct InstallScript {
         for file in *; do
             target=$etc/$file
             case $file in
-            first.db) continue ;;
+            first.db | founder.db) continue ;;
             wg0.conf) target=$tunnel ;;
             *.yaml) grep -q '[^[:space:]]' "./$file" || fail "$file is empty" ;;
             esac
@@ -243,6 +246,7 @@ struct InstallScript {
 
         note_pending "$must_restart"
         if $must_reload; then touch $reload; fi
+        [ ! -e "$record" ] || rm -f founder.db
         if [ -e ../backup.db ]; then
             if has_first; then $name init . --check-backup ../backup.db; fi
             install -d -m 700 -o $name -g $name $data
@@ -264,7 +268,8 @@ struct InstallScript {
             rm -f $data/todos.db-wal $data/todos.db-shm
             mv $data/draft.db $data/todos.db
         fi
-        rm -f first.db
+        rm -f first.db founder.db
+        forget_founder
 
         former_sum=
         sums=$(grep -s ' backup.db$' "$record" || true; for file in *; do echo "$(sha256sum <"$file") $file"; done)

@@ -12,7 +12,8 @@ struct StartScript {
         has_database() { [ -e "$1/todos.db" ] || [ -e "$1/todos.db-wal" ] || [ -e "$1/todos.db-acs-recovery" ]; }
         draft_first() {
             rm -f "$1"/draft.db*
-            cp first.db "$1/draft.db"
+            # With founder.db the node serves before it has met a member, so that file is for one start only.
+            if [ -e founder.db ]; then cp founder.db "$1/draft.db"; else cp first.db "$1/draft.db"; fi
             chmod 600 "$1/draft.db"
             auto-cluster-sync adopt "$1/draft.db" >/dev/null
             rm -f "$1"/draft.db-*
@@ -37,6 +38,7 @@ struct StartScript {
             draft_first .
             mv draft.db todos.db
         fi
+        rm -f founder.db
         setsid auto-cluster-sync -config config.yaml </dev/null >>node.log 2>&1 &
         echo $! >node.pid
         # Show why a node ends at once, such as a port in use.
