@@ -23,6 +23,7 @@ node:
     path: ./todos-zmq1.db # this node's own file; created when it is missing
 
 cluster:
+  bootstrap: true # serves alone with a new database; remove this line once the cluster has data
   # Some nodes of the cluster. One that answers is enough. A node skips its own address, so the list can be the same on
   # every node.
   seeds:

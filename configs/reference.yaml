@@ -189,14 +189,14 @@ cluster:
   # names none or another, all nodes talk directly. Default: there is no hub.
   hub:
 
-  # local: the node has the collections and views of its own files. shared: it has those only until the first apply, and
-  # then follows the declarations that apply stores in the cluster.
-  declarations: local
+  # shared: the node has the collections and views of its own files until the first apply, and then follows the
+  # declarations that apply stores in the cluster. local: it keeps its own, with their rights.
+  declarations: shared
 
   # true: no seed has data. If no other node answers within two seconds, this node begins the cluster, and is synced.
-  # Use it for the first start of a new cluster, and remove it afterwards. false: a new, empty database waits for its
-  # seeds up to join_timeout, since they may hold data, and is not synced before each of them or a synced member has
-  # answered.
+  # Use it for the first start of a new cluster, and remove it afterwards. false: a new, empty database waits for a
+  # member or all its seeds, since they may hold data. A node without collections serves after join_timeout, but is not
+  # synced.
   bootstrap: false
 
   # Seconds that a node waits at its start for seeds that do not answer. With the profile wan, a member with data waits

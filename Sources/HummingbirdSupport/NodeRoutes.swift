@@ -14,7 +14,8 @@ final class NodeRoutes: Sendable {
     private static let lastAnswerLimit: Duration = .seconds(2)
 
     let operations: [Operation]
-    private let responder: Responder
+    private let responder: LockedBox<Responder>
+    private let describe: @Sendable () -> API
     private let baseDepth: Int
     private let hasTLS: Bool
     /// Its end stops the streams of events.
@@ -33,11 +34,14 @@ final class NodeRoutes: Sendable {
             NodeParts(node, signals: nil), tokens: tokens, limits: settings.http.limits,
             basePath: settings.http.basePath + base)
         (operations, baseDepth) = (rest.api.endpoints.map(\.operation), base.split(separator: "/").count)
-        responder = Responder(
-            rest.api, limits: settings.http.limits, browsers: settings.browserRules, tokens: tokens.general,
-            observer: rest.observer)
+        responder = LockedBox(
+            Responder(
+                rest.api, limits: settings.http.limits, browsers: settings.browserRules, tokens: tokens.general,
+                observer: rest.observer))
         let (stopped, stop) = AsyncStream<Void>.makeStream()
         self.stop = stop
+        describe = rest.describe
+        followRights(of: node)
         node.attach(rest.hooks) { [services = rest.services] in
             await withDiscardingTaskGroup { group in
                 for (_, service) in services { group.addTask { try? await service.run() } }
@@ -60,13 +64,24 @@ final class NodeRoutes: Sendable {
             address?.isOnThisMachine(reaching: (context as? AddressRequestContext)?.localAddress) == true
         let client: Client = Client(
             address: { address }, isOnThisMachine: isOnThisMachine, isEncrypted: hasTLS, cut: { cut.finish() })
-        var response: Response = try await responder.respond(to: head, body: request.body, from: client)
+        var response: Response = try await responder.value.respond(to: head, body: request.body, from: client)
         // The connection is the server's business.
         response.headers[.connection] = nil
         guard head.method != .head else { return response.createHeadResponse() }
         guard response.body.contentLength == nil else { return response }
         response.body = ResponseBody { [body = response.body] in try await self.send(body, to: $0, until: cuts) }
         return response
+    }
+
+    /// The routes stay as they are, and lose the rights that shared declarations withdraw.
+    private func followRights(of node: Node) {
+        let serve: @Sendable () -> Void = { [weak self] in
+            guard let self else { return }
+            responder.value = responder.value.serving(describe())
+        }
+        node.onSharedDeclarations(serve: serve, follow: {})
+        // A running node may have received some meanwhile.
+        if node.sharedDeclarations != nil { node.serveAnew(serve) }
     }
 
     /// Writes a live query or a long list. The server stops before the node, and would wait for ever for its readers.

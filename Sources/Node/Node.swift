@@ -218,7 +218,7 @@ public final class Node: Sendable {
         configuration.collections = settings.database.collections
         configuration.layoutsOfSource = { [keeper] in keeper.resume(from: $0) }
         // A further reader costs several megabytes, so only a node that may get collections later has one in reserve.
-        configuration.expectsCollections = self.configuration.declarationFiles.count > 1 || keeper.follows
+        configuration.expectsCollections = self.configuration.declarationFiles.count > 1 || keeper.buildsTables
         if !standsAlone {
             configuration.caughtUpTo = { [weak self] in self?.parts?.member?.gate.caughtUpTo.value ?? 0 }
         }

@@ -63,6 +63,11 @@ package struct NodeAPI: Sendable {
             further: [feed.endpoint] + AdminEndpoints(parts: parts).all + [imports.ofTodos]
                 + RosterEndpoints(parts: parts).all,
             isReady: { parts.isServing })
+        common.refusal = {
+            guard !parts.isServing else { return nil }
+            // This wait may never end without an operator.
+            return parts.readiness == .closed(.newDatabase) ? .notReady(.closed(.newDatabase)) : .notReady
+        }
         common.endpoints =
             parts.isEmbedded ? health.all : common.endpoints + KeyEndpoints(node: node).all + pages(health)
         let consistency: Consistency = Consistency(parts: parts, seats: feed.seats, logger: logger)
@@ -103,9 +108,8 @@ package struct NodeAPI: Sendable {
                 CollectionEndpoints(node: node, basePath: basePath).all + [DropEndpoint(node: node).endpoint]
             api.endpoints = api.endpoints.map(AdminGuard(declarations.collections).around)
             (api.tags, api.roles) = (records.tags + api.tags + [AdminEndpoints.tag], tokens.roles)
-            let isShared: Bool = node.configuration.sharesDeclarations
             api.notFound = { [all = declarations.collections + declarations.views] path, caller in
-                Problem.unknownCollection(at: path, for: caller, among: all, isShared: isShared)
+                Problem.unknownCollection(at: path, for: caller, among: all, isShared: node.takesApply)
             }
             api.example = { [examples = RequestExamples(declarations.collections)] in examples.example(of: $0) }
             if parts.isEmbedded {

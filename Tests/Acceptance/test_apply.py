@@ -49,7 +49,7 @@ TEA = "/api/products/tea"
 
 def configure(node):
     node.settings["collections"] = copy.deepcopy(OWN)
-    node.settings["cluster"] |= {"declarations": "shared", "join_timeout": 1}
+    node.settings["cluster"]["join_timeout"] = 1
     node.settings["node"]["database"] |= {"collection_interval": 1, "tombstone_retention": 1}
     node.settings["node"]["http"] |= {
         "admin_token": ADMIN,

@@ -64,6 +64,8 @@ def test_a_till_shows_no_later_record_by_a_withdrawn_right(tmp_path, transport, 
                 file.unlink()
         apply(office, accounts("clerk"), "--yes")
         Client(office, ADMIN).load("accounts", [{"id": f"a{n}", "text": prose(n, 12)} for n in range(2_000)])
+        if past == "new":
+            till.found_alone()
         if past != "cut off":
             till.start_ready()
         assert Client(till, BUYER).get("/api/accounts").json == []
@@ -103,6 +105,7 @@ def test_a_reinstalled_office_does_not_speak_for_its_cluster(nodes, tmp_path):  
     for file in tmp_path.glob("office.db*"):
         file.unlink()
     office.settings["collections"] = FIRST
+    office.found_alone()
     for _ in range(2):
         office.start_ready()
         has(operate(office, "declare")[1], NEWER, "unknown members")
@@ -172,6 +175,8 @@ def test_the_advice_for_an_unknown_collection_fits_the_node(nodes, declarations,
     node = nodes[0]
     node.settings["cluster"]["declarations"] = declarations
     start_cluster([node], executable())
+    has(Client(node).expect(404, "GET /api/missing").json["detail"], "SIGHUP")
+    apply(node, FIRST, "--yes")
     answer = Client(node).expect(404, "GET /api/missing").json["detail"]
     for text in [answer, operate(node, "export", "--collection", "missing", status=1)[1]]:
         assert right in text and wrong not in text
@@ -181,6 +186,7 @@ def test_the_advice_for_an_unknown_collection_fits_the_node(nodes, declarations,
 def test_the_schema_dialog_advises_apply(nodes, stage):  # noqa: F811
     node = nodes[0]
     start_cluster([node], executable())
+    apply(node, OWN, "--yes")
     page = LivePage(stage, node, tab="#/pages")
     page.expect("the table is shown", "#page-schema-open", "Schema")
     page.click("#page-schema-open")

@@ -224,6 +224,7 @@ def test_a_first_sync_is_not_missed(tmp_path, is_bulk_load):
         first.stop()
         new.settings["collections"] = first.settings["collections"]
         new.settings["cluster"] |= {"seeds": [first.address], "join_timeout": 1}
+        new.found_alone()
         new.start_ready()
         job = Job(new)
         assert job.run() == []

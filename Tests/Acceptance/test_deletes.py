@@ -49,6 +49,7 @@ def test_a_backup_brings_no_deleted_values_into_a_new_record(tmp_path: pathlib.P
             eventually("the delete is collected", lambda: all("floor" in n.info()["collection"] for n in [a, b]))
         wipe(b)
         a.stop()
+        b.found_alone()
         b.start_ready()
         b.ask("PATCH", f"{ORDER}?create=true", {"customer": "eva", "items": {"$add": 1}})
         a.start()

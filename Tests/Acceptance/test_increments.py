@@ -159,6 +159,7 @@ def test_an_export_is_refused_where_it_could_count_twice(pair: list[Node], tmp_p
     first.stop()
     if past == "new":
         lose_disk(second)
+        second.found_alone()
     second.settings["cluster"]["join_timeout"] = 1
     second.start_ready()
     before, missing = counts(second), "unknown members" if past == "new" else first.name

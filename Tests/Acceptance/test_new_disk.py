@@ -17,6 +17,7 @@ def test_an_addition_to_a_set_notes_what_it_has_seen():
         new = nodes[1]
         lose_disk(new)
         new.settings["cluster"]["join_timeout"] = 1
+        new.found_alone()
         new.start_ready()
         Client(new).expect(201, "PUT /api/lists/a", {})
         Client(new).expect(200, "PATCH /api/lists/a", {"members": {"$add": ["ben"]}})

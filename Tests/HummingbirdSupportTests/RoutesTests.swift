@@ -1,3 +1,4 @@
+import ACSNodeConfiguration
 import AutoClusterSyncHummingbird
 import AutoClusterSyncNode
 import Foundation
@@ -116,6 +117,23 @@ struct RoutesTests {
             #expect(try await site.call("GET /api/notes", nil, ["host": "other.example"]).status == 421)
             let preflight: HTTPHeaders = ["origin": "https://shop.example", "access-control-request-method": "PUT"]
             #expect(try await site.call("OPTIONS /api/notes/a", nil, preflight).status == 204)
+        }
+    }
+
+    @Test("The routes lose the rights that shared declarations withdraw, and the program keeps its fields")
+    func sharedDeclarations() async throws {
+        try await withSite {
+            try $0.addRoutes(of: $1)
+        } _: { (site: Site) async throws in
+            let staff: HTTPHeaders = ["authorization": "Bearer \(Self.token)"]
+            #expect(try await site.call("PUT /api/prices/tea", #"{"cents": 7}"#, staff).status == 201)
+            #expect(try await site.call("GET /api/prices/tea").status == 200)
+            let text = "collections: {prices: {fields: {euros: integer}, access: {read: staff, write: staff}}}"
+            try await site.node.apply(CollectionsFile(text: text))
+            #expect(try await site.call("GET /api/prices/tea").status == 401)
+            #expect(try await site.call("GET /api/prices/tea", nil, staff).text.contains("cents"))
+            #expect(try await site.call("GET /api/notes", nil, staff).status == 403)
+            try await site.node.collection("notes", of: [String: String].self).put(["id": "a", "text": "in Swift"])
         }
     }
 

@@ -51,6 +51,9 @@ final class DeclarationReload: Sendable {
                 node.serveAnew(serve)
                 return node.logger.log(.info, "Reloaded", [.reloaded: "roles"])
             }
+            if node.configuration.collections.isEmpty, !settings.collections.isEmpty {
+                try await node.requireMetCluster()
+            }
             node.logger.info("Applying changed declarations")
             node.logger.noteWarnings(of: settings)
             try await node.declare(Declarations(settings), serve: serve)

@@ -8,6 +8,8 @@ final class DeclarationKeeper: Sendable {
     enum Obstacle: String, Sendable {
         case clear = "yes"
         case full, unreadable, failed
+        /// See `Settings.keepsOwnTables`.
+        case program
     }
 
     /// The shared declarations, as far as this release can read them.
@@ -21,9 +23,9 @@ final class DeclarationKeeper: Sendable {
     /// The program's part in a change. Neither call may block.
     struct Listener: Sendable {
         /// Makes the routes from `served`.
-        var serve: @Sendable () -> Void = {}
+        let serve: @Sendable () -> Void
         /// The tables have to follow.
-        var follow: @Sendable () -> Void = {}
+        let follow: @Sendable () -> Void
     }
 
     private struct State: Sendable {
@@ -31,7 +33,9 @@ final class DeclarationKeeper: Sendable {
         /// The shared text that `ofTables` comes from; `nil`: they are the node's own.
         var source: String?
         var wanted: Wanted?
-        var listener = Listener()
+        var listeners: [Listener] = []
+
+        func serve() { for listener in listeners { listener.serve() } }
     }
 
     /// The key of the tag with the `obstacle`. Only a node that follows has it.
@@ -41,14 +45,18 @@ final class DeclarationKeeper: Sendable {
     let served: LockedBox<Declarations>
     /// Also on a node that does not follow them.
     let received: LockedBox<SharedDeclarations?> = LockedBox(nil)
-    let obstacle: LockedBox<Obstacle> = LockedBox(.clear)
+    let obstacle: LockedBox<Obstacle>
     /// See `Settings.sharesDeclarations`.
     let follows: Bool
+    /// Whether the tables follow too, and not only the rights.
+    let buildsTables: Bool
     private let state: LockedBox<State>
 
     init(_ settings: Settings) {
         let own = Declarations(settings)
         follows = settings.sharesDeclarations
+        buildsTables = follows && !settings.keepsOwnTables
+        obstacle = LockedBox(settings.keepsOwnTables ? .program : .clear)
         served = LockedBox(own)
         state = LockedBox(State(ofTables: own))
     }
@@ -61,11 +69,11 @@ final class DeclarationKeeper: Sendable {
     /// What the tables have yet to follow.
     var pending: Wanted? { state.update { $0.wanted?.text == $0.source ? nil : $0.wanted } }
 
-    func listen(_ listener: Listener) { state.update { $0.listener = listener } }
+    func listen(_ listener: Listener) { state.update { $0.listeners.append(listener) } }
 
     /// See `StoreConfiguration.layoutsOfSource`.
     func resume(from source: String) -> [CollectionLayout]? {
-        guard follows, let file = try? CollectionsFile(text: source) else { return nil }
+        guard buildsTables, let file = try? CollectionsFile(text: source) else { return nil }
         change {
             $0.ofTables = Declarations(file)
             $0.source = source
@@ -84,15 +92,15 @@ final class DeclarationKeeper: Sendable {
             guard follows, old?.text != shared.text else { return }
             let (file, fault): (CollectionsFile, ConfigurationError?) = CollectionsFile.readablePart(of: shared.text)
             state.wanted = Wanted(text: shared.text, declarations: Declarations(file), fault: fault?.description)
-            obstacle.value = .clear
+            if buildsTables { obstacle.value = .clear }
             isNews = true
         }
         return isNews
     }
 
-    func askToFollow() { state.value.listener.follow() }
+    func askToFollow() { for listener in state.value.listeners { listener.follow() } }
 
-    /// The store has the tables of `new`. `serve` stands in for that of the listener.
+    /// The store has the tables of `new`. `serve` stands in for that of the listeners.
     func noteTables(of new: Declarations, source: String?, serve: () -> Void) {
         state.update { state in
             state.ofTables = new
@@ -107,7 +115,7 @@ final class DeclarationKeeper: Sendable {
     private func change(_ body: (inout State) -> Void) {
         state.update { state in
             body(&state)
-            if Self.declarations(in: state) != served.value { publish(state, serve: state.listener.serve) }
+            if Self.declarations(in: state) != served.value { publish(state, serve: state.serve) }
         }
     }
 

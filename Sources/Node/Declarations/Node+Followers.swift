@@ -77,6 +77,7 @@ extension Node {
             case _ where !replica.isRunning: "out of reach"
             case .full?: "no disk space for the new tables"
             case .unreadable?: "the release is too old for these declarations"
+            case .program?: "a Swift program, which obeys the withdrawn rights and keeps its own fields"
             case .failed?: "a fault, which the log there names"
             case .clear?, nil: nil
             }

@@ -1,5 +1,7 @@
+internal import ACSCluster
 package import ACSNodeConfiguration
 internal import ACSReplicatedData
+internal import ACSReplication
 internal import ACSRuntime
 internal import ACSStore
 internal import Logging
@@ -17,6 +19,19 @@ extension Node {
         }
     }
 
+    /// Whether only `apply` changes the node's collections, and its own files no longer do.
+    package var takesApply: Bool { keeper.buildsTables && keeper.isShared }
+
+    /// Throws unless the node may set declarations. A new database knows nothing of the rights that its cluster has withdrawn.
+    package func requireMetCluster() async throws(NodeError) {
+        let isNew: Bool? = await look { core, _ in core.replication.hasNewDatabase }
+        guard isNew ?? (!standsAlone && beganEmpty.isSet) else { return }
+        throw NodeError(
+            .refused,
+            "this node's database is new, and has not met its cluster, which may have newer declarations: start the nodes "
+                + "that 'auto-cluster-sync status' names. If none has data, set cluster.bootstrap: true for one start")
+    }
+
     /// What the node is meant to serve, as a document for `collections_file`. It may still build the tables for that.
     package var declarationsInForce: String { keeper.pending?.text ?? keeper.ofTables.file.text }
 
@@ -26,7 +41,7 @@ extension Node {
     }
 
     /// Whether the tables have yet to follow the shared declarations.
-    package var hasToFollow: Bool { keeper.pending != nil }
+    package var hasToFollow: Bool { keeper.buildsTables && keeper.pending != nil }
 
     /// Call this before the node runs. `serve` makes the routes from `declarations`. `follow` asks for a call of
     /// `followSharedDeclarations`. Any thread calls them, and neither may block.
@@ -91,7 +106,7 @@ extension Node {
 
     private func receive(_ record: UserRecord, isCommit: Bool) {
         guard let shared = SharedDeclarations(record), keeper.receive(shared, isCommit: isCommit) else { return }
-        if beganEmpty.isSet, !isServing { awaitsFirstTables.set() }
+        if keeper.buildsTables, beganEmpty.isSet, !isServing { awaitsFirstTables.set() }
         keeper.askToFollow()
     }
 }

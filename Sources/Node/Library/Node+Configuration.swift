@@ -52,16 +52,12 @@ extension Node {
             given.values.merge(named.compactMapValues { $0 }) { $1 }
             given.collections = collections.mapValues(\.json)
             given.views = views.mapValues(\.json)
-            let resolved: Settings
+            var resolved: Settings
             do throws(ConfigurationError) {
                 resolved = try Settings.resolve(
                     path.map { ["config": $0] } ?? [:], given: given, transports: transports)
             } catch { throw NodeError(.configuration, error.description) }
-            guard !resolved.sharesDeclarations else {
-                throw NodeError(
-                    .configuration,
-                    "cluster.declarations: expected local, since a program's types and routes cannot follow 'apply'")
-            }
+            resolved.keepsOwnTables = true
             return resolved
         }
     }

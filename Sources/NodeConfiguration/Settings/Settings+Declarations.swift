@@ -70,16 +70,22 @@ extension Settings {
         return warnings
     }
 
-    /// For each role that no token can have, each owner without a field, and each reference to nothing. A node that follows
-    /// the shared declarations may lack roles.
-    var declarationFaults: [ConfigurationFault] {
+    /// For each role that no token can have, each owner without a field, and each reference to nothing. `mayLackRoles`: see
+    /// `mayLackRoles(saysShared:)`.
+    func declarationFaults(mayLackRoles: Bool) -> [ConfigurationFault] {
         let ofJWT: Set<String> = http.jwt == nil ? [] : [Access.owner, Access.authenticated]
         let faults: [ConfigurationFault] = ofJWT.intersection(http.roles.keys).sorted().map {
             ConfigurationFault(
                 location: "\(SettingsTable.rolesKey).\($0)",
                 message: "node.http.jwt needs this name; choose another one")
         }
-        return faults + (sharesDeclarations ? [] : roleFaults) + referenceFaults
+        return faults + (mayLackRoles ? [] : roleFaults) + referenceFaults
+    }
+
+    /// Whether roles without tokens are only warnings. So they are once shared declarations have replaced the node's own, and if
+    /// the file asks for those, since it may be a copy of what the whole cluster declares. May read the database.
+    func mayLackRoles(saysShared: Bool) -> Bool {
+        saysShared || sharesDeclarations && !roleFaults.isEmpty && FileCollections.areShared(in: database.path)
     }
 
     /// For the roles that a node with shared declarations lacks.

@@ -35,13 +35,13 @@ extension Settings {
         settings.declarationFiles = [path, collectionsPath].compactMap(\.self)
         settings.views = try given.views(besides: draft.views)
             .compiled(over: settings.collections, path: viewsPath ?? collectionsPath)
-        settings.warnings += settings.declarationWarnings + (settings.sharesDeclarations ? settings.roleWarnings : [])
+        let mayLackRoles: Bool = settings.mayLackRoles(saysShared: draft.sharesDeclarations == true)
+        settings.warnings += settings.declarationWarnings + (mayLackRoles ? settings.roleWarnings : [])
         if !isReload, let fault = settings.cluster?.keyringFault ?? settings.cluster?.clearFault {
             throw ConfigurationError(path: path, faults: [fault])
         }
-        guard settings.declarationFaults.isEmpty else {
-            throw ConfigurationError(path: path, faults: settings.declarationFaults)
-        }
+        faults = settings.declarationFaults(mayLackRoles: mayLackRoles)
+        guard faults.isEmpty else { throw ConfigurationError(path: path, faults: faults) }
         if let fault = draft.rpcFault ?? settings.clearKeysFault {
             throw ConfigurationError(path: path, faults: [fault])
         }

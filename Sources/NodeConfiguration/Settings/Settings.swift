@@ -94,7 +94,9 @@ package struct Settings: Sendable, Equatable {
     package var collections: [CollectionDeclaration] = []
     package var views: [CollectionDeclaration] = []
     /// Whether the declarations that `apply` stores in the cluster replace `collections` and `views`.
-    package var sharesDeclarations: Bool = false
+    package var sharesDeclarations: Bool = true
+    /// A program's types and routes are made for its own collections. Of shared declarations, it obeys only the rights.
+    package var keepsOwnTables: Bool = false
     /// The files that `collections` and `views` were read from.
     package var declarationFiles: [String] = []
     /// Finds the files that `http` names.

@@ -35,6 +35,8 @@ package struct SettingsDraft: Sendable, Equatable {
     var joinTimeout: Duration?
     var syncTimeout: Duration?
     var gcInterval: Duration?
+    /// `nil`: the file does not say it.
+    var sharesDeclarations: Bool?
     /// The file with the cluster key. `readKeyFile` puts the key into `cluster`.
     var keyFile: String?
     /// The file with the declarations. `readCollectionsFile` puts them into `settings`.
@@ -48,6 +50,7 @@ package struct SettingsDraft: Sendable, Equatable {
     func finished(hostName: String) -> Settings {
         var settings = settings
         settings.nodeName = nodeName ?? hostName
+        settings.sharesDeclarations = sharesDeclarations ?? settings.sharesDeclarations
         settings.http.hosts = hosts ?? []
         settings.http.origins = origins ?? []
         settings.http.clearNetworks = clearNetworks.map { Array($0.joined()) }

@@ -157,15 +157,15 @@ package struct SettingsTable: Sendable {
                     + "member names none or another, all nodes talk directly. Default: there is no hub."
             ) { $0.cluster.hub = $1 },
             Setting(
-                "cluster.declarations", .declarations, default: "local",
-                "local: the node has the collections and views of its own files. shared: it has those only until the first apply, and "
-                    + "then follows the declarations that apply stores in the cluster."
-            ) { $0.settings.sharesDeclarations = $1 },
+                "cluster.declarations", .declarations, default: "shared",
+                "shared: the node has the collections and views of its own files until the first apply, and then follows the "
+                    + "declarations that apply stores in the cluster. local: it keeps its own, with their rights."
+            ) { $0.sharesDeclarations = $1 },
             Setting(
                 "cluster.bootstrap", .flag, default: "false",
                 "true: no seed has data. If no other node answers within two seconds, this node begins the cluster, and is synced. Use it for "
-                    + "the first start of a new cluster, and remove it afterwards. false: a new, empty database waits for its seeds up to "
-                    + "join_timeout, since they may hold data, and is not synced before each of them or a synced member has answered."
+                    + "the first start of a new cluster, and remove it afterwards. false: a new, empty database waits for a member or all its seeds, "
+                    + "since they may hold data. A node without collections serves after join_timeout, but is not synced."
             ) { $0.cluster.isBootstrap = $1 },
             Setting(
                 "cluster.join_timeout", .seconds, default: "10",

@@ -31,6 +31,7 @@ struct DeclarationEndpoints: Sendable {
     }
 
     private func apply(_ body: JSONObject) async throws -> Response {
+        try await node.requireMetCluster()
         let old: CollectionsFile = node.replacedByApply
         let (file, warnings): (CollectionsFile, [ConfigurationFault])
         do throws(ConfigurationError) {
@@ -95,7 +96,8 @@ extension Operation {
     package static let applyDeclarations: Operation = Operation(
         id: "admin-apply", method: .put, path: "/admin/declarations", tag: AdminEndpoints.tag.name,
         summary: "Store collections and views for all nodes",
-        note: "Nodes with `cluster.declarations: shared` follow them. The answer waits up to 5 s for those that run.",
+        note:
+            "Nodes follow them, unless `cluster.declarations` is `local`. The answer waits up to 5 s for those that run.",
         body: .closedObject(
             named: "SharedDeclarations",
             [
@@ -104,6 +106,7 @@ extension Operation {
                 .optional("dry_run", Schema.boolean.noted("Store nothing, and tell what would change.").example(true)),
             ]),
         answer: Answer(status: .ok, note: "What changes. The counts are those of this node.", schema: .applied),
+        errors: [Problem(status: .conflict, detail: "this node's database is new, and has not met its cluster")],
         isAdmin: true
     ).onRecords()
 }

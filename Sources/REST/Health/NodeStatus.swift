@@ -66,7 +66,7 @@ struct NodeStatus: Sendable, Equatable {
     var recordCount = 0
     /// See `Store.mistypedCounts`.
     var mistypedCounts: [String: Int] = [:]
-    /// See `Settings.sharesDeclarations`.
+    /// See `Node.takesApply`.
     var sharesDeclarations: Bool = false
     /// See `Store.undeclaredCollections`.
     var undeclared: [String] = []

@@ -62,7 +62,7 @@ struct StatusReporter: Sendable {
             heldBackCount: figures?.spoiltCount, syncWaits: view?.syncWaits ?? waitsAlone ?? [],
             warnings: warnings,
             diskFault: figures?.diskFault?.description, recordCount: figures?.recordCount ?? 0,
-            mistypedCounts: figures?.mistypedCounts ?? [:], sharesDeclarations: node.configuration.sharesDeclarations,
+            mistypedCounts: figures?.mistypedCounts ?? [:], sharesDeclarations: node.takesApply,
             undeclared: figures?.undeclaredCollections ?? [],
             asideTables: figures?.asideTables ?? [],
             dropped: figures?.outsideChanges.dropped ?? [], backup: node.backupStatus, isolation: await node.isolation,

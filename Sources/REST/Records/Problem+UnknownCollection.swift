@@ -7,7 +7,7 @@ extension Problem {
     private static let maximumListedNames: Int = 20
 
     /// See `API.notFound`. The answer depends only on the collections and views that `GET /api` shows this caller.
-    /// `isShared`: see `Settings.sharesDeclarations`.
+    /// `isShared`: see `Node.takesApply`.
     static func unknownCollection(
         at path: [String], for caller: Caller, among all: [CollectionDeclaration], isShared: Bool
     ) -> Problem? {

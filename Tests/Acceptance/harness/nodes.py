@@ -159,6 +159,15 @@ class Node(Endpoint):
         self.start()
         self.await_state("ready", path="/health/ready")
 
+    def found_alone(self, program: str | None = None) -> None:
+        """Makes an empty database that has founded a cluster of its own. It serves before it has met its seeds."""
+        cluster = self.settings["cluster"]
+        self.settings["cluster"] = cluster | {"seeds": []}
+        self.start(program)
+        self.await_state("ready", path="/health/ready")
+        self.stop()
+        self.settings["cluster"] = cluster
+
     @contextlib.contextmanager
     def running(self) -> Iterator["Node"]:
         with self:

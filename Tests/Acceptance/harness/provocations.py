@@ -128,7 +128,7 @@ def provoke(sites: Sites, names: list[str], *displays: Callable[[Node, list[str]
 def new_node(folder: pathlib.Path, name: str, transport: str, profile: str) -> Node:
     node = Node(folder, name, transport)
     node.settings["collections"] = COLLECTIONS
-    node.settings["cluster"] |= {"declarations": "shared", "join_timeout": 1, "profile": profile}
+    node.settings["cluster"] |= {"join_timeout": 1, "profile": profile}
     return node
 
 

@@ -117,6 +117,7 @@ class Host(Node):
         self.settings["node"]["transport"]["bind_addr"] = self.address
         self.settings["node"]["database"] |= {"collection_interval": 0.3, "tombstone_retention": RETENTIONS[retention]}
         self.settings["cluster"] = {"allow_clear": True, "seeds": [f"192.0.2.{other}:7946" for other in NUMBERS]}
+        self.settings["cluster"]["declarations"] = "local"
         protect(self)
         self.program = folder / f"start-{self.name}"
         self.program.write_text(f'#!/bin/sh\nexec ip netns exec host{number} {shlex.quote(executable())} "$@"\n')
@@ -142,6 +143,8 @@ class Host(Node):
 
     def launch(self) -> None:
         self.settings["cluster"]["join_timeout"] = 0.3 if self.is_cut else PATIENCE_SECONDS
+        if self.is_cut and self.settings["cluster"]["seeds"] and not self.database.exists():
+            self.found_alone(str(self.program))
         self.start(str(self.program))
 
     def set_cut(self, is_cut: bool) -> None:

@@ -174,7 +174,7 @@ def follows_the_cluster(world: World, host: Host, chance: random.Random) -> Iter
     yield Cue(host, "reload_transfers")
     yield
     stop(world, host)
-    del host.settings["cluster"]["declarations"]
+    host.settings["cluster"]["declarations"] = "local"
     rejoin(world, host)
 
 

@@ -12,8 +12,8 @@ struct ApplyCommand: AsyncParsableCommand {
     static let configuration: CommandConfiguration = .ofOperator(
         "apply", "Gives all nodes new collections, views and rights.",
         """
-        The file is what collections_file takes. Without --yes the command only prints what would change. Nodes with \
-        cluster.declarations: shared follow the file, also new ones and those that return. The command names the replicas \
+        The file is what collections_file takes. Without --yes the command only prints what would change. All nodes \
+        follow the file, also new ones and those that return, unless cluster.declarations is local. The command names the replicas \
         that have not followed yet, and so does 'status'. 'declare --url URL' prints the declarations in force.
         """, failure: "the file has a fault, or the node could not store it")
 
@@ -32,7 +32,7 @@ struct ApplyCommand: AsyncParsableCommand {
             do {
                 return try await client.call(
                     .applyDeclarations, ["yaml": .string(yaml), "dry_run": .boolean(!isConfirmed)])
-            } catch let refusal as NodeRefusal where refusal.status == 422 {
+            } catch let refusal as NodeRefusal where [409, 422].contains(refusal.status) {
                 throw CommandFailure("\(refusal)\nNothing is changed.")
             }
         }

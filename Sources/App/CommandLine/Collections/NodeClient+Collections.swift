@@ -26,7 +26,7 @@ extension NodeClient {
             let shared: String = "Declare one for all nodes with 'auto-cluster-sync apply'."
             let local: String = "After you declare one, send the node SIGHUP, or restart it."
             guard let info = try? await call(.healthInfo(transport: nil), nil) else {
-                return "\(shared) A node with cluster.declarations: local takes one from its own files, at SIGHUP."
+                return "\(shared) Before the first apply, a node also takes one from its own files, at SIGHUP."
             }
             return info.boolean("shared_declarations") == true ? shared : local
         }
