@@ -1,6 +1,7 @@
 package import ACSAPIValues
 internal import ACSNodeConfiguration
 package import ACSOperations
+internal import ACSReplication
 internal import ACSRuntime
 internal import ACSStore
 package import AutoClusterSyncNode
