@@ -95,9 +95,9 @@ node:
     # A file with up to 100 API tokens, one per line, in place of token. Blank lines and comments with # are ignored.
     # SIGHUP makes the node read the file again.
     tokens_file: null
-    # The admin token, for the operations below /admin, such as backups. They accept no other token. Without an admin
-    # token they answer only over loopback. Set one if a proxy runs on the machine of the node. It also opens every
-    # collection.
+    # The admin token, for the operations below /admin, such as backups. They accept no other token. It also opens every
+    # collection. Without one, each start writes a new one to DATABASE-admin-token, where the commands of the node's
+    # user find it.
     admin_token: null
     # A file like tokens_file, in place of admin_token.
     admin_tokens_file: null

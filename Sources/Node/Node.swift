@@ -242,6 +242,7 @@ public final class Node: Sendable {
             return try await Blocking.run { [logger] in
                 let store = try Store.open(final)
                 logger.noteReaders(of: store.path)
+                hooks.onOpened()
                 return store
             }
         } catch StoreError.cancelled {

@@ -77,6 +77,7 @@ package struct NodeAPI: Sendable {
             return isExport || $0.operation.tag == Operation.todosTag ? consistency.around($0) : $0
         }
         (common.adminTokens, common.identify) = (tokens.admin, tokens.identify)
+        common.adminTokenPath = tokens.adminTokenPath
         common.isOpenOnPurpose = settings.isOpenOnPurpose
         common.network.allowsOpen = settings.http.allowsOpen == true
         common.network.allowsClear = { [http = settings.http] in http.allowsClear($0) }
@@ -107,7 +108,6 @@ package struct NodeAPI: Sendable {
                 + records.resources.map { consistency.around(feed.endpoint(of: $0, node)) }
             api.endpoints +=
                 CollectionEndpoints(node: node, basePath: basePath).all + [DropEndpoint(node: node).endpoint]
-            api.endpoints = api.endpoints.map(AdminGuard(declarations.collections).around)
             (api.tags, api.roles) = (records.tags + api.tags + [AdminEndpoints.tag], tokens.roles)
             api.notFound = { [all = declarations.collections + declarations.views] path, caller in
                 Problem.unknownCollection(at: path, for: caller, among: all, isShared: node.takesApply)

@@ -93,6 +93,23 @@ def test_commands_find_address_and_tokens_also_in_a_faulty_configuration():
         assert "1 todo" in command("status")
 
 
+def test_root_finds_the_admin_token_that_the_service_has_made_and_a_stranger_does_not():
+    put("config.yaml", make_host(TLS).replace("    admin_tokens_file: admin-tokens\n", ""))
+    file = DATA / "todos.db-admin-token"
+    # As after a start by root.
+    file.touch(0o600)
+    node = start_service()
+    assert (file.stat().st_uid, file.stat().st_mode & 0o777) == (SERVICE, 0o600)
+    command("backup /var/lib/backup.db")
+    command("export", user=SERVICE)
+    node.kill()
+    node.wait()
+    put("config.yaml", "node: {name: shop}")
+    start_service()
+    refusal = command("export", status=1, user=STRANGER)
+    assert str(file) in refusal and "sudo" in refusal and "--token-file" in refusal
+
+
 def test_the_token_goes_only_to_the_service(monkeypatch):
     text = make_host()
     node = start_service()

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator
 
 import pytest
 from harness.importing import has
-from harness.nodes import NO_ANSWER, PATIENCE_SECONDS, eventually, executable, require, run
+from harness.nodes import NO_ANSWER, PATIENCE_SECONDS, admin_token_beside, eventually, executable, require, run
 from harness.sites import Host, LocalEndpoint, Site, stop
 
 pytestmark = pytest.mark.isolated("net")
@@ -27,6 +27,9 @@ class Member(LocalEndpoint):
             "cluster": {"seeds": ["192.0.2.1:7946", "192.0.2.2:7946"], "profile": "wan", "encrypt_key": key},
             "collections": COLLECTIONS,
         }
+
+    def made_admin_token(self) -> str | None:
+        return admin_token_beside(self.machine.disk / "todos.db")
 
     def set(self, key: str, value: object) -> None:
         *sections, name = key.split(".")

@@ -265,7 +265,6 @@ def test_lists_have_only_own_records() -> None:
         nameless = Client(node, login.token(None, "owner"))
         nameless.expect(403, "GET /api/notes")
         nameless.expect(200, "GET /api/news")
-        # This node has no token of its own, so its admin routes obey the collections.
         for client in [ann, office]:
             client.expect(401, "GET /admin/export/notes")
             client.expect(401, "POST /admin/backup")

@@ -94,8 +94,8 @@ def test_access_and_roles_change() -> None:
             first.expect(201, "PUT /api/notes/a", {})
             stream.await_end()
             same(stream.summary, ["ready"], "the events of a reader that has lost its right")
-        for request in ["GET /api/notes", "GET /admin/export/notes"]:
-            nobody.expect(401, request)
+        nobody.expect(401, "GET /api/notes")
+        first.expect(401, "GET /admin/export/notes")
         with Stream(first, "/events/notes") as stream:
             http["roles"] = {"till": {"token": tokens[1]}}
             reload(node)

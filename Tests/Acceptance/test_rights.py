@@ -439,8 +439,6 @@ def test_roles_with_tokens_of_their_own_read_or_write_until_the_token_is_replace
             (200, "GET /api/items/a/history", None), (200, "POST /api/items/a/undo", to),
             (200, "GET /api/_conflicts?collection=items", None),
             (204, "POST /api/_conflicts/dismiss", {"collection": "items", "id": "a"}),
-            (200, "POST /admin/collections/items/undo", to), (200, "POST /admin/collections/items/compact", {}),
-            (200, "POST /admin/collections/items/migrate", {}),
             (200, "PATCH /api/items/a", {"stock": {"$add": -1}}),
         ]:
             for client, expected in [(nobody, 401), (till, 403), (guest, 403), (office, status)]:

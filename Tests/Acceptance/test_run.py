@@ -164,12 +164,9 @@ def test_the_first_user_of_the_manual_needs_two_commands(past: str, tmp_path: pa
         headers = checkout.type("curl -i -H 'Origin: http://localhost:8000' localhost:8081/api/guestbook")
         assert "access-control-allow-origin: http://localhost:8000" in headers.lower()
         checkout.type(".build/release/auto-cluster-sync backup run/backup.db || [ $? = 3 ]")
-        for choice, status in [
-            ('"records": ["products/tea"]', "200"), ('"records": ["guestbook/a"]', "401"),
-            ('"records": ["undeclared/a"]', "401"), ('"all": true', "401"),
-        ]:
-            request = f"localhost:8082/admin/rescued/restore -d '{{{choice}}}'"
-            assert checkout.type("curl -o /dev/null -w '%{http_code}' " + request) == status, choice
+        request = """curl -o /dev/null -w '%{http_code}' localhost:8082/admin/rescued/restore -d '{"all": true}'"""
+        assert checkout.type(request) == "401"
+        assert checkout.type(request + ' --oauth2-bearer "$(head -n 1 run/*3.db-admin-token)"') == "200"
         (tmp_path / "run/fourth").write_text(block("yaml", "node-4.db", (ROOT / "docs/cluster.md").read_text()))
         checkout.type("cp run/fourth 4.yaml && .build/release/auto-cluster-sync check-config 4.yaml && rm 4.yaml")
     assert "warning" not in checkout.type(".build/release/auto-cluster-sync check-config run/local_1.yaml 2>&1")

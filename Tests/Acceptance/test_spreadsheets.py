@@ -203,7 +203,7 @@ def test_an_export_waits_for_another(table: Table) -> None:
     first.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 8192)
     first.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 536)
     first.sock.connect((first.host, first.port))
-    first.request("GET", f"/admin/export/{table.name}", headers=table.client.headers)
+    first.request("GET", f"/admin/export/{table.name}", headers=table.client.admin_headers("/admin/"))
     with contextlib.closing(first), first.getresponse() as running:
         with contextlib.closing(table.client.begin(request)) as second:
             table.client.get("/api")

@@ -1,6 +1,5 @@
 import HTTPTypes
 import HummingbirdCore
-import NIOCore
 import Testing
 
 @testable import ACSAPIValues
@@ -14,8 +13,7 @@ struct AdminAccessTests {
     private let user = "the-token-of-clients"
 
     private func status(
-        _ operation: Operation = .backup, from host: String = "127.0.0.1", headers: HTTPFields = [:],
-        showing shown: String? = nil, adminToken: String? = nil, token: String? = nil
+        _ operation: Operation = .backup, showing shown: String? = nil, adminToken: String? = nil, token: String? = nil
     ) async throws -> Int {
         func tokens(_ text: String?) throws -> AccessTokens? {
             try text.map { try AccessTokens([try #require(AccessToken($0))]) }
@@ -23,54 +21,32 @@ struct AdminAccessTests {
         var api = API(title: "test", version: "1", endpoints: [Endpoint(operation) { _ in Response(status: .ok) }])
         api.adminTokens = try tokens(adminToken)
         var head = HTTPRequest(
-            method: operation.method, scheme: "http", authority: "test", path: operation.path, headerFields: headers)
+            method: operation.method, scheme: "http", authority: "test", path: operation.path)
         head.headerFields[.authorization] = shown.map { "Bearer \($0)" }
-        let address = try SocketAddress(ipAddress: host, port: 1)
         let responder = Responder(
-            api, browsers: BrowserRules(origins: ["https://app.example"]), tokens: try tokens(token))
+            api, tokens: try tokens(token))
         let status = try await responder.respond(
-            to: head, from: Client(address: { address })
+            to: head, from: Client()
         ).status.code
         #expect(api.statuses(of: operation, wantsToken: token != nil).contains(status))
         return status
     }
 
-    @Test("Without an admin token only loopback is answered")
-    func loopback() async throws {
-        for host in ["127.0.0.1", "127.8.0.9", "::1", "::ffff:127.0.0.1"] {
-            #expect(try await status(from: host) == 200)
-        }
-        for host in ["10.0.0.127", "::2", "::ffff:10.0.0.1", "fe80::1"] {
-            for operation in [Operation.backup, .exportTodos, .importTodos] {
-                #expect(try await status(operation, from: host) == 403)
-            }
+    @Test("A server without an admin token admits nobody, also from its own machine")
+    func withoutAdminToken() async throws {
+        for operation in [Operation.backup, .exportTodos, .importTodos] {
+            #expect(try await status(operation) == 401)
+            #expect(try await status(operation, showing: user, token: user) == 401)
         }
     }
 
-    @Test(
-        "A proxy or a foreign page on this machine does not count as loopback",
-        arguments: ["Forwarded", "Via", "X-Forwarded-For", "X-Real-IP", "Origin"])
-    func relayed(field: String) async throws {
-        let name = try #require(HTTPField.Name(field))
-        for operation in [Operation.backup, .exportTodos] {
-            #expect(try await status(operation, headers: [name: "https://app.example"]) == 403)
-        }
-    }
-
-    @Test("Loopback is no way around the token of clients, and that token is no admin token")
-    func clientToken() async throws {
-        #expect(try await status(token: user) == 401)
-        #expect(try await status(showing: user, token: user) == 200)
-        #expect(try await status(from: "10.0.0.1", showing: user, token: user) == 403)
-    }
-
-    @Test("An admin token is needed from everywhere, and opens admin operations alone")
+    @Test("An admin token is needed, and opens admin operations alone")
     func adminToken() async throws {
         #expect(try await status(adminToken: admin) == 401)
         #expect(try await status(showing: user, adminToken: admin, token: user) == 401)
-        #expect(try await status(from: "10.0.0.1", showing: admin, adminToken: admin, token: user) == 200)
+        #expect(try await status(showing: admin, adminToken: admin, token: user) == 200)
         #expect(try await status(.listTodos, showing: admin, adminToken: admin, token: user) == 401)
-        #expect(try await status(.listTodos, from: "10.0.0.1", adminToken: admin) == 200)
+        #expect(try await status(.listTodos, adminToken: admin) == 200)
     }
 
     @Test("One download runs at a time, and a dropped one frees its place")

@@ -56,7 +56,7 @@ struct BackupTests {
         }
         node.stop()
         let names = try FileManager.default.contentsOfDirectory(atPath: directory.path).filter { !$0.hasSuffix(".log") }
-        #expect(names.sorted() == ["node.db", "node.yaml", "saved.db"])
+        #expect(names.sorted() == ["node.db", "node.db-admin-token", "node.yaml", "saved.db"])
     }
 
     @Test("a backup goes over TLS with a client certificate and an admin token, which SIGHUP replaces")

@@ -105,38 +105,6 @@ final class GuardTests: SingleNode {
         node.stop()
     }
 
-    @Test("without an admin token, admin operations obey access", arguments: [false, true])
-    func withoutAdminToken(hasGeneralToken: Bool) async throws {
-        let node = try await run(hasGeneralToken ? configuration("node") : configuration())
-        let records = #"{"records": [{"id": "a", "text": "secret"}]"#
-        // The general token, or nothing in its place, has no role. A role opens no todos beside a general token.
-        let (general, all) = hasGeneralToken ? (403, 403) : (401, 200)
-        let key = Data(repeating: 1, count: 32).base64EncodedString()
-        for (method, path, body, expected) in [
-            ("POST", "/admin/import/orders", records + "}", [401, general, 200, 200]),
-            ("POST", "/admin/import/orders", records + #", "update": true}"#, [401, general, 403, 200]),
-            ("GET", "/admin/export/orders", nil, [401, general, 403, 200]),
-            ("GET", "/admin/collections/orders/ids", nil, [401, general, 403, 200]),
-            ("GET", "/admin/export/plain", nil, hasGeneralToken ? [401, 200, 403, 403] : [200, 200, 200, 200]),
-            ("POST", "/admin/backup", nil, [401, general, 403, all]),
-            ("GET", "/admin/rescued", nil, [401, general, 403, all]),
-            ("POST", "/admin/rescued/restore", #"{"all": true}"#, [401, general, all, all]),
-            ("POST", "/admin/rescued/drop", #"{"all": true}"#, [401, general, all, all]),
-            ("POST", "/admin/keys/add", #"{"key": "\#(key)"}"#, [401, general, 403, hasGeneralToken ? 403 : 409]),
-        ] as [(String, String, String?, [Int])] {
-            let statuses = try await [nil, "node", "till", "office"].asyncMap {
-                try await client.send(method, path, body, fields: bearer($0)).status
-            }
-            #expect(statuses == expected, "\(method) \(path) \(body ?? "")")
-        }
-        let export = "export --collection orders \(client.urlOption) --token-file"
-        #expect(try directory.command("\(export) office").contains("secret"))
-        #expect(try !directory.command("\(export) node", status: 1).contains("secret"))
-        let proxied = bearer("office") + ["X-Forwarded-For: 127.0.0.1"]
-        #expect(try await client.get("/admin/export/orders", proxied).status == 403)
-        node.stop()
-    }
-
     @Test("an admin token suffices for import and export")
     func adminToken() async throws {
         let node = try await run(configuration("node", "admin"))

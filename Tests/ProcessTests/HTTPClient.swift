@@ -14,6 +14,14 @@ struct HTTPClient: Sendable {
     /// The node's address. One of IPv6 has brackets.
     var host = "127.0.0.1"
     var port: Int
+    /// The node's database. A request to `/admin` without a token gets the admin token that lies beside it, if any.
+    var databasePath: String?
+
+    /// The admin token that the node has made.
+    var madeAdminToken: String? {
+        let text = databasePath.flatMap { try? String(contentsOfFile: $0 + "-admin-token", encoding: .utf8) }
+        return text.map { String($0.prefix { $0 != "\n" }) }
+    }
 
     func get(_ path: String, _ fields: [String] = []) async throws -> HTTPAnswer {
         try await send("GET", path, nil as [UInt8]?, fields: fields)
@@ -33,6 +41,11 @@ struct HTTPClient: Sendable {
         _ method: String, _ path: String, _ body: [UInt8]?, type: String? = "application/json", fields: [String] = []
     ) async throws -> HTTPAnswer {
         var lines = ["\(method) \(path) HTTP/1.1", "Host: \(host):\(port)", "Connection: close"] + fields
+        if path.hasPrefix("/admin/"), !fields.contains(where: { $0.hasPrefix("Authorization:") }),
+            let token = madeAdminToken
+        {
+            lines.append("Authorization: Bearer \(token)")
+        }
         if let body {
             lines.append("Content-Length: \(body.count)")
             if let type { lines.append("Content-Type: \(type)") }

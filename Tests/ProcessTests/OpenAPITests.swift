@@ -39,6 +39,7 @@ struct OpenAPITests {
     func conforms() async throws {
         let cluster = try await start(3)
         try Data(contentsOf: Checkers.hooks).write(to: cluster.directory.appendingPathComponent("hooks.py"))
+        let token = try #require(cluster[0].client.madeAdminToken)
         for phase in ["examples", "coverage", "fuzzing", "stateful"] {
             try Checkers.run(
                 "schemathesis",
@@ -47,7 +48,7 @@ struct OpenAPITests {
                     "http://127.0.0.1:\(cluster[0].client.port)/openapi.json",
                     // One thread: with two, the parser of Python 3.11 sometimes fails (CPython issue 106905).
                     "--max-examples", "60", "--seed", "1", "--generation-database", "none", "--workers", "1",
-                    "--phases", phase,
+                    "--phases", phase, "--header", "Authorization: Bearer \(token)",
                 ], in: cluster.directory)
         }
         #expect(cluster.members[0].process?.isRunning == true)

@@ -28,7 +28,7 @@ final class ProcessLimitTests: SingleNode {
     func modes() async throws {
         let node = try await run(http())
         #expect(try await client.send("POST", "/todos", #"{"extern_id":"a","todo":"x"}"#).status == 201)
-        for suffix in ["", "-wal", "-shm", "-lock"] {
+        for suffix in ["", "-wal", "-shm", "-lock", "-admin-token"] {
             let path = directory.appendingPathComponent("node.db\(suffix)").path
             let mode = try FileManager.default.attributesOfItem(atPath: path)[.posixPermissions] as? Int
             #expect(mode == 0o600, "\(suffix)")

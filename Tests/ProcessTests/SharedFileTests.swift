@@ -50,7 +50,7 @@ final class SharedFileTests: SingleNode {
         let node = try await run(http())
         #expect(try await REST(client: client).info().todo_count == 5_000)
         node.stop()
-        #expect(try databaseFiles().keys.sorted() == ["node.db"])
+        #expect(try databaseFiles().keys.sorted() == ["node.db", "node.db-admin-token"])
     }
 
     @Test(
@@ -105,6 +105,8 @@ final class SharedFileTests: SingleNode {
         }
         // A killed process leaves its lock, its log and its shared memory.
         try await run(http().replacingOccurrences(of: "node.db", with: "state/node.db")).crash()
+        // The admin token is that of root's node alone. A start of the service replaces its file.
+        try FileManager.default.removeItem(at: state.appendingPathComponent("node.db-admin-token"))
         let names = try FileManager.default.contentsOfDirectory(atPath: state.path).sorted()
         #expect(names == ["node.db", "node.db-lock", "node.db-shm", "node.db-wal", "node.db.before-restamp"])
         for name in names {

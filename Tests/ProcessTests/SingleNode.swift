@@ -4,7 +4,7 @@ import Foundation
 class SingleNode {
     let directory: URL
     let port: Int
-    var client: HTTPClient { HTTPClient(port: port) }
+    var client: HTTPClient { HTTPClient(port: port, databasePath: database.path) }
     var database: SQLiteFile { SQLiteFile(directory.appendingPathComponent("node.db").path) }
 
     init() throws {

@@ -132,7 +132,11 @@ final class TestCluster: Logged {
         launchers[index] = ["/usr/bin/env", "unshare", "--mount", "sh", "-c", script, "node"]
     }
 
-    subscript(_ index: Int) -> REST { members[index].rest }
+    subscript(_ index: Int) -> REST {
+        let member = members[index]
+        let path = disks[index]?.path(of: member.database) ?? database(index).path
+        return REST(client: HTTPClient(host: member.host, port: member.httpPort, databasePath: path))
+    }
 
     /// A database in `directory`.
     func database(_ index: Int) -> SQLiteFile {

@@ -13,6 +13,8 @@ struct HTTPCredentials: Sendable {
     /// `nil`: HTTP without TLS.
     let tls: LockedBox<NIOSSLContext>?
     let tokens: HTTPTokens
+    /// `nil` if the settings have an admin token, or no node runs.
+    let madeAdmin: MadeAdminToken?
     private let settings: Settings.HTTP
     private let logger: Logger
     private let files: CredentialFiles
@@ -22,10 +24,11 @@ struct HTTPCredentials: Sendable {
     /// Blocks. Throws an error whose description is one sentence for the operator. `clock`: that of the node, if one runs.
     init(
         _ settings: Settings.HTTP, database: String = "", locator: FileLocator = FileLocator(),
-        clock: HeldClock = HeldClock(), logger: Logger
+        madeAdmin: MadeAdminToken? = nil, clock: HeldClock = HeldClock(), logger: Logger
     ) throws {
         self.settings = settings
         self.logger = logger
+        self.madeAdmin = madeAdmin
         let files = CredentialFiles(locator: locator, logger: logger)
         self.files = files
         let loaded = try settings.tls.map { try Self.load($0, files, logger) }
@@ -35,7 +38,8 @@ struct HTTPCredentials: Sendable {
         self.trust = trust
         let download: HTTPTokens.Download = { try await HTTPClient.download($0, maximumBytes: $1, trust: trust.value) }
         tokens = try HTTPTokens(
-            settings, database: database, download: download, files: files, clock: clock, logger: logger)
+            settings, database: database, download: download, madeAdmin: madeAdmin.map { ($0.token, $0.path) },
+            files: files, clock: clock, logger: logger)
     }
 
     /// Reads the files again, for later connections and requests. Files of TLS that cannot be used change nothing. A token
@@ -44,6 +48,7 @@ struct HTTPCredentials: Sendable {
     func reload() -> [String] {
         var reloaded: [String] = []
         var faults: [String] = []
+        madeAdmin?.restoreFile()
         if let tls, let paths = settings.tls {
             do {
                 let loaded = try Self.load(paths, files, logger)

@@ -1,4 +1,5 @@
 internal import ACSNodeConfiguration
+internal import ACSRuntime
 internal import AutoClusterSyncNode
 internal import ServiceLifecycle
 internal import Transport
@@ -12,6 +13,7 @@ final class Listener: Sendable {
     private let key: String
     private let address: HostAndPort
     private let waits: AddressWaits
+    private let foundHost = LockedBox<String?>(nil)
 
     /// `key`: the setting that has `address`.
     init(for purpose: String, key: String, at address: HostAndPort, waits: AddressWaits) {
@@ -21,14 +23,19 @@ final class Listener: Sendable {
         self.waits = waits
     }
 
+    /// The result of `host`, for a listener that has its port.
+    var boundHost: String { foundHost.value ?? address.host }
+
     /// The numeric host to bind, once the machine has it. `nil` if the node is told to stop first.
     func host() async throws -> String? {
-        try await cancelWhenGracefulShutdown { [self] in
+        let host: String? = try await cancelWhenGracefulShutdown { [self] in
             if let host = try await waits.begin(key, findHost) { return host }
             guard !Task.isCancelled else { return nil }
             port.announce(address.port)
             return try await waits.wait(key, findHost)
         }
+        foundHost.value = host
+        return host
     }
 
     private func findHost(patience: Duration?) async throws -> String {

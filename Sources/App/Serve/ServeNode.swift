@@ -51,8 +51,10 @@ func serve(
     let (http, logging) = (settings.http, logger)
     let node: Node = Node(settings: settings, logger: logger)
     let credentials = try await Blocking.run {
-        try HTTPCredentials(
-            http, database: settings.database.path, locator: settings.locator, clock: node.clock, logger: logging)
+        let path: String = settings.database.path
+        let madeAdmin: MadeAdminToken? = http.adminTokens == nil ? MadeAdminToken(database: path, logger: logging) : nil
+        return try HTTPCredentials(
+            http, database: path, locator: settings.locator, madeAdmin: madeAdmin, clock: node.clock, logger: logging)
     }
     try await Blocking.run { [path = settings.database.path] in SQLiteProcess.keepTemporaryFiles(beside: path) }
     let parts = NodeParts(node, signals: signals)
@@ -95,6 +97,8 @@ private func run(
             let address = HostAndPort(host: settings.http.host, port: port)
             logger.log(.info, "Listening for HTTP", [.url: settings.http.url(address.forLocalClient)])
             logger.noteCutOffs(of: settings)
+            let bound = HostAndPort(host: listener.boundHost, port: port)
+            try? await Blocking.run { credentials.madeAdmin?.noteListening(at: bound) }
             listener.port.announce(port)
         })
     // Without a name, the library would describe each service by reflection, which takes a fifth of the start.
@@ -128,7 +132,9 @@ private func run(
         services.append(
             .init(service: service, failureTerminationBehavior: .gracefullyShutdownGroup, serviceName: "rpc"))
     }
-    let node = NodeService(settings: settings, parts: parts, listeners: listeners, hooks: rest.hooks)
+    var hooks: NodeHooks = rest.hooks
+    hooks.onOpened = { credentials.madeAdmin?.noteDatabaseHeld() }
+    let node = NodeService(settings: settings, parts: parts, listeners: listeners, hooks: hooks)
     services += [
         .init(service: node, successTerminationBehavior: .gracefullyShutdownGroup, serviceName: "node"),
         .init(

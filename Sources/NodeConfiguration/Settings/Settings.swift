@@ -32,7 +32,7 @@ package struct Settings: Sendable, Equatable {
         package var clearNetworks: [AddressRange]?
         /// `nil`: requests from this machine need no token.
         package var tokens: TokenSource?
-        /// `nil`: the operations below `/admin` answer only over loopback.
+        /// `nil`: the program makes an admin token at each start.
         package var adminTokens: TokenSource?
         /// The tokens of each role that collections can name.
         package var roles: [String: TokenSource] = [:]

@@ -73,8 +73,8 @@ extension SettingsTable {
             ) { $0.tokensFile = $1 },
             Setting(
                 "node.http.admin_token", .accessToken, default: "null",
-                "The admin token, for the operations below /admin, such as backups. They accept no other token. Without an admin token they "
-                    + "answer only over loopback. Set one if a proxy runs on the machine of the node. It also opens every collection."
+                "The admin token, for the operations below /admin, such as backups. They accept no other token. It also opens every collection. "
+                    + "Without one, each start writes a new one to DATABASE-admin-token, where the commands of the node's user find it."
             ) { $0.settings.http.adminTokens = .token($1) },
             Setting(
                 "node.http.admin_tokens_file", .secretsPath, default: "null",

@@ -256,7 +256,10 @@ package final class Responder: Sendable {
             refusal.detail += "; this node's is in \(path)"
             refusal.headers[.adminTokenFile] = PercentEncoding.encode(path, keeping: "-._~/")
         }
-        if call.caller.fault == .unknown { observer?.tokenRefused(client: call.client.address()) }
+        // An empty token is no guess: a command asks with it whether tokens count without TLS.
+        if call.caller.fault == .unknown, call.request.headerFields[.authorization] != "Bearer" {
+            observer?.tokenRefused(client: call.client.address())
+        }
         throw refusal
     }
 

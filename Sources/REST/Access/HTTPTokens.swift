@@ -1,4 +1,4 @@
-internal import ACSAPIValues
+package import ACSAPIValues
 package import ACSNodeConfiguration
 package import ACSOperations
 internal import ACSRuntime
@@ -13,8 +13,10 @@ package struct HTTPTokens: Sendable {
 
     /// `nil`: requests need no token.
     package let general: AccessTokens?
-    /// `nil`: admin operations answer only over loopback.
+    /// `nil`: admin operations admit nobody.
     package let admin: AccessTokens?
+    /// The file of the admin token, if the program has made that token.
+    let adminTokenPath: String?
     /// `nil`: no JWT is valid.
     private let verifier: JWTVerifier?
     /// For keys that come from a URL. It must run beside the server.
@@ -25,14 +27,16 @@ package struct HTTPTokens: Sendable {
     private let logger: Logger
 
     /// Blocks. Throws an error whose description is one sentence for the operator. Only a role may have no token. Fetched
-    /// keys are kept beside `database`.
+    /// keys are kept beside `database`. `madeAdmin` is for settings without an admin token.
     package init(
-        _ settings: Settings.HTTP, database: String = "", download: Download? = nil, files: CredentialFiles,
-        clock: HeldClock, logger: Logger
+        _ settings: Settings.HTTP, database: String = "", download: Download? = nil,
+        madeAdmin: (token: AccessToken, path: String)? = nil, files: CredentialFiles, clock: HeldClock, logger: Logger
     ) throws {
         (self.settings, self.files, self.logger) = (settings, files, logger)
         general = try settings.tokens.map { try Self.load($0, "tokens", files, logger) }
-        admin = try settings.adminTokens.map { try Self.load($0, "admin_tokens", files, logger) }
+        let adminSource: Settings.TokenSource? = settings.adminTokens ?? madeAdmin.map { .token($0.token) }
+        admin = try adminSource.map { try Self.load($0, "admin_tokens", files, logger) }
+        adminTokenPath = madeAdmin?.path
         verifier = settings.jwt.map { JWTVerifier($0, clock: clock) }
         if let verifier, case .url(let url)? = settings.jwt?.keys {
             guard let download else {

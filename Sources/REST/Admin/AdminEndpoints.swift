@@ -13,7 +13,7 @@ internal import NIOCore
 
 /// Sends backups and exports. The server has checked that an operator asks.
 struct AdminEndpoints: Sendable {
-    static let tag = API.Tag("admin", "For operators. These operations need an admin token; without one, loopback.")
+    static let tag = API.Tag("admin", "For operators. These operations need an admin token.")
 
     let parts: NodeParts
     private let backups = DownloadSlot()
@@ -23,7 +23,7 @@ struct AdminEndpoints: Sendable {
         [
             Endpoint(.backup) { try await backup(for: $0.client) },
             Endpoint(.exportTodos) { try await export(.todos, $0) },
-            Endpoint(.exportRecords()) { try await export(.collection($0.readableCollection(of: parts.node)), $0) },
+            Endpoint(.exportRecords()) { try await export(.collection($0.declaredCollection(of: parts.node)), $0) },
             Endpoint(.listRescued) { try await export(.rescued, $0) },
         ]
     }
@@ -58,8 +58,8 @@ struct AdminEndpoints: Sendable {
     private func export(_ source: ItemSource, _ arguments: Arguments) async throws -> Response {
         let (node, client): (Node, Client) = (parts.node, arguments.client)
         let lease: DownloadSlot.Lease = try await exports.takeInTurn { client.isThere() && !parts.isStopping }
-        // A reload may have narrowed the access meanwhile.
-        if case .collection = source { _ = try arguments.readableCollection(of: node) }
+        // A reload may have removed the collection meanwhile.
+        if case .collection = source { _ = try arguments.declaredCollection(of: node) }
         var doubt: String? = source == .rescued ? nil : await node.doubt
         if case .collection(let name) = source, try await !node.takeWaitingEdits(of: name) {
             doubt = (doubt.map { $0 + ", and " } ?? "") + "the node could not take over some writes by SQL yet"

@@ -13,20 +13,19 @@ struct CollectionEndpoints: Sendable {
     let basePath: String
 
     var all: [Endpoint] {
-        [Endpoint(.declarations) { declarations(for: $0.caller) }, Endpoint(.recordIDs()) { try await ids($0) }]
+        [Endpoint(.declarations) { _ in declarations() }, Endpoint(.recordIDs()) { try await ids($0) }]
             + DeclarationEndpoints(node: node).all
     }
 
-    private func declarations(for caller: Caller) -> Response {
+    private func declarations() -> Response {
         let all: [JSONValue] = node.declarations.collections.map { collection in
-            let isOpen: Bool = caller.refusal(by: collection.admission(to: CollectionDeclaration.Verb.allCases)) == nil
-            return .object(JSONObject([("name", .string(collection.name))] + (isOpen ? collection.json : [])))
+            .object(JSONObject([("name", .string(collection.name))] + collection.json))
         }
         return .json(.ok, .array(all))
     }
 
     private func ids(_ arguments: Arguments) async throws -> Response {
-        let name: String = try arguments.readableCollection(of: node)
+        let name: String = try arguments.declaredCollection(of: node)
         let last: RowKey? = arguments.text("after").map { RowKey(.record, ByteString("\(name)/\($0)")) }
         let items: [Item] = try await node.items(
             of: .collection(name), after: last, maxBytes: 4 * DownloadSlot.pieceBytes)
@@ -41,12 +40,11 @@ struct CollectionEndpoints: Sendable {
 }
 
 extension Arguments {
-    /// The name of the collection in the path, if it is declared, and the caller may read it.
-    func readableCollection(of node: Node) throws(Problem) -> String {
+    /// The name of the collection in the path, if it is declared.
+    func declaredCollection(of node: Node) throws(Problem) -> String {
         guard let collection = node.declarations.collections.first(where: { $0.name == text("collection") }) else {
             throw .noSuchCollection
         }
-        try caller.demand([.read], to: collection)
         return collection.name
     }
 }
@@ -61,7 +59,7 @@ extension Operation {
         summary: "List the declarations of collections",
         answer: Answer(
             status: .ok,
-            note: "Each as in `/api`, without its count. Only the name, if the caller may neither read nor write it.",
+            note: "Each as in `/api`, without its count.",
             schema: .array(of: .object(named: "Declaration", [.required("name", .string())]))), isAdmin: true)
 
     /// `collection` is a name, or `{collection}` for the description.

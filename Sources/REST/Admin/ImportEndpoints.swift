@@ -49,7 +49,6 @@ final class ImportEndpoints: Sendable {
             guard let rules = resources[arguments.text("collection") ?? ""]?.rules else {
                 throw Problem.noSuchCollection
             }
-            try Self.demandRights(for: arguments, to: rules.declaration)
             // The other connections of this event loop must not wait for so many checks.
             var (writes, partial): ([RecordWrite], [(index: Int, row: PartialRow)]) = try await Task.detached {
                 [body = arguments.body] in
@@ -94,16 +93,6 @@ final class ImportEndpoints: Sendable {
                     "deleted": .integer(counts.deleted), "max_bytes": size, "not_asked": JSONValue.notAsked(notAsked),
                 ]))
         }
-    }
-
-    private static func demandRights(for arguments: Arguments, to collection: CollectionDeclaration) throws(Problem) {
-        var verbs: [CollectionDeclaration.Verb] = arguments.body.strings("delete").isEmpty ? [] : [.delete]
-        if !arguments.body.objects("records").isEmpty || verbs.isEmpty {
-            verbs.append(.create)
-            // The counts of an update tell whether the values were equal.
-            if arguments.body.boolean("update") == true { verbs += [.update, .read] }
-        }
-        for verb in verbs { try arguments.caller.demand([verb], to: collection) }
     }
 
     /// Throws a 422 unless the row meets a record that it fits. A row that is only skipped fits any.

@@ -17,7 +17,6 @@ struct MigrationEndpoint: Sendable {
         guard let rules = resources.first(where: { $0.declaration.name == name })?.rules else {
             throw Problem.noSuchCollection
         }
-        try arguments.caller.demand(Rights.Verb.allCases, to: rules.declaration)
         let after: String? = arguments.body.string("after")
         var notAsked: [String] = []
         var notFollowed: [String] = []

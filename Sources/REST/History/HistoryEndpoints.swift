@@ -299,7 +299,6 @@ struct HistoryEndpoints: Sendable {
 
     private func undoCollection(_ arguments: Arguments) async throws -> Response {
         let rules: RecordRules = try resource(named: arguments.text("collection"), for: arguments.caller).rules
-        try arguments.caller.demand(Rights.Verb.allCases, to: rules.declaration)
         let time: Int64 = try time(in: arguments.body)
         let notAsked: [String] =
             arguments.body.string("after") == nil ? try await node.catchUp(on: rules.declaration.name) : []
@@ -322,7 +321,6 @@ struct HistoryEndpoints: Sendable {
 
     private func compact(_ arguments: Arguments) async throws -> Response {
         let rules: RecordRules = try resource(named: arguments.text("collection"), for: arguments.caller).rules
-        try arguments.caller.demand(Rights.Verb.allCases, to: rules.declaration)
         let (id, after): (String?, String?) = (arguments.body.string("id"), arguments.body.string("after"))
         let isDryRun: Bool = arguments.body.boolean("dry_run") == true
         let notAsked: JSONValue? = JSONValue.notAsked(

@@ -43,9 +43,10 @@ class Answer:
 
 
 class Client:
-    """A request is a method and a path, such as `GET /api`."""
+    """A request is a method and a path, such as `GET /api`. A client without a token is the operator at `/admin`."""
 
     def __init__(self, node: Node, token: str | None = None) -> None:
+        self.admin_headers = node.admin_headers
         self.host: str = node.host
         self.port: int = node.port
         self.headers = {"Authorization": f"Bearer {token}"} if token else {}
@@ -55,7 +56,7 @@ class Client:
     ) -> http.client.HTTPConnection:
         method, path = request.split(" ")
         connection = http.client.HTTPConnection(self.host, self.port, timeout=PATIENCE_SECONDS)
-        headers = {"Content-Type": "application/json", **self.headers, **(headers or {})}
+        headers = {"Content-Type": "application/json", **(self.headers or self.admin_headers(path)), **(headers or {})}
         connection.request(method, path, None if body is None else json.dumps(body), headers)
         return connection
 
@@ -78,7 +79,8 @@ class Client:
         """Imports records as an operator."""
         for start in range(0, len(records), 1_000):
             part = records[start : start + 1_000]
-            answer = self.expect(200, f"POST /admin/import/{collection}", {"records": part})
+            path = f"/admin/import/{collection}"
+            answer = self.expect(200, f"POST {path}", {"records": part}, self.admin_headers(path))
             same(answer.json["created"], len(part), f"the new records of {collection}")
 
 

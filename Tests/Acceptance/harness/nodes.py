@@ -65,6 +65,13 @@ def todo_path(key: str) -> str:
     return "/todos/by-extern-id/" + urllib.parse.quote(key, safe="")
 
 
+def admin_token_beside(database: pathlib.Path) -> str | None:
+    """The last admin token that a node has made for this database."""
+    with contextlib.suppress(OSError):
+        return pathlib.Path(f"{database}-admin-token").read_text().partition("\n")[0]
+    return None
+
+
 class Endpoint:
     """The REST API of a node, whoever has started it."""
 
@@ -73,6 +80,15 @@ class Endpoint:
     def __init__(self, port: int, name: str, token: str | None = None) -> None:
         self.port, self.name, self.token = port, name, token
         self.url = f"http://127.0.0.1:{port}"
+
+    def made_admin_token(self) -> str | None:
+        """The admin token that the node has made, if it has made one and the test can reach its files."""
+        return None
+
+    def admin_headers(self, path: str) -> dict[str, str]:
+        """What an operator adds to a request for this path."""
+        token = self.made_admin_token() if path.startswith("/admin/") else None
+        return {"Authorization": f"Bearer {token}"} if token else {}
 
     def request(self, method: str, path: str, body: object = None) -> tuple[int, bytes]:
         """Status and body of the answer. Raises one of `NO_ANSWER`."""
@@ -83,6 +99,7 @@ class Endpoint:
         self, method: str, path: str, body: object = None, headers: dict[str, str] | None = None
     ) -> tuple[int, http.client.HTTPMessage, bytes]:
         """Status, headers and body of the answer. Raises one of `NO_ANSWER`."""
+        headers = self.admin_headers(path) | (headers or {})
         if self.token:
             headers = {"Authorization": f"Bearer {self.token}", **(headers or {})}
         connection = http.client.HTTPConnection(self.host, self.port, timeout=PATIENCE_SECONDS)
@@ -123,6 +140,9 @@ class Endpoint:
 class Node(Endpoint):
     """One node of a cluster. Its files and ports outlive its processes. A `with` statement kills the last one."""
 
+    # That of an earlier process. A start with an admin token in its settings, or of an older release, leaves it there.
+    former_admin_token: str | None = None
+
     def __init__(self, directory: pathlib.Path, name: str, transport: str = "udp", key: str | None = None) -> None:
         super().__init__(free_port(), name)
         self.address = f"127.0.0.1:{free_port()}"
@@ -145,10 +165,15 @@ class Node(Endpoint):
     def __exit__(self, *_: object) -> None:
         self.kill()
 
+    def made_admin_token(self) -> str | None:
+        token = admin_token_beside(self.database)
+        return None if token == self.former_admin_token else token
+
     def start(self, program: str | None = None, text: str | None = None) -> None:
         """Starts `program`, or the executable under test. Its configuration is `text`, or the settings."""
         self.configuration.write_text(json.dumps(self.settings) if text is None else text)
         self.configuration.chmod(0o600)
+        self.former_admin_token = admin_token_beside(self.database)
         command = [*TETHERED, program or executable(), "-config", str(self.configuration)]
         with self.log.open("a") as log:
             self.process = subprocess.Popen(command, stdout=log, stderr=log, env=os.environ | self.environment)

@@ -38,6 +38,8 @@ struct ServedCollection {
         func ask() {}
     }
 
+    private static let adminToken = "the-token-of-operators"
+
     let kind: CollectionKind
     let unsent: SharedRoom
     private let responder: Responder
@@ -54,7 +56,9 @@ struct ServedCollection {
         configuration.databasePath = "\(folder)/node.db"
         let node = try Node(configuration, logger: .silent)
         let tokens = try HTTPTokens(
-            node.configuration.http, files: CredentialFiles(), clock: node.clock, logger: .silent)
+            node.configuration.http,
+            madeAdmin: (try #require(AccessToken(adminToken)), "\(folder)/node.db-admin-token"),
+            files: CredentialFiles(), clock: node.clock, logger: .silent)
         let rest = NodeAPI(NodeParts(node, signals: NoSignals()), tokens: tokens, limits: HTTPLimits(), basePath: "")
         node.attach(rest.hooks) { [services = rest.services] in
             await withDiscardingTaskGroup { group in
@@ -73,6 +77,7 @@ struct ServedCollection {
             method: method, scheme: "http", authority: "localhost", path: path, headerFields: headers)
         head.headerFields[.contentLength] = body.map { String($0.utf8.count) }
         head.headerFields[.contentType] = body.map { _ in "application/json" }
+        if path.hasPrefix("/admin/") { head.headerFields[.authorization] = "Bearer \(Self.adminToken)" }
         let socket = try SocketAddress(ipAddress: address, port: 1)
         return try await responder.respond(
             to: head, body: RequestBody(buffer: ByteBuffer(string: body ?? "")),

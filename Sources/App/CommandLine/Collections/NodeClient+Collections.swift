@@ -41,10 +41,6 @@ extension NodeClient {
                     + (names.isEmpty ? "; 'auto-cluster-sync declare' proposes one" : ", only \(names)")
                     + "\n\(advice)")
         }
-        guard found["fields"] != nil else {
-            throw CommandFailure(
-                "\(collection) needs an admin token, or an API token or JWT that may use it; see --token-file")
-        }
         guard let declaration = CollectionDeclaration(found) else {
             throw CommandFailure("the node declares \(collection) in a way that this program does not know")
         }

@@ -74,7 +74,7 @@ struct HostNode: Sendable {
             if http.tls == nil, Self.reachable(HostAndPort(host: http.host, port: http.port)).isLoopback { return nil }
             throw CommandFailure("\(url) is not this host's service, since another user listens there; see --url")
         }
-        let takesAdmin: Bool = operation.isAdmin || operation.admitsAdmin || operation.path.hasPrefix("/api/")
+        let takesAdmin: Bool = operation.takesAdminToken || http.tokens == nil
         return (takesAdmin ? Self.token(from: http.adminTokens) : nil) ?? Self.token(from: http.tokens)
     }
 

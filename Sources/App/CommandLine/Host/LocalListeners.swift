@@ -7,9 +7,7 @@ enum LocalListeners {
 
     /// The users with a socket that may have accepted this connection. Empty if it leads to another machine.
     static func owners(behind channel: any Channel) -> Set<uid_t> {
-        guard let peer = channel.remoteAddress, let host = peer.ipAddress,
-            host.hasPrefix("127.") || host == channel.localAddress?.ipAddress
-        else { return [] }
+        guard channel.staysOnThisMachine, let peer = channel.remoteAddress, let host = peer.ipAddress else { return [] }
         let hosts: [String?] = [host, "::ffff:" + host, "::"] + (peer.protocol == .inet ? ["0.0.0.0"] : [])
         let all: [(address: SocketAddress, owner: uid_t)] = ["/proc/net/tcp", "/proc/net/tcp6"].flatMap(listeners)
         return Set(all.filter { $0.address.port == peer.port && hosts.contains($0.address.ipAddress) }.map(\.owner))

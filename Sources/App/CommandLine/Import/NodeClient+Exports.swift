@@ -26,7 +26,7 @@ extension NodeClient {
         }
     }
 
-    /// The records that the rows of a table may stand for. `nil`: there is nothing to compare, or the caller may not read.
+    /// The records that the rows of a table may stand for. `nil`: there is nothing to compare.
     func storedRecords(for source: RecordSource, _ declaration: CollectionDeclaration, mode: CollectionFile.Mode)
         async throws -> StoredRecords?
     {
@@ -35,7 +35,7 @@ extension NodeClient {
         guard file.needsStoredRecords else { return nil }
         do {
             if try await page(.recordIDs(of: declaration.name), query: "").items.isEmpty { return nil }
-        } catch let refusal as NodeRefusal where [401, 403, 404].contains(refusal.status) {
+        } catch let refusal as NodeRefusal where refusal.status == 404 {
             return nil
         }
         // The table is read first: it may come through a pipe from an export, which has the node's turn until its end.

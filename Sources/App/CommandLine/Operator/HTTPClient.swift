@@ -22,6 +22,8 @@ struct HTTPClient: Sendable {
         fileprivate var parts: NIOAsyncChannelInboundStream<HTTPClientResponsePart>.AsyncIterator
         fileprivate let channel: any Channel
         fileprivate let timeout: TimeAmount
+        /// Whether the server runs on this machine.
+        let isFromThisMachine: Bool
 
         /// `nil` at the end of the body. Do not call it again after that.
         mutating func nextPiece() async throws -> ByteBuffer? {
@@ -68,7 +70,9 @@ struct HTTPClient: Sendable {
         var value: Value?
         try await connection.executeThenClose { inbound, _ in
             let channel: any Channel = connection.channel
-            var response: Response = Response(parts: inbound.makeAsyncIterator(), channel: channel, timeout: timeout)
+            var response: Response = Response(
+                parts: inbound.makeAsyncIterator(), channel: channel, timeout: timeout,
+                isFromThisMachine: channel.staysOnThisMachine)
             do {
                 if let bearer = try token(channel) {
                     head.headers.add(name: "Authorization", value: "Bearer " + bearer)

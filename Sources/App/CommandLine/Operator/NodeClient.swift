@@ -18,31 +18,37 @@ struct NodeClient: ImportDestination {
 
     private var client: HTTPClient
     private let url: String
-    private let token: String?
-    private let host: HostNode?
+    private let tokens: CommandTokens
     /// Takes the requests for health in place of `url`.
     private let probeURL: String?
     /// Follows the message for a 401 or a missing answer. Empty, or begins with a line end.
     private let advice: String
     /// Follows the message for a missing answer.
     private let portAdvice: String
+    /// Follows the message for a connection that ends without an answer.
+    private let schemeAdvice: String
     /// Whether a connection that ends early throws `LostAnswer`.
     private var reportsLostAnswers: Bool = false
 
     private struct LostAnswer: Error {}
+    /// A listener on this machine wants the admin token in the file at `path`.
+    private struct AdminTokenWanted: Error {
+        let path: String
+        let refusal: NodeRefusal
+    }
 
     /// Gives `body` a client.
     @discardableResult
     static func with<Value>(_ options: NodeOptions, _ body: (Self) async throws -> Value) async throws -> Value {
-        let token: String? = try options.tokenFile.flatMap(token)
+        let tokens = try CommandTokens(options)
         let tls: TLSConfiguration = try tls(options)
         let client: HTTPClient = HTTPClient(
             tls: options.url.hasPrefix("https") ? try context(tls) : nil, timeout: .seconds(options.timeoutSeconds))
-        let probeURL: String? = token == nil && options.certificate == nil ? options.host?.probeURL : nil
+        let probeURL: String? = tokens.given == nil && options.certificate == nil ? options.host?.probeURL : nil
         return try await body(
             Self(
-                client: client, url: options.url, token: token, host: options.host, probeURL: probeURL,
-                advice: advice(options), portAdvice: options.portAdvice))
+                client: client, url: options.url, tokens: tokens, probeURL: probeURL,
+                advice: advice(options), portAdvice: options.portAdvice, schemeAdvice: options.schemeAdvice))
     }
 
     /// The same client, with no longer a timeout than `limit`.
@@ -57,21 +63,6 @@ struct NodeClient: ImportDestination {
         let path: String = PackagedService.configuration
         guard options.namesNoNode, access(path, R_OK) != 0, errno == EACCES else { return "" }
         return "\nThis user cannot read \(path), which has the node's address and tokens. Try sudo."
-    }
-
-    /// The first token of a file of tokens, or a JWT, which may be longer than those.
-    private static func token(in path: String) throws -> String? {
-        let file: SmallFile = try UnusableFile.read(
-            path, key: "--token-file", maximumBytes: AccessTokenFile.maximumBytes)
-        let words: [Substring] = file.text.split(whereSeparator: \.isWhitespace)
-        if words.count == 1, words[0].hasPrefix("eyJ"), words[0].utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7f }) {
-            return String(words[0])
-        }
-        do {
-            return try AccessTokenFile.parse(file.bytes).first.map { String(decoding: $0.bytes, as: UTF8.self) }
-        } catch {
-            throw UnusableFile(key: "--token-file", path: path, reason: error.description)
-        }
     }
 
     /// Sends `body`, and returns the object that the node answers with; an empty one for the status 204.
@@ -131,10 +122,41 @@ struct NodeClient: ImportDestination {
         }
     }
 
-    /// `read` gets only an answer with the status and the type of the operation.
+    /// `read` gets only an answer with the status and the type of the operation. A node refuses a token before it does
+    /// anything, so the request may be repeated with another one.
     private func send<Value>(
         _ operation: Operation, _ body: ByteBuffer?, further: [(String, String)] = [],
         _ read: (inout HTTPClient.Response) async throws -> Value
+    ) async throws -> Value {
+        func attempt() async throws -> Value {
+            try await exchange(
+                operation, body, further: further, token: { try tokens.token(for: operation, over: $0) }, read)
+        }
+        do {
+            return try await attempt()
+        } catch is CommandTokens.WouldTravelInClear {
+            try await askAboutClearTokens()
+        } catch let wanted as AdminTokenWanted {
+            try tokens.useAdminToken(in: wanted.path)
+        }
+        do { return try await attempt() } catch let wanted as AdminTokenWanted { throw wanted.refusal }
+    }
+
+    /// Shows an empty token in place of the real one. Throws if the node takes none without TLS, or speaks only TLS.
+    private func askAboutClearTokens() async throws {
+        do {
+            try await exchange(.declarations, nil, further: [], token: { _ in "" }) { _ in }
+        } catch let refusal as NodeRefusal {
+            if refusal.status == 403, refusal.description.contains("allow_clear") {
+                throw CommandFailure("\(refusal)\nThe token was not sent.")
+            }
+        }
+        tokens.allowClear()
+    }
+
+    private func exchange<Value>(
+        _ operation: Operation, _ body: ByteBuffer?, further: [(String, String)],
+        token: (any Channel) throws -> String?, _ read: (inout HTTPClient.Response) async throws -> Value
     ) async throws -> Value {
         var headers: HTTPHeaders = body == nil ? [:] : ["Content-Type": "application/json"]
         headers.add(contentsOf: further)
@@ -142,9 +164,9 @@ struct NodeClient: ImportDestination {
         let client: HTTPClient = probe == nil ? self.client : HTTPClient(tls: nil, timeout: self.client.timeout)
         let url: String = probe ?? self.url
         func bearer(_ channel: any Channel) throws -> String? {
-            // This call also checks the listener, so a given token needs it too.
-            let found: String? = try host?.token(for: operation, over: channel)
-            return probe == nil ? token ?? found : nil
+            // This call also checks the listener, so a probe needs it too.
+            let found: String? = try token(channel)
+            return probe == nil ? found : nil
         }
         let method: HTTPMethod = HTTPMethod(rawValue: operation.method.rawValue)
         do {
@@ -157,7 +179,8 @@ struct NodeClient: ImportDestination {
             let isLost: Bool =
                 failure.cause is IOError || Self.reason(failure.cause) == HTTPClient.Failure.closed.rawValue
             if reportsLostAnswers, isLost { throw LostAnswer() }
-            throw CommandFailure("no answer from \(url): \(Self.reason(failure.cause))\(advice)\(portAdvice)")
+            let scheme: String = isLost || failure.cause is HTTPParserError ? schemeAdvice : ""
+            throw CommandFailure("no answer from \(url): \(Self.reason(failure.cause))\(advice)\(portAdvice)\(scheme)")
         }
     }
 
@@ -169,9 +192,14 @@ struct NodeClient: ImportDestination {
             let problem: (detail: String, fault: RequestFault?)? = Self.problem(in: body)
             let detail: String = problem?.detail ?? response.head.status.reasonPhrase
             let hint = status == 401 ? "; see --token-file" + advice : ""
-            throw NodeRefusal(
+            let refusal = NodeRefusal(
                 status: status, description: "\(url) answered \(status): \(detail)\(hint)", fault: problem?.fault,
                 faultyRecords: body.objects(Operation.faultyRecordsMember))
+            guard status == 401, operation.isAdmin, response.isFromThisMachine,
+                let encoded = response.head.headers.first(name: HTTPField.Name.adminTokenFile.rawName),
+                let path = PercentEncoding.decode(encoded[...].utf8)
+            else { throw refusal }
+            throw AdminTokenWanted(path: path, refusal: refusal)
         }
         let type = operation.answer.mediaType ?? "application/json"
         guard status == 204 || response.head.headers.first(name: "Content-Type")?.hasPrefix(type) == true else {
@@ -219,6 +247,10 @@ struct NodeClient: ImportDestination {
         }
         if let path = options.authorities {
             tls.trustRoots = .certificates(try read(path, "--cacert", NIOSSLCertificate.fromPEMBytes))
+        } else if options.url.hasPrefix("https"), let path = options.authorityBesideTokens {
+            // The system's authorities stay, since a proxy before the node may have a public certificate.
+            let key: String = "the authority beside --token-file"
+            tls.additionalTrustRoots = [.certificates(try read(path, key, NIOSSLCertificate.fromPEMBytes))]
         }
         if let certificate = options.certificate, let key = options.key {
             tls.certificateChain = try read(certificate, "--cert", NIOSSLCertificate.fromPEMBytes).map {

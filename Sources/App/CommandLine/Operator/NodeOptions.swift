@@ -25,14 +25,17 @@ struct NodeOptions: ParsableArguments {
     @Option(
         name: CommandLineNames.both("token-file"),
         help: ArgumentHelp(
-            "A file with the token: an API token for todos, either kind for status and records, else an admin token.",
+            "A file with the token: an API token for todos, either kind for status and records, else an admin token. "
+                + "A node's user needs none for the admin token that the node has made.",
             valueName: "file"),
         completion: .file())
     var tokenFile: String?
 
     @Option(
         name: CommandLineNames.both("cacert"),
-        help: ArgumentHelp("Trust these certificates instead of the system's.", valueName: "file"), completion: .file())
+        help: ArgumentHelp(
+            "Trust only these certificates. (default: the system's, and ca.pem beside --token-file)", valueName: "file"),
+        completion: .file())
     var authorities: String?
 
     @Option(
@@ -64,11 +67,18 @@ struct NodeOptions: ParsableArguments {
         var url = chosenURL
         if UInt16(url) != nil { url = ":" + url }
         if url.hasPrefix(":") { url = "localhost" + url }
-        // A user who names certificates wants TLS.
-        if !url.contains("://") { url = (authorities == nil && certificate == nil ? "http://" : "https://") + url }
+        if !url.contains("://") { url = (wantsTLS(to: url) ? "https://" : "http://") + url }
         while url.hasSuffix("/") { url.removeLast() }
         let scheme = url.prefix { $0 != ":" }
         return scheme.lowercased() + url.dropFirst(scheme.count)
+    }
+
+    /// For a URL without a scheme. A user who names certificates wants TLS. So does one who has the authority of another
+    /// machine beside its tokens.
+    private func wantsTLS(to url: String) -> Bool {
+        guard authorities == nil, certificate == nil else { return true }
+        let name: String = (URLComponents(string: "http://" + url)?.host ?? "").filter { !"[]".contains($0) }
+        return authorityBesideTokens != nil && !HostAndPort(host: name, port: 1).isLoopback
     }
 
     /// For a URL without a port, at which nobody answers. Empty, or begins with a line end.
@@ -77,6 +87,23 @@ struct NodeOptions: ParsableArguments {
         let triedPort: Int = parts.scheme == "https" ? 443 : 80
         parts.port = URLComponents(string: Self.defaultURL)?.port
         return "\nA URL without a port means port \(triedPort). For a node's usual port, try --url \(parts)"
+    }
+
+    /// For a connection without TLS that ends before an answer, as one to a port with TLS does. Empty, or begins with a
+    /// line end.
+    var schemeAdvice: String {
+        guard host == nil, url.hasPrefix("http:") else { return "" }
+        return "\nIf the node has TLS, use --url https\(url.dropFirst("http".count))"
+    }
+
+    /// The file `ca.pem` in the folder of `--token-file`, where `init` puts it. A folder such as /tmp is open to all, so
+    /// the file must belong to the owner of the tokens, to this user, or to root.
+    var authorityBesideTokens: String? {
+        guard host == nil, let tokens = tokenFile.map(Environment.expandingHome) else { return nil }
+        let path: String = String(tokens.reversed().drop { $0 != "/" }.reversed()) + "ca.pem"
+        var (tokensStatus, status) = (stat(), stat())
+        guard stat(tokens, &tokensStatus) == 0, stat(path, &status) == 0 else { return nil }
+        return [tokensStatus.st_uid, geteuid(), 0].contains(status.st_uid) ? path : nil
     }
 
     /// Whether the command line names a node other than the default one.

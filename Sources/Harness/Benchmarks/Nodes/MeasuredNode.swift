@@ -164,7 +164,7 @@ package final class MeasuredNode {
     /// Stops the node, and removes its database.
     package func wipe() {
         stop()
-        for suffix in ["", "-wal", "-shm"] { unlink(databasePath + suffix) }
+        for suffix in ["", "-wal", "-shm", "-admin-token"] { unlink(databasePath + suffix) }
     }
 
     /// Runs the command `import` with these arguments, and returns its seconds.
