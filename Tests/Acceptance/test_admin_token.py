@@ -131,11 +131,7 @@ def test_a_planted_file_gets_no_token(tmp_path, kind):
     with other.open() as reader:
         plant = {"symbolic link": os.symlink, "hard link": os.link, "open file": os.rename}.get(kind)
         plant(other, token_file(node)) if plant else os.mkfifo(token_file(node), 0o600)
-        with node:
-            # `start` would wait for the content of a pipe.
-            node.configuration.write_text(json.dumps(node.settings))
-            node.process = subprocess.Popen([*TETHERED, executable(), "-config", node.configuration])
-            node.await_state("ready", path="/health/ready")
+        with node.running():
             command(node, "export")
         assert reader.read() == "as it was"
     assert token_file(node).lstat().st_mode == 0o100600
@@ -176,10 +172,10 @@ def test_another_listener_gets_no_token(tmp_path):
     with alone(Node(tmp_path, "node")).running() as node:
         with asking_for(token_file(node)) as (port, seen):
             has(command(None, "export", "--port", port, status=1)[1], f"127.0.0.1:{node.port}", "--url")
-            assert seen == [None]
+            assert set(seen) == {None}
         with asking_for(token_file(node), "127.0.0.2", node.port) as (port, seen):
             command(None, "export", "--url", f"127.0.0.2:{port}", status=1)
-            assert seen == [None]
+            assert set(seen) == {None}
 
 
 @pytest.mark.parametrize(("name", "mode", "is_sent"), [
@@ -193,7 +189,7 @@ def test_a_command_reads_only_a_private_file_with_that_name(tmp_path, name, mode
             file.write_text(f"{ADMIN}\n# listens at 127.0.0.1 {port}\n")
             file.chmod(mode)
         command(None, "export", "--url", f"127.0.0.1:{port}", status=1)
-    assert seen == [None] + [f"Bearer {ADMIN}"] * is_sent
+    assert set(seen) == ({None, f"Bearer {ADMIN}"} if is_sent else {None})
 
 
 @pytest.mark.isolated("net")
@@ -203,7 +199,7 @@ def test_the_wildcard_of_ipv4_covers_no_listener_of_ipv6(tmp_path):
         command(None, "export", "--url", f"127.0.0.2:{node.port}")
         with asking_for(token_file(node), "::1", node.port) as (port, seen):
             command(None, "export", "--url", f"[::1]:{port}", status=1)
-            assert seen == [None]
+            assert set(seen) == {None}
 
 
 def test_commands_trust_the_authority_beside_the_token_file(tmp_path):

@@ -67,9 +67,8 @@ def todo_path(key: str) -> str:
 
 def admin_token_beside(database: pathlib.Path) -> str | None:
     """The last admin token that a node has made for this database."""
-    with contextlib.suppress(OSError):
-        return pathlib.Path(f"{database}-admin-token").read_text().partition("\n")[0]
-    return None
+    file = pathlib.Path(f"{database}-admin-token")
+    return file.read_text().partition("\n")[0] if file.is_file() else None
 
 
 class Endpoint:
