@@ -17,7 +17,8 @@ NAME: str = "auto-cluster-sync"
 OWN: str = "openssl req -x509 -newkey ed25519 -nodes -subj /CN=own -addext subjectAltName=DNS:a,DNS:shared"
 OWN += " -keyout firm/a/node.key -out firm/a/node.pem"
 # The files as 0.8.0 wrote them.
-WITHOUT_TLS: str = "rm firm/ca.* firm/*/*.pem firm/*/node.key; sed -i 's/ tls:/ # tls:/; /allow_clear/d' firm/*/config.yaml"
+WITHOUT_TLS: str = "rm firm/ca.* firm/*/*.pem firm/*/node.key"
+WITHOUT_TLS += "; sed -i 's/ tls:/ # tls:/; /allow_clear/d' firm/*/config.yaml"
 YEAR: datetime.timedelta = datetime.timedelta(days=365)
 
 
@@ -42,7 +43,7 @@ def changes(desk: Desk, command: str) -> tuple[list[str], str]:
     return sorted(line.split()[1] for line in set(desk.type(LISTING).splitlines()) - before), output
 
 
-def test_each_host_gets_a_certificate_for_its_own_names_and_none_the_key_of_the_authority(tmp_path: pathlib.Path) -> None:
+def test_each_host_gets_a_certificate_for_its_own_names_and_none_the_authoritys_key(tmp_path: pathlib.Path) -> None:
     desk = Desk(tmp_path)
     long = "Till_1." + "x" * 63 + ".example."
     desk.type(f"{NAME} init firm --hub 2001:db8::1 --hosts 192.0.2.7,{long}; {NAME} init firm --hosts east")
@@ -51,7 +52,8 @@ def test_each_host_gets_a_certificate_for_its_own_names_and_none_the_key_of_the_
     assert names(desk, long) == {long.lower().rstrip("."), "10.79.46.3"}
     assert names(desk, "east") == {"east", "10.79.46.4"}
     assert len(set(desk.type("sha256sum firm/ca.key firm/*/node.key | cut -c -64").split())) == 5
-    assert desk.type('grep -rlF -e "$(sed -n 2p firm/ca.key | cut -c 49-)" firm; find firm -perm /077') == "firm/ca.key\n"
+    assert desk.type('grep -rlF -e "$(sed -n 2p firm/ca.key | cut -c 49-)" firm') == "firm/ca.key\n"
+    assert desk.type("find firm -perm /077") == ""
     assert certificate(desk, "firm/east/node.pem").not_valid_after_utc > datetime.datetime.now(datetime.UTC) + 5 * YEAR
     desk.type("openssl verify -purpose sslclient -CAfile firm/ca.pem firm/east/node.pem", status=2)
     assert set(desk.type("grep -ho 'allow_.*]' firm/*/config.yaml").splitlines()) == {"allow_clear: [10.79.46.0/24]"}
@@ -103,7 +105,8 @@ def test_no_slip_replaces_the_authority_but_the_manuals_commands_do(tmp_path: pa
         listing = desk.type(f"{fault}; {LISTING}")
         assert "firm/ca.key" in desk.type(f"{NAME} init firm --hosts c", status=1)
         assert desk.type(LISTING) == listing
-    desk.type(f"mv ca.key firm; rm firm/ca.pem; {NAME} init firm --hosts c; openssl verify -CAfile first.pem firm/c/node.pem")
+    desk.type(f"mv ca.key firm; rm firm/ca.pem; {NAME} init firm --hosts c")
+    desk.type("openssl verify -CAfile first.pem firm/c/node.pem")
 
     assert "new authority" in desk.type(blocks("deploy.md", "A new authority")[0].replace("shop", "firm"))
     assert names(desk, "a") == {"a"}

@@ -113,7 +113,8 @@ def test_the_scrape_file_follows_the_hosts_their_tokens_and_their_settings(tmp_p
     }
     secure = jobs(firm)["c"]
     assert (secure["scheme"], secure["tls_config"]) == ("https", {"server_name": "c", "ca_file": "c/node.pem"})
-    assert (jobs(firm)["a"]["scheme"], jobs(firm)["a"]["tls_config"]) == ("https", {"server_name": "a", "ca_file": "ca.pem"})
+    usual = jobs(firm)["a"]
+    assert (usual["scheme"], usual["tls_config"]) == ("https", {"server_name": "a", "ca_file": "ca.pem"})
 
     (firm / "prometheus.yml").write_text("# Mine\n")
     run(executable(), "init", firm, "--hosts", "d")
