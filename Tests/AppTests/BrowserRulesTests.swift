@@ -116,7 +116,7 @@ struct BrowserRulesTests {
         ] { #expect(try await api.send(.get, "/todos", host: host).status == 200, "\(host)") }
     }
 
-    @Test("Names count where neither tokens nor TLS keep strangers out, and always for probes; a node's own are right")
+    @Test("Names count where no tokens keep strangers out, and always for probes; a node's own are right")
     func whereNamesCount() throws {
         var settings = try readSettings(
             """
@@ -134,9 +134,10 @@ struct BrowserRulesTests {
             #expect(refuses(rules, "evil.example"))
             for host in own { #expect(!refuses(rules, host) && !refuses(rules, host + ".:80"), "\(host)") }
         }
+        // Such a port also takes clear requests.
         settings.http.tls = Settings.TLSFiles(certificate: "a", key: "b")
-        #expect(!refuses(settings.browserRules, "evil.example") && refuses(settings.adminBrowserRules, "evil.example"))
-        (settings.http.tls, settings.http.tokens) = (nil, .file("tokens"))
+        #expect(refuses(settings.browserRules, "evil.example"))
+        settings.http.tokens = .file("tokens")
         #expect(!refuses(settings.browserRules, "evil.example") && refuses(settings.adminBrowserRules, "evil.example"))
     }
 }

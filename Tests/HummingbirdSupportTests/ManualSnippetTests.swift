@@ -53,10 +53,11 @@ private func records(
     _ = cheap
 }
 
-private func routes(configuration: inout Node.Configuration, router: Router<BasicRequestContext>) async throws {
+private func routes(configuration: inout Node.Configuration) async throws {
     configuration.collections["sessions"] = .persist(concern: .majority)
     let node = try Node(configuration, transports: [.udp])
     let sessions = try NodePersistDriver(node)
+    let router = Router(context: AddressRequestContext.self)
     try router.addRoutes(of: node)  // or at: "/data"
     try await Application(router: router, services: [node]).runService()
     _ = sessions

@@ -12,7 +12,7 @@ import Testing
 struct RoutesTests {
     private static let token = "a-token-of-the-staff"
     private static let yaml = """
-        node: {http: {roles: {staff: {token: \(token)}}, cors: {origins: ["https://shop.example"]}}}
+        node: {http: {token: null, roles: {staff: {token: \(token)}}, cors: {origins: ["https://shop.example"]}}}
         collections:
           notes: {fields: {text: string}}
           prices: {fields: {cents: {type: integer, minimum: 0}}, access: {read: public, write: staff}}
@@ -39,15 +39,16 @@ struct RoutesTests {
         }
     }
 
-    private func withSite(
+    private func withSite<Context: RequestContext>(
+        context: Context.Type,
         declaring collections: [String: Node.Declaration] = [:],
-        _ add: (Router<BasicRequestContext>, Node) throws -> Void, _ body: (Site) async throws -> Void
-    ) async throws {
+        _ add: (Router<Context>, Node) throws -> Void, _ body: (Site) async throws -> Void
+    ) async throws where Context.Source == ApplicationRequestContextSource {
         var configuration = Node.Configuration(yaml: Self.yaml)
         configuration.collections = collections
         configuration.collections["sessions"] = .persist()
         try await withNode(configuration) { node in
-            let router = Router()
+            let router = Router(context: context)
             try add(router, node)
             let (ports, announce) = AsyncStream<Int?>.makeStream()
             let application = Application(
@@ -66,7 +67,7 @@ struct RoutesTests {
     @Test("A declaration in code keeps the access of the file, unless it has its own", arguments: [false, true])
     func accessOfTheFile(hasOwn: Bool) async throws {
         let prices = Node.Declaration(fields: ["cents": .integer], access: hasOwn ? (read: [], write: ["public"]) : nil)
-        try await withSite(declaring: ["prices": prices]) { router, node in
+        try await withSite(context: AddressRequestContext.self, declaring: ["prices": prices]) { router, node in
             try router.addRoutes(of: node)
         } _: { site in
             let answer = try await site.call("PUT /api/prices/a", "{}")
@@ -76,7 +77,7 @@ struct RoutesTests {
 
     @Test("Collections, health and metrics answer, and nothing else does", arguments: ["", "/v1/data"])
     func routes(base: String) async throws {
-        try await withSite {
+        try await withSite(context: AddressRequestContext.self) {
             try $0.addRoutes(of: $1, at: base)
         } _: { (site: Site) async throws in
             let made = try await site.call("POST \(base)/api/notes", #"{"id": "a/b", "text": "over HTTP"}"#)
@@ -103,7 +104,7 @@ struct RoutesTests {
 
     @Test("Roles, origins and host names hold as in the program, and nobody reads the sessions")
     func access() async throws {
-        try await withSite {
+        try await withSite(context: AddressRequestContext.self) {
             try $0.addRoutes(of: $1)
         } _: { (site: Site) async throws in
             let staff: HTTPHeaders = ["authorization": "Bearer \(Self.token)"]
@@ -120,9 +121,24 @@ struct RoutesTests {
         }
     }
 
+    @Test("Without addresses, each client counts as another machine", arguments: [false, true])
+    func withoutAddresses(hasTLS: Bool) async throws {
+        try await withSite(context: BasicRequestContext.self) {
+            try $0.addRoutes(of: $1, hasTLS: hasTLS)
+        } _: { (site: Site) async throws in
+            for path in ["/api/notes", "/health/info", "/metrics"] {
+                let answer = try await site.call("GET \(path)")
+                #expect(answer.status == 401 && answer.text.contains("allow_open"))
+            }
+            for path in ["/api/prices", "/health/ready"] { #expect(try await site.call("GET \(path)").status == 200) }
+            let write = try await site.call("PUT /api/prices/tea", "{}", ["authorization": "Bearer \(Self.token)"])
+            #expect(hasTLS ? write.status == 201 : write.status == 403 && write.text.contains("allow_clear"))
+        }
+    }
+
     @Test("The routes lose the rights that shared declarations withdraw, and the program keeps its fields")
     func sharedDeclarations() async throws {
-        try await withSite {
+        try await withSite(context: AddressRequestContext.self) {
             try $0.addRoutes(of: $1)
         } _: { (site: Site) async throws in
             let staff: HTTPHeaders = ["authorization": "Bearer \(Self.token)"]
@@ -139,7 +155,7 @@ struct RoutesTests {
 
     @Test("A live query shows a write of Swift code, and does not hold up the stop")
     func liveQuery() async throws {
-        try await withSite {
+        try await withSite(context: AddressRequestContext.self) {
             try $0.addRoutes(of: $1)
         } _: { (site: Site) async throws in
             var (text, hasWritten) = ("", false)
@@ -158,7 +174,7 @@ struct RoutesTests {
     @Test("A client that does not read its long answer does not hold up the stop")
     func stalledReader() async throws {
         var unread: StreamedResponse?
-        try await withSite {
+        try await withSite(context: AddressRequestContext.self) {
             try $0.addRoutes(of: $1)
         } _: { (site: Site) async throws in
             let notes = try site.node.collection("notes", of: [String: String].self)
@@ -176,7 +192,7 @@ struct RoutesTests {
 
     @Test("An error of the node is an answer, and a group with a path gets advice")
     func errors() async throws {
-        try await withSite { router, node in
+        try await withSite(context: AddressRequestContext.self) { router, node in
             try router.group("v1").addRoutes(of: node)
             #expect(throws: NodeError.self) { try router.addRoutes(of: node, at: "/{tenant}") }
             router.get("own") { _, _ in

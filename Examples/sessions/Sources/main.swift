@@ -22,7 +22,7 @@ struct Amount: Decodable {
 
 /// Keeps the token of a client's writes in a cookie. So the client sees them, whichever instance it reaches next.
 struct ReadYourWrites: RouterMiddleware {
-    typealias Context = BasicRequestContext
+    typealias Context = AddressRequestContext
 
     let node: Node
 
@@ -74,14 +74,14 @@ let carts: RecordCollection<Line> = try node.collection("carts")
 }
 
 /// The user's name has no slash, so no two users share an id.
-@Sendable func lineID(_ request: Request, _ context: BasicRequestContext) async throws -> (
+@Sendable func lineID(_ request: Request, _ context: AddressRequestContext) async throws -> (
     user: String, product: String, id: String
 ) {
     let (user, product) = (try await login(of: request).user, try context.parameters.require("product"))
     return (user, product, "\(user)/\(product)")
 }
 
-let router: Router<BasicRequestContext> = Router()
+let router = Router(context: AddressRequestContext.self)
 try router.addRoutes(of: node)
 // A middleware applies only to the routes that follow it.
 router.add(middleware: ReadYourWrites(node: node))
