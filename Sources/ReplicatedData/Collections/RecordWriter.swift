@@ -120,7 +120,7 @@ extension RecordWriter {
         -> (RecordOutcome, EncodedRow?)
     {
         guard write.action != .create else { return (.exists(living), nil) }
-        guard write.action != .delete else { return (.deleted, try tombstone(of: record)) }
+        guard write.action != .delete else { return (.deleted, try tombstone(of: record, by: write.deleter)) }
         guard write.amendments.isEmpty else { return try amend(record, by: write) }
         if write.action == .compact
             || write.action == .restore && write.createdAtMilliseconds != record.createdAtMilliseconds
@@ -249,8 +249,9 @@ extension RecordWriter {
         return (.created(row), row)
     }
 
-    private func tombstone(of record: UserRecord) throws(Failure) -> EncodedRow {
-        EncodedRow(record.deleted(at: try stamp(after: record.latestStamp.time), terms(for: record.key)))
+    private func tombstone(of record: UserRecord, by deleter: String? = nil) throws(Failure) -> EncodedRow {
+        let ended: UserRecord = record.deleted(at: try stamp(after: record.latestStamp.time), terms(for: record.key))
+        return EncodedRow(deleter.map(ended.naming(deleter:)) ?? ended)
     }
 
     private func expiring(_ values: [RecordWrite.Value], by write: RecordWrite, notBefore earliest: Int64 = .min)

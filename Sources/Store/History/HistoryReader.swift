@@ -67,8 +67,10 @@ final class HistoryReader {
             "SELECT at FROM \(HistoryTables.notes(of: collection)) WHERE place = 0")
         // States that no reader tells apart are one version, with the name of the last.
         var (name, isSure): (UInt64?, Bool) = (nil, true)
+        var tombstone: UserRecord?
         let first: EncodedRow? = try changes(of: key, before: cursor) { change in
             guard change.arrival >= oldest else { return false }
+            if name == nil { tombstone = change.tombstone }
             name = name ?? change.version
             isSure = isSure && (change.after != nil || change.endsKnownVersion(on: node))
             guard change.isVisible || change.after != nil && change.isOwn ?? (change.origin == node) else {
@@ -80,7 +82,7 @@ final class HistoryReader {
             versions.append(
                 RecordVersion(
                     id: name ?? 0, milliseconds: time, origin: change.origin, record: change.after?.record,
-                    mayFollowUnseenWrites: !isSure))
+                    mayFollowUnseenWrites: !isSure, tombstone: tombstone))
             bytes += change.after?.bytes.count ?? 0
             (place, end, name, isSure) = (change.place, time, nil, true)
             return true

@@ -74,7 +74,7 @@ struct RecordChange {
         if isCaughtUp, !isDeleteEarly, !news.contains(where: { $0.isUpTo(max(time, caughtUpTo)) }) { return nil }
         // A later value replaces a default, and leaves no mark. A later create also replaces equal values that way.
         if isCreatedLater || new.fields.contains(where: { !$0.stamp.isUpTo(time) }),
-            let create = seen.unseen((new.fields + new.entries).map(\.life)).first(where: { $0.isUpTo(time) })
+            let create = seen.unseen(new.livesOfCreates).first(where: { $0.isUpTo(time) })
         {
             return create.origin
         }
@@ -123,7 +123,7 @@ extension UserRecord {
     fileprivate func lastLife(upTo time: Int64) -> Stamp { lastCreate(upTo: time) ?? since }
 
     private func lastCreate(upTo time: Int64) -> Stamp? {
-        let lives: [Stamp] = [presence.stamp] + (fields + entries).map(\.life)
+        let lives: [Stamp] = [presence.stamp] + livesOfCreates
         return lives.filter { $0.isUpTo(time) }.max()
     }
 

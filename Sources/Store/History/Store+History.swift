@@ -14,6 +14,8 @@ package struct RecordVersion: Sendable {
     package let record: UserRecord?
     /// For a delete: the record may have changed between the version before and the delete.
     package let mayFollowUnseenWrites: Bool
+    /// For a delete: that of the latest one, if this node has had it.
+    package var tombstone: UserRecord?
 
     /// The id as clients get it.
     package var name: String { id.hexText }

@@ -1,0 +1,26 @@
+internal import Transport
+
+/// Who has deleted a record. See DESIGN.md, "Records".
+extension UserRecord {
+    private static let deleterPrefix: [UInt8] = Array("acs_deleter_".utf8)
+
+    /// Whether this is the tombstone of a write with that `RecordWrite.deleter`.
+    package func isDeleted(by deleter: String) -> Bool {
+        isDeleted && fields.shown(Self.registerName(of: deleter)) != nil
+    }
+
+    /// This tombstone with a register that names its deleter. The register is null, so no read shows it. A later delete
+    /// drops it.
+    func naming(deleter: String) -> UserRecord {
+        writing([Field(name: Self.registerName(of: deleter), value: .null, stamp: presence.stamp)])
+    }
+
+    /// The lives of all registers. That of a deleter is a delete, which stays in the record after a concurrent create.
+    package var livesOfCreates: [Stamp] {
+        (fields + entries).filter { !$0.name.starts(with: Self.deleterPrefix) }.map(\.life)
+    }
+
+    private static func registerName(of deleter: String) -> ArraySlice<UInt8> {
+        (deleterPrefix + SipHash(key0: 0, key1: 0).hash(Array(deleter.utf8)).hexText.utf8)[...]
+    }
+}
