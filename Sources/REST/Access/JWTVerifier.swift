@@ -88,6 +88,9 @@ final class JWTVerifier: Sendable {
         guard ["exp", "nbf"].allSatisfy({ claims[$0] == nil || claims.number($0) != nil }) else {
             return refused("a time in it is no number")
         }
+        guard let expiry = claims.number("exp"), expiry.isFinite else {
+            return refused("it has no exp, so it would be valid for ever")
+        }
         guard claims.number("nbf") ?? 0 <= Double(clock.milliseconds) / 1_000 + Self.leeway else {
             return refused("it is not valid yet")
         }
@@ -97,7 +100,7 @@ final class JWTVerifier: Sendable {
         }
         let all: Claims = Claims(claims)
         let roles: [String] = settings.rolesClaim.map { all.names(at: $0) } ?? []
-        var identity: Identity = Identity(subject: subject, roles: Set(roles), expiry: claims.number("exp"))
+        var identity: Identity = Identity(subject: subject, roles: Set(roles), expiry: expiry)
         identity.claim = { all.texts(at: $0) }
         return .success(identity)
     }

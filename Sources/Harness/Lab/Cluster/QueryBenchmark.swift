@@ -16,11 +16,11 @@ struct QueryBenchmark: Sendable {
         + "products: {fields: {name: string, seller: string}, owner: seller, access: {read: [owner, office], write: [public]}}}"
     private static let token: String = "a-token-for-a-benchmark"
     private static let secret: String = "a secret for the nodes of a benchmark"
-    /// Signed with `secret`, for the subject `customer-1`.
+    /// Signed with `secret`, for the subject `customer-1`, until the year 2106.
     private static let jwt: String =
         "eyJhbGciOiJIUzI1NiIsInR5cCI6IkpXVCJ9."
-        + "eyJpc3MiOiJodHRwczovL2xvZ2luLmV4YW1wbGUiLCJhdWQiOiJzaG9wIiwic3ViIjoiY3VzdG9tZXItMSJ9."
-        + "qIoQDwWF40I_tUrbDOA1b-jDRPwxJof5-RUlh4JaSRI"
+        + "eyJpc3MiOiJodHRwczovL2xvZ2luLmV4YW1wbGUiLCJhdWQiOiJzaG9wIiwic3ViIjoiY3VzdG9tZXItMSIsImV4cCI6NDI5NDk2NzI5Nn0"
+        + ".Uuo-weYJYSyfsd4ROou6Q-8cRU8MNGRNrL_gVc-tu-o"
     private static let queries: [(name: String, target: String, sql: String)] = [
         ("totals of all", "sales?total=count,sum:price", "SELECT count(*), sum(price) FROM sales"),
         (
@@ -91,7 +91,7 @@ struct QueryBenchmark: Sendable {
         var settings: MeasuredNode.Options = MeasuredNode.Options(collections: Self.collections)
         settings.views = "{revenue: {sql: \"\(Self.view)\", access: {read: [public]}}}"
         settings.access =
-            "roles: {office: {token: \(Self.token)}}, "
+            "token: null, roles: {office: {token: \(Self.token)}}, "
             + "jwt: {secret_file: \"\(fleet.directory)/jwt-secret\", issuer: \"https://login.example\", audience: shop}"
         let node: MeasuredNode = MeasuredNode(
             "queries", in: fleet, port: 0, httpPort: try Fleet.freePorts(1)[0], settings)

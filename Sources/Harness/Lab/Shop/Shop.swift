@@ -23,7 +23,7 @@ struct Shop {
         // Totals of millions of orders take longer than the default allows, also in plain SQLite.
         settings.queryTimeoutSeconds = 25
         settings.access =
-            "roles: {office: {token: \(ShopDeclaration.token)}}, "
+            "token: null, roles: {office: {token: \(ShopDeclaration.token)}}, "
             + "jwt: {secret_file: \"\(fleet.directory)/jwt-secret\", audience: shop, roles_claim: roles}"
         (self.options, self.fleet) = (options, fleet)
         orders = ShopOrders(count: options.orderCount, cohortSize: options.orderCount / 10)

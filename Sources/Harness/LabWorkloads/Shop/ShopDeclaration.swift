@@ -41,7 +41,8 @@ package enum ShopDeclaration {
     /// A JWT of HS256, as a login service would issue it.
     package static func jwt(_ subject: String, isStaff: Bool = false, team: String? = nil) -> String {
         let teams: String = team.map { #","teams":["\#($0)"]"# } ?? ""
-        let claims: String = #"{"sub":"\#(subject)","aud":"shop","roles":[\#(isStaff ? "\"office\"" : "")]\#(teams)}"#
+        let roles: String = isStaff ? #""office""# : ""
+        let claims: String = #"{"sub":"\#(subject)","aud":"shop","exp":4294967296,"roles":[\#(roles)]\#(teams)}"#
         let signed: String = base64URL(#"{"alg":"HS256","typ":"JWT"}"#.utf8) + "." + base64URL(claims.utf8)
         var signature: [UInt8] = [UInt8](repeating: 0, count: 32)
         _ = crypto_auth_hmacsha256(&signature, Array(signed.utf8), UInt64(signed.utf8.count), Array(secret.utf8))
