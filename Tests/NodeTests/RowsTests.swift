@@ -77,7 +77,7 @@ struct RowsTests {
     @Test("Each write sets an automatic time, and an owner does not bind Swift code")
     func timesAndOwners() async throws {
         let declaration: Node.Declaration = Node.Declaration(fields: ["author": .string, "changed": .updatedAt])
-        let node: Node = try nodes.alone(["notes": declaration.owned(by: "author")])
+        let node: Node = try nodes.alone(["notes": declaration.owned(by: "author").allowing(read: [])])
         try await node.run {
             let notes: RecordCollection<Note> = try node.collection("notes")
             let start: Date = Date() - 0.002
@@ -87,7 +87,19 @@ struct RowsTests {
             let changed: Date = try #require(given.changed)
             #expect(start <= made && made < changed && given.author == "bob")
         }
-        let error: NodeError = try await failure { _ = try nodes.alone(["notes": declaration.owned(by: "changed")]) }
-        #expect(error.code == .configuration)
+        for faulty in [declaration.owned(by: "changed").allowing(read: []), declaration.owned(by: "author")] {
+            #expect(try await failure { _ = try nodes.alone(["notes": faulty]) }.code == .configuration)
+        }
+    }
+
+    @Test("A write in Swift code names no user, whatever its value says")
+    func noWriter() async throws {
+        let declaration = Node.Declaration(fields: ["author": .changedBy, "changed": .updatedAt])
+        let node: Node = try nodes.alone(["notes": declaration])
+        try await node.run {
+            let notes = try node.collection("notes", of: [String: String?].self)
+            #expect(try await notes.put(["id": "a", "author": "ann"])["author"].flatMap(\.self) == nil)
+            #expect(try await notes.update("a", set: ["author": "bob"])["author"].flatMap(\.self) == nil)
+        }
     }
 }

@@ -103,7 +103,7 @@ final class ReleaseTests: SingleNode {
             let file = directory.appending(path: "jwt.secret")
             try teams.secret.write(to: file, atomically: true, encoding: .utf8)
             try FileManager.default.setAttributes([.posixPermissions: 0o600], ofItemAtPath: file.path)
-            jwt = ", jwt: { secret_file: jwt.secret }"
+            jwt = ", token: null, jwt: { secret_file: jwt.secret }"
         }
         return """
             node: { name: first, http: { host: 127.0.0.1, port: \(port)\(jwt) }, database: { path: node.db } }
@@ -147,8 +147,9 @@ final class ReleaseTests: SingleNode {
     private func checkSearchTeamsAndKeys(of version: String, on node: NodeProcess) async throws {
         let exchanges: [Expected.Exchange] = try expected(of: version).teams?.exchanges ?? []
         #expect(!exchanges.isEmpty)
+        let tokens = try renewedTokens(of: exchanges)
         for exchange in exchanges {
-            let fields: [String] = exchange.token.map { ["Authorization: Bearer \($0)"] } ?? []
+            let fields: [String] = exchange.token.flatMap { tokens[$0] }.map { ["Authorization: Bearer \($0)"] } ?? []
             let answer = try await client.send(exchange.method, exchange.path, exchange.body, fields: fields)
             let request = "\(exchange.method) \(exchange.path) by \(exchange.user ?? "a visitor")"
             #expect(answer.status == exchange.status, "\(request) gives \(answer.text)")
@@ -162,6 +163,26 @@ final class ReleaseTests: SingleNode {
         try await node.eventually("the index has both articles about coffee") {
             try file.rows(#"SELECT count(*) FROM "acs_search:articles:index"('cof')"#) == ["2"]
         }
+    }
+
+    /// For each recorded JWT, one with the same user and teams that has an `exp`.
+    private func renewedTokens(of exchanges: [Expected.Exchange]) throws -> [String: String] {
+        struct Claims: Decodable {
+            var sub: String
+            var groups: [String]
+        }
+        try "node: { http: { jwt: { secret_file: jwt.secret } } }"
+            .write(to: directory.appending(path: "jwt.yaml"), atomically: true, encoding: .utf8)
+        var tokens: [String: String] = [:]
+        for old in Set(exchanges.compactMap(\.token)) {
+            let part = String(old.split(separator: ".")[1].map { $0 == "-" ? "+" : $0 == "_" ? "/" : $0 })
+            let data = try #require(Data(base64Encoded: part + String(repeating: "=", count: (4 - part.count % 4) % 4)))
+            let claims = try JSONDecoder().decode(Claims.self, from: data)
+            let teams = claims.groups.map { " --claim groups=\($0)" }.joined()
+            let output = try directory.command("token --config jwt.yaml --sub \(claims.sub)\(teams)")
+            tokens[old] = String(try #require(output.split(separator: "\n").first { $0.hasPrefix("eyJ") }))
+        }
+        return tokens
     }
 
     /// Goes on from the writes of `scripts/releases/counters.py`.

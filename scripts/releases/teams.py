@@ -75,12 +75,12 @@ REQUESTS: list[tuple[str | None, str, object, int, list[str] | None]] = [
 
 
 def token(user: str) -> str:
-    """A JWT that never expires."""
+    """A JWT that is valid until 2106."""
 
     def encoded(content: bytes) -> bytes:
         return base64.urlsafe_b64encode(content).rstrip(b"=")
 
-    parts = [{"alg": "HS256", "typ": "JWT"}, {"sub": user, "groups": TEAMS[user]}]
+    parts = [{"alg": "HS256", "typ": "JWT"}, {"sub": user, "groups": TEAMS[user], "exp": 2**32}]
     signed = b".".join(encoded(json.dumps(part).encode()) for part in parts)
     return (signed + b"." + encoded(hmac.digest(SECRET.encode(), signed, "sha256"))).decode()
 
@@ -89,7 +89,7 @@ def accept_tokens(node: Node) -> None:
     file = node.database.with_name("jwt.secret")
     file.touch(0o600)
     file.write_text(SECRET)
-    node.settings["node"]["http"]["jwt"] = {"secret_file": str(file)}
+    node.settings["node"]["http"] |= {"token": None, "jwt": {"secret_file": str(file)}}
 
 
 def write(first: Node, second: Node) -> None:

@@ -69,6 +69,9 @@ final class DeclarationReload: Sendable {
             let hasWork: Bool = node.hasToFollow
             if hasWork { node.logger.info("Applying the shared declarations") }
             try await node.followSharedDeclarations(serve: publish)
+            for fault in node.configuration.openingWarnings(ofShared: node.replacedByApply) {
+                node.logger.log(.error, "The shared declarations have a fault; apply mended ones", [.reason: fault])
+            }
             guard hasWork else { return }
             var settings: Settings = node.configuration
             settings.http.roles = roles.value

@@ -28,6 +28,8 @@ package final class RecordRules: Sendable {
     package let patch: Schema
     /// See `FieldChanges.sets`.
     let sets: [ArraySlice<UInt8>]
+    /// The stored names of the fields with `auto: user`.
+    let writerNames: [ArraySlice<UInt8>]
     /// The counters and sets.
     private let merging: [FieldDeclaration]
     /// The names of the fields of the type `json`.
@@ -46,6 +48,7 @@ package final class RecordRules: Sendable {
         self.clock = clock
         let fields = declaration.fields
         sets = declaration.layout.sets
+        writerNames = fields.filter(\.namesWriter).map(\.column.storedName)
         merging = fields.filter { $0.column.kind != .plain }
         jsonNames = fields.filter { $0.type == .json && $0.column.kind == .plain }.map(\.name)
         defaults = fields.compactMap { field in
@@ -157,6 +160,7 @@ package final class RecordRules: Sendable {
     /// Whether some caller may update only its own records, or only within limits.
     private var hasUsers: Bool {
         declaration.limits != nil || declaration.owner != nil || declaration.team != nil
+            || declaration.publicLimits != nil
     }
 
     /// That of the record which the write would create; `nil`: there is no key, or the record lacks a part of it.
@@ -178,18 +182,21 @@ package final class RecordRules: Sendable {
     }
 
     /// A row of a file, which is whole or else `partial`. `updates`: where the record exists, the fields that the row names
-    /// are written if they differ.
-    package func imported(_ record: JSONObject, partial: PartialRow?, updates: Bool) throws(NodeError) -> RecordWrite {
+    /// are written if they differ. `writer`: for the fields with `auto: user`, unless the row of a new record has a value.
+    package func imported(_ record: JSONObject, partial: PartialRow?, updates: Bool, by writer: String)
+        throws(NodeError) -> RecordWrite
+    {
         let key = try key(record["id"]?.recordID ?? declaration.derivedID(of: record) ?? Self.newID(by: clock))
         // An exported record keeps its expiry. Null stands for none.
         let given = declaration.layout.hasExpiry ? record["expires_at"].flatMap(FieldType.timestamp.content) : nil
         let expiry: [RecordWrite.Value] = given.map { [(UserRecord.expiryName, FieldValue($0))] } ?? []
         let named: [RecordWrite.Value] = values(in: record, isWhole: false, setsTimes: false) + expiry
-        // A file's own times stay.
-        let times: [RecordWrite.Value] = values(in: JSONObject(), isWhole: false).filter { time in
-            !named.contains { $0.name == time.name && $0.value != .null }
+        let automatic: [RecordWrite.Value] = signing(values(in: JSONObject(), isWhole: false), as: writer)
+        // A file's own values stay.
+        let lacking: [RecordWrite.Value] = automatic.filter { value in
+            !named.contains { $0.name == value.name && $0.value != .null }
         }
-        var write = RecordWrite(updates ? .sync : .create, key, Self.withoutNulls(named) + times)
+        var write = RecordWrite(updates ? .sync : .create, key, Self.withoutNulls(named) + lacking)
         (write.changes.sets, write.defaults) = (sets, defaults(besides: record))
         write.createdAtMilliseconds = Self.createdAt(in: record)
         write.isCopy = write.createdAtMilliseconds != nil
@@ -197,11 +204,19 @@ package final class RecordRules: Sendable {
         write.uniqueKey = uniqueKey(of: write, selectsRecord: record["id"]?.recordID == nil)
         write.lacking = partial?.obstacle
         guard updates else { return write }
+        // The name in an edited row is not that of its editor.
+        let times: [RecordWrite.Value] = signing(lacking, as: writer)
         let others: [RecordWrite.Value] = named.filter { value in !times.contains { $0.name == value.name } }
         // The other values of such a line are those of its export, and would take later writes back.
         let converts: Bool = record.object(ExportedRecord.member)["check"] == JSONValue.null
         let update: WritePlan.Update = converts ? .converted(named) : .imported(others, times: times)
         return WritePlan(rules: self, draft: write, update: update, broken: partial?.broken, keepsKey: true).write
+    }
+
+    /// The values with this name in each field with `auto: user`.
+    func signing(_ values: [RecordWrite.Value], as writer: String?) -> [RecordWrite.Value] {
+        let name: FieldValue = writer.map { FieldValue(.string($0)) } ?? .null
+        return values.filter { !writerNames.contains($0.name) } + writerNames.map { ($0, name) }
     }
 
     /// The default of the field with this stored name.
@@ -249,7 +264,7 @@ package final class RecordRules: Sendable {
     }
 
     /// `isWhole`: a field that the body lacks gets its default, or null. A counter stays as it is. `setsTimes`: each
-    /// automatic field gets the present time.
+    /// automatic field gets the present time, or null until `WritePlan.sign` names the writer.
     func values(in body: JSONObject, isWhole: Bool, setsTimes: Bool = true) -> [RecordWrite.Value] {
         var (values, place) = ([RecordWrite.Value](), 0)
         let fields: [FieldDeclaration] = declaration.fields
@@ -258,7 +273,8 @@ package final class RecordRules: Sendable {
         for index in fields.indices {
             let column: CollectionLayout.Column = fields[index].column
             if fields[index].isAutomatic, setsTimes {
-                values.append((column.storedName, FieldValue(.timestamp(milliseconds: clock.milliseconds))))
+                let time: FieldValue = FieldValue(.timestamp(milliseconds: clock.milliseconds))
+                values.append((column.storedName, column.type == .timestamp ? time : .null))
                 continue
             }
             let isReset: Bool = isWhole && column.kind != .counter

@@ -18,7 +18,7 @@ package struct WritePlan: WriteResolver {
         /// These, except where they repeat what a read shows in place of a value of another type. Such a value also
         /// stays in the fields that are `absent`.
         case replace([RecordWrite.Value], absent: [ArraySlice<UInt8>] = [])
-        /// The same for a row of a file. The automatic `times` are written only with another change.
+        /// The same for a row of a file. The automatic values, `times`, are written only with another change.
         case imported([RecordWrite.Value], times: [RecordWrite.Value] = [])
         /// Those of a row of a file, for the fields that have a value of another type.
         case converted([RecordWrite.Value])
@@ -45,6 +45,8 @@ package struct WritePlan: WriteResolver {
     var hasForeignID: Bool = false
     /// For a write of the library.
     var call: CallDescription?
+    /// The values of the fields with `auto: user`.
+    var signature: [RecordWrite.Value] = []
 
     /// What the store takes.
     package var write: RecordWrite {
@@ -60,10 +62,22 @@ package struct WritePlan: WriteResolver {
         draft.pinsExpiry = false
     }
 
+    /// Gives each field with `auto: user` this value, whatever else the write does.
+    package mutating func sign(as writer: @autoclosure () -> String?) {
+        guard !rules.writerNames.isEmpty, draft.action != .delete else { return }
+        let name: String? = writer()
+        signature = rules.signing([], as: name)
+        draft.changes.values = rules.signing(draft.changes.values, as: name)
+    }
+
     /// The rights come first, so that no other refusal tells anything about a record that is out of reach.
     package func resolve(_ write: inout RecordWrite, over living: EncodedRow?) throws {
         let record: UserRecord? = living?.record
-        if let record { write.changes.values = values(over: record) }
+        if let record {
+            write.changes.values = values(over: record)
+            write.changes.values.removeAll { value in signature.contains { $0.name == value.name } }
+            write.changes.values += signature
+        }
         do { try rights?.restrict(&write, over: record) } catch { throw broken?.error(over: nil) ?? error }
         if let broken {
             if let error = broken.error(over: record) { throw error }

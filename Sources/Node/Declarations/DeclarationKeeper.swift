@@ -50,10 +50,12 @@ final class DeclarationKeeper: Sendable {
     let follows: Bool
     /// Whether the tables follow too, and not only the rights.
     let buildsTables: Bool
+    private let settings: Settings
     private let state: LockedBox<State>
 
     init(_ settings: Settings) {
         let own = Declarations(settings)
+        self.settings = settings
         follows = settings.sharesDeclarations
         buildsTables = follows && !settings.keepsOwnTables
         obstacle = LockedBox(settings.keepsOwnTables ? .program : .clear)
@@ -115,13 +117,13 @@ final class DeclarationKeeper: Sendable {
     private func change(_ body: (inout State) -> Void) {
         state.update { state in
             body(&state)
-            if Self.declarations(in: state) != served.value { publish(state, serve: state.serve) }
+            if declarations(in: state) != served.value { publish(state, serve: state.serve) }
         }
     }
 
     /// The digest changes only after the routes, since a client that sees it asks for the new routes at once.
     private func publish(_ state: State, serve: () -> Void) {
-        let next: Declarations = Self.declarations(in: state)
+        let next: Declarations = declarations(in: state)
         var unannounced: Declarations = next
         unannounced.digest = served.value.digest
         served.value = unannounced
@@ -129,7 +131,9 @@ final class DeclarationKeeper: Sendable {
         served.value = next
     }
 
-    private static func declarations(in state: State) -> Declarations {
-        state.wanted.map { state.ofTables.narrowed(to: $0.declarations) } ?? state.ofTables
+    private func declarations(in state: State) -> Declarations {
+        // The node's own have passed the checks of its file.
+        let present: Declarations = state.source == nil ? state.ofTables : state.ofTables.closed(by: settings)
+        return state.wanted.map { present.narrowed(to: $0.declarations.closed(by: settings)) } ?? present
     }
 }

@@ -26,6 +26,15 @@ package struct Declarations: Sendable, Equatable {
     /// The same as a document.
     package var file: CollectionsFile { CollectionsFile(collections: collections, views: views) }
 
+    /// See `Settings.closing`. The digest stays that of the declarations as they were given.
+    func closed(by settings: Settings) -> Declarations {
+        let file: CollectionsFile = settings.closing(file)
+        var closed: Declarations = self
+        closed.collections = file.collections
+        closed.views = file.views
+        return closed
+    }
+
     /// See `CollectionDeclaration.narrowed`. The digest stays, so other nodes see that this one has not followed.
     func narrowed(to next: Declarations) -> Declarations {
         var narrowed: Declarations = self

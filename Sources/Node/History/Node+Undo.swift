@@ -35,22 +35,22 @@ extension Node {
     }
 
     /// The record at the target and now, and the write that takes it back; `nil`: it is gone, and stays so. Throws
-    /// `beyondHistory` if the node cannot tell. `fields`: see `RecordRules.undoColumns`.
-    package func planUndo(of key: RowKey, to target: UndoTarget, fields: [String]?, by rules: RecordRules)
-        async throws(NodeError) -> (past: PastRecord, plan: WritePlan?)
-    {
+    /// `beyondHistory` if the node cannot tell. `fields`: see `RecordRules.undoColumns`. `writer`: see `WritePlan.sign`.
+    package func planUndo(
+        of key: RowKey, to target: UndoTarget, fields: [String]?, by rules: RecordRules, as writer: String? = nil
+    ) async throws(NodeError) -> (past: PastRecord, plan: WritePlan?) {
         let columns: [CollectionLayout.Column]? = try rules.undoColumns(named: fields)
         let now: Int64 = try servingStore.wallMilliseconds
         switch target {
         case .time(let time):
             guard let past = try await past(.one(key), rules.declaration, time).first else { throw .noSuchRecord }
-            return (past, rules.undoing(past, in: columns, to: time, at: now))
+            return (past, rules.undoing(past, in: columns, to: time, at: now, as: writer))
         case .version(let name):
             _ = try rules.declaration.historyLimits
             guard let id = UInt64(name, radix: 16), let found = try await find(id, of: key, in: rules.declaration)
             else { throw NodeError(.beyondHistory, "this node lacks that version; try the node that has listed it") }
             let past: PastRecord = PastRecord(key: key, then: found.record, now: try await row(key)?.record)
-            let plan: WritePlan? = rules.undoing(past, in: columns, to: nil, at: now)
+            let plan: WritePlan? = rules.undoing(past, in: columns, to: nil, at: now, as: writer)
             guard plan != nil || past.then == nil || columns != nil else {
                 throw NodeError(.beyondHistory, "that version has expired")
             }
@@ -59,15 +59,15 @@ extension Node {
     }
 
     /// Undoes the changes since that time for some records after `last`.
-    package func undo(_ rules: RecordRules, to time: Int64, fields: [String]?, after last: String?, isDryRun: Bool)
-        async throws(NodeError) -> UndonePage
-    {
+    package func undo(
+        _ rules: RecordRules, to time: Int64, fields: [String]?, after last: String?, isDryRun: Bool, as writer: String
+    ) async throws(NodeError) -> UndonePage {
         let columns: [CollectionLayout.Column]? = try rules.undoColumns(named: fields)
         let page: [PastRecord] = try await past(
             .changed(after: last), rules.declaration, time, skipsDeleted: columns != nil)
         let now: Int64 = try servingStore.wallMilliseconds
         let due: [(write: RecordWrite, change: UndoChange)] = page.compactMap { past in
-            guard var write = rules.undoing(past, in: columns, to: time, at: now)?.write else { return nil }
+            guard var write = rules.undoing(past, in: columns, to: time, at: now, as: writer)?.write else { return nil }
             // The present holder of the key may go only with a later page.
             write.uniqueKey = nil
             guard let then = past.then else { return columns == nil ? (write, .deleted) : nil }
@@ -173,12 +173,13 @@ extension RecordRules {
         return declaration.fields.map(\.column).filter { names.contains($0.name) }
     }
 
-    /// A counter without a value shows 0, and such a set is empty.
+    /// A counter without a value shows 0, and such a set is empty. An undo restores no field with `auto: user`.
     fileprivate func showsSame(_ left: UserRecord, _ right: UserRecord, in columns: [CollectionLayout.Column]?) -> Bool
     {
         func values(_ record: UserRecord) -> [RecordWrite.Value] {
             record.values.map { converting($0, over: right) }.filter { name, value in
                 guard name != UserRecord.expiryName || declaration.timeToLive != nil else { return false }
+                guard !writerNames.contains(name) else { return false }
                 return !declaration.layout.fields.contains {
                     $0.storedName == name && FieldValue($0.content(of: .null)) == value
                 }
@@ -198,7 +199,9 @@ extension RecordRules {
     /// was renewed since, it gets the declared time to live, or else keeps its present end. Without a declared `ttl` it
     /// always keeps that, since nobody would see an earlier one.
     /// With `columns`, it only sets those, and neither creates nor deletes.
-    fileprivate func undoing(_ past: PastRecord, in columns: [CollectionLayout.Column]?, to time: Int64?, at now: Int64)
+    fileprivate func undoing(
+        _ past: PastRecord, in columns: [CollectionLayout.Column]?, to time: Int64?, at now: Int64, as writer: String?
+    )
         -> WritePlan?
     {
         guard past.now != nil || columns == nil && past.then?.isAlive(at: now) == true else { return nil }
@@ -213,6 +216,7 @@ extension RecordRules {
         } else if let then = past.then {
             plan.draft = restoring(then, over: past.now, at: now)
         }
+        plan.sign(as: writer)
         guard let time else { return plan }
         plan.precondition = { row in
             if let record = row?.record, past.lacksWrites(of: record, upTo: time) { throw NodeError.undoOvertaken }

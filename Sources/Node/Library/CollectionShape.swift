@@ -31,7 +31,7 @@ final class CollectionShape: Sendable {
         let time: FieldValue.Content = .timestamp(milliseconds: 0)
         let fields: [FieldValue.Content] = rules.declaration.fields.map { field in
             field.isAutomatic
-                ? time
+                ? field.namesWriter ? .null : time
                 : field.column.content(of: (body[field.name] ?? field.defaultValue).flatMap(field.value) ?? .null)
         }
         return [.string(id), time] + fields + (rules.declaration.layout.hasExpiry ? [time] : [])

@@ -116,6 +116,9 @@ extension Node {
         public static let timestamp: Field = Field("timestamp")
         /// A timestamp that each write sets to the present time.
         public static let updatedAt: Field = Field("timestamp", false, ["auto": "updated"])
+        /// A `String?` that each write over the routes sets to the `sub` of its JWT, or else to its role. A write in Swift
+        /// code sets it to `nil`.
+        public static let changedBy: Field = Field("string", false, ["auto": "user"])
         /// For any `Codable` value. Of two writes at once, one whole value stays.
         public static let json: Field = Field("json")
         /// For an `Int` whose changes on different nodes add up: see ``FieldOperation``. It is never `nil`.

@@ -36,6 +36,15 @@ extension CollectionDeclaration {
         role == Access.owner || role == Access.authenticated || team != nil && role == Team.role
     }
 
+    /// The limits of a caller that is admitted only as `public`; `nil`: no write is public.
+    package var publicLimits: UserLimits? {
+        guard Verb.writes.contains(where: { access(to: $0).isPublic }) else { return nil }
+        let usual: UserLimits = .ofPublic
+        return UserLimits(
+            recordCount: limits?.recordCount ?? usual.recordCount,
+            recordBytes: limits?.recordBytes ?? usual.recordBytes, writes: limits?.writes ?? usual.writes)
+    }
+
     /// The roles in `access`, and in the `write` of fields.
     package var namedRoles: Set<String> {
         Set(([readers, writers] + verbWriters.values + fields.compactMap(\.writers)).flatMap(\.roles))

@@ -95,7 +95,7 @@ package struct FieldDeclaration: Sendable, Equatable {
     package var maximum: String?
     /// For a string.
     package var format: StringFormat?
-    /// For a timestamp: each write sets it to the present time.
+    /// Each write sets a timestamp to the present time, and a string to the name of its caller.
     package var isAutomatic: Bool = false
     /// Who may change it over the REST API; `nil`: each caller that may write the record.
     package var writers: Access?
@@ -106,6 +106,9 @@ package struct FieldDeclaration: Sendable, Equatable {
     package var name: String { column.name }
     /// The declared type.
     package var type: FieldType { column.type }
+
+    /// Whether it has `auto: user`.
+    package var namesWriter: Bool { isAutomatic && type == .string }
 
     /// The names of the types in a declaration.
     static let types: [(name: String, type: FieldType, kind: CollectionLayout.Column.Kind)] =
@@ -122,7 +125,8 @@ package struct FieldDeclaration: Sendable, Equatable {
             ("min_length", minimumLength.map { .integer($0) }), ("max_length", maximumLength.map { .integer($0) }),
             ("enum", choices.isEmpty ? nil : .array(choices.map { .string($0) })),
             ("minimum", minimum.map { .number($0) }), ("maximum", maximum.map { .number($0) }),
-            ("format", format.map { .string($0.rawValue) }), ("auto", isAutomatic ? "updated" : nil),
+            ("format", format.map { .string($0.rawValue) }),
+            ("auto", isAutomatic ? .string(namesWriter ? "user" : "updated") : nil),
             ("stored_as", stored == name ? nil : .string(stored)),
             ("write", writers?.json), ("references", references.map(JSONValue.string)),
         ]

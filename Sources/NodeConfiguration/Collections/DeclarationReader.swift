@@ -173,6 +173,9 @@ struct DeclarationReader {
         if field.isAutomatic, field.isRequired || part("default") != nil {
             fault(entry, "each write sets this field; leave out required and default")
         }
+        if field.namesWriter, let rule = ["min_length", "max_length", "enum", "format"].compactMap(part).first {
+            fault(rule, "each write sets this field to the name of its caller; leave out \(rule.name)")
+        }
         guard faults.count == faultCount else { return nil }
         if let given = part("default") { field.defaultValue = value(given, type, field.schema) }
         return field
@@ -198,8 +201,9 @@ struct DeclarationReader {
         case ("minimum", .integer), ("minimum", .number): field.minimum = number(entry, field.type)
         case ("maximum", .integer), ("maximum", .number): field.maximum = number(entry, field.type)
         case ("format", .string): field.format = parsed(entry, "email or uri", StringFormat.init)
-        case ("auto", .timestamp):
-            field.isAutomatic = parsed(entry, "updated") { $0 == "updated" ? true : nil } ?? false
+        case ("auto", .timestamp), ("auto", .string):
+            let word: String = field.type == .string ? "user" : "updated"
+            field.isAutomatic = parsed(entry, "\(word) for the type \(field.typeName)") { $0 == word ? $0 : nil } != nil
         case ("references", .string), ("references", .integer): field.references = text(entry)
         case ("references", _): fault(entry, "needs the type string or integer")
         case ("type", _), ("write", _), ("default", _), ("stored_as", _): break

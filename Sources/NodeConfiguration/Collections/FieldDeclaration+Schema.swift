@@ -7,6 +7,8 @@ extension FieldDeclaration {
     package var schema: Schema {
         guard column.kind != .set else { return Self.elements.checked(by: checkSize) }
         switch type {
+        case .string where isAutomatic:
+            return .string().noted("Each write sets it to the `sub` of its JWT, or else to its role.").readOnly
         case .string:
             let length = (minimumLength ?? 0)...(maximumLength ?? FieldValue.maxBytes)
             let schema: Schema = .string(length: length, format: format?.rawValue, values: choices)

@@ -3,30 +3,21 @@ internal import ACSStore
 
 /// The checks of declarations against each other, and against the tokens.
 extension Settings {
-    /// For each key that has no effect, and for data that is probably open by accident.
+    /// For each key that has no effect.
     var accessWarnings: [ConfigurationFault] {
         var warnings: [ConfigurationFault] = []
-        let isOpen: Bool = http.jwt != nil && http.tokens == nil && !isOpenOnPurpose
-        if isOpen {
-            let message: String = "does not guard the todos, so anybody may read and write them; set node.http.token"
-            warnings.append(ConfigurationFault(location: "node.http.jwt", message: message))
-        }
         for each in collections + views {
             func warn(_ key: String, _ message: String) { warnings.append(each.fault(key, message)) }
-            let (named, writers): (Set<String>, Access) = (each.namedRoles, each.admission(to: [.create, .update]))
-            let hasStrangers: Bool =
-                writers.isPublic || http.jwt != nil && writers.roles.contains(where: each.isRoleOfStrangers)
-            if each.owner != nil, !named.contains(Access.owner), http.jwt == nil || !hasStrangers {
-                warn(".owner", "has no effect unless access names owner, as in {read: [owner]}")
-            } else if each.owner != nil, each.team == nil, !named.contains(Access.owner) {
-                warn(".owner", "confines nobody unless access names owner, as in {read: [owner]}")
+            guard !each.readers.followsServer else {
+                if each.limits != nil {
+                    warn(".limits", "has no effect unless access names owner, team, authenticated or public")
+                }
+                continue
             }
-            if http.jwt != nil, let owner = each.owner, each.letsStrangersNameOwner {
-                let verbs: String = each.access(to: .update).admitsAnyUser ? "create and update" : "create"
-                warn(
-                    ".access",
-                    "strangers may create records in another user's name, by sending any \(owner.name); unless this is an "
-                        + "inbox, allow \(verbs) to owner in place of public or authenticated")
+            let (named, writers): (Set<String>, Access) = (each.namedRoles, each.admission(to: [.create, .update]))
+            let hasUsers: Bool = writers.isPublic || writers.roles.contains(where: each.isRoleOfStrangers)
+            if each.owner != nil, !named.contains(Access.owner), http.jwt == nil || !hasUsers {
+                warn(".owner", "has no effect unless access names owner, as in {read: [owner]}")
             }
             if let field = each.fields.first(where: { $0.column == each.owner }), let name = field.references,
                 let target = collections.first(where: { $0.name == name }), let user = target.owner,
@@ -36,35 +27,8 @@ extension Settings {
                     ".fields.\(field.name).references",
                     "expands to null, since users cannot take their name as an id; give \(name) key: [\(user.name)]")
             }
-            if http.jwt?.rolesClaim != nil, let role = each.partialReaderWithFreeIDs(views), http.roles[role] == nil {
-                warn(
-                    ".access",
-                    "\(role) reads only some records, and may create any id, so its create can merge with another team's or "
-                        + "owner's record on another node; allow create only to owner, team, and roles that read all")
-            }
             if each.team != nil, !named.contains(CollectionDeclaration.Team.role) {
                 warn(".team", "shares no record unless access names team, as in {read: [team]}")
-            }
-            for verb in CollectionDeclaration.Verb.allCases where http.jwt != nil {
-                let roles: Set<String> = each.access(to: verb).roles
-                guard roles.contains(Access.authenticated), roles.count(where: each.isRoleOfStrangers) > 1 else {
-                    continue
-                }
-                warn(
-                    ".access",
-                    "authenticated lets every user \(verb.rawValue) all records, so owner or team beside it confines nobody"
-                )
-            }
-            if isOpen, each.readers.followsServer {
-                warn("", "is open to anybody, also without a JWT; declare its access, or set node.http.token")
-            }
-            if hasStrangers, each.limits == nil {
-                warn(
-                    "",
-                    "strangers may write without limits, and fill the disks; declare limits: {record_size: 16KiB, writes: 60/m}"
-                )
-            } else if each.limits != nil, each.readers.followsServer {
-                warn(".limits", "has no effect unless access names owner, team, authenticated or public")
             }
         }
         return warnings
@@ -79,7 +43,7 @@ extension Settings {
                 location: "\(SettingsTable.rolesKey).\($0)",
                 message: "node.http.jwt needs this name; choose another one")
         }
-        return faults + (mayLackRoles ? [] : roleFaults) + referenceFaults
+        return faults + (mayLackRoles ? [] : roleFaults) + referenceFaults + openingFaults
     }
 
     /// Whether roles without tokens are only warnings. So they are once shared declarations have replaced the node's own, and if
@@ -116,7 +80,8 @@ extension Settings {
         // The nodes store this text, which has quotes and indentation besides the values.
         guard file.text.utf8.count <= CollectionsFile.maximumBytes else { throw tooLarge }
         let new: [CollectionDeclaration] = file.collections.filter { each in !former.contains { $0.name == each.name } }
-        let faults: [ConfigurationFault] = Self.nameFaults(of: new) + with(file).referenceFaults
+        let settings: Settings = with(file)
+        let faults: [ConfigurationFault] = Self.nameFaults(of: new) + settings.referenceFaults + settings.openingFaults
         guard faults.isEmpty else { throw ConfigurationError(faults: faults) }
         return (file, warnings(ofShared: file))
     }
@@ -133,7 +98,7 @@ extension Settings {
             + Self.nameFaults(of: collections)
     }
 
-    private func with(_ file: CollectionsFile) -> Settings {
+    func with(_ file: CollectionsFile) -> Settings {
         var settings: Settings = self
         settings.collections = file.collections
         settings.views = file.views
@@ -188,34 +153,8 @@ extension Settings {
     }
 }
 
-extension Access {
-    /// Whether each valid JWT reaches all records.
-    fileprivate var admitsAnyUser: Bool { isPublic || roles.contains(Self.authenticated) }
-}
-
 extension CollectionDeclaration {
-    /// A named role that may create and update any id, while its holders read only as owners or members, here or in a view.
-    fileprivate func partialReaderWithFreeIDs(_ views: [CollectionDeclaration]) -> String? {
-        let ownViews: [CollectionDeclaration] = views.filter { view in
-            view.layout.view?.tables.contains { $0.name == name } == true
-        }
-        let hasPartialReaders: Bool = ([self] + ownViews).contains { source in
-            !source.readers.admitsAnyUser && source.readers.roles.contains(where: source.isRoleOfStrangers)
-        }
-        guard key.isEmpty, !readers.admitsAnyUser, hasPartialReaders else { return nil }
-        let writers: Set<String> = access(to: .create).roles.intersection(access(to: .update).roles)
-        return writers.subtracting(readers.roles).filter { !isRoleOfStrangers($0) }.min()
-    }
-
-    /// A create is bound to the caller's `sub` by a quota, by a key unless the caller may update all records, and by a
-    /// `write` of the owner field. `Creation` enforces that.
-    fileprivate var letsStrangersNameOwner: Bool {
-        let fieldWriters: Access? = fields.first { $0.column == owner }?.writers
-        return access(to: .create).admitsAnyUser && limits?.recordCount == nil
-            && (key.isEmpty || access(to: .update).admitsAnyUser) && fieldWriters?.admitsAnyUser != false
-    }
-
-    fileprivate func fault(_ key: String, _ message: String) -> ConfigurationFault {
+    func fault(_ key: String, _ message: String) -> ConfigurationFault {
         ConfigurationFault(location: "\(layout.view == nil ? "collections" : "views").\(name)\(key)", message: message)
     }
 }

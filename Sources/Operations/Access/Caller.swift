@@ -98,6 +98,9 @@ package struct Caller: Sendable {
         return roles.isEmpty ? (passesServer ? "server" : "public") : "roles:" + roles.sorted().joined(separator: ",")
     }
 
+    /// Whether the request has one of the server's own tokens.
+    package var hasServerToken: Bool { passesServer && !hasNoServerTokens && !isJudgedAsAdmin }
+
     /// Whether a token admits the caller, by another role than the excluded ones.
     package func hasRole(in access: Access, besides isExcluded: (String) -> Bool = { _ in false }) -> Bool {
         if isJudgedAsAdmin { return fault == nil }

@@ -51,8 +51,8 @@ final class ImportEndpoints: Sendable {
             }
             // The other connections of this event loop must not wait for so many checks.
             var (writes, partial): ([RecordWrite], [(index: Int, row: PartialRow)]) = try await Task.detached {
-                [body = arguments.body] in
-                try Self.writes(body, rules)
+                [body = arguments.body, writer = arguments.caller.name(in: rules.declaration)] in
+                try Self.writes(body, rules, by: writer)
             }.value
             if arguments.text(Operation.Parameter.importMode.name) != nil {
                 for index in writes.indices { writes[index].uniqueKey = nil }
@@ -237,7 +237,7 @@ final class ImportEndpoints: Sendable {
     }
 
     /// The writes, and the partial rows among them. Throws a 422 with the faults of the first record that has any.
-    private static func writes(_ body: JSONObject, _ rules: RecordRules) throws(NodeError) -> (
+    private static func writes(_ body: JSONObject, _ rules: RecordRules, by writer: String) throws(NodeError) -> (
         [RecordWrite], [(index: Int, row: PartialRow)]
     ) {
         let updates: Bool = body.boolean("update") == true
@@ -258,7 +258,7 @@ final class ImportEndpoints: Sendable {
                 throw Self.error(error.requestFaults, ofRecord: index)
             }
             if let row { partial.append((index, row)) }
-            writes.append(try rules.imported(record, partial: row, updates: updates))
+            writes.append(try rules.imported(record, partial: row, updates: updates, by: writer))
         }
         if !rules.declaration.key.isEmpty { try checkKeys(of: writes, body.objects("records")) }
         for id in body.strings("delete") { writes.append(RecordWrite(.delete, try rules.key(id))) }

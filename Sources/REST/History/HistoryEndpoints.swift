@@ -191,15 +191,21 @@ struct HistoryEndpoints: Sendable {
         let asked: Rights = .init(arguments.caller, resource.declaration)
         guard asked.hasHistory else { throw arguments.caller.refusal }
         // An undo makes the node ask its peers, so it counts even if it then writes nothing.
-        if asked.isLimited(in: [.update, .delete]) { try resource.count(writes: 1, of: arguments) }
+        if asked.limits(for: [.update, .delete], in: resource.declaration)?.writes != nil {
+            try resource.count(writes: 1, of: arguments)
+        }
         let target: Node.UndoTarget =
             try arguments.body.string("version").map(Node.UndoTarget.version) ?? .time(time(in: arguments.body))
         _ = try await node.catchUp(on: key.collection)
         let rights: Rights = try await admit(arguments.caller, to: key, of: resource)
         let (past, undo): (PastRecord, WritePlan?) = try await node.planUndo(
-            of: key, to: target, fields: arguments.body.undoFields, by: resource.rules)
-        if past.then == nil, past.now == nil {
-            _ = try await node.versions(of: key, in: resource.declaration, before: nil, limit: 1)
+            of: key, to: target, fields: arguments.body.undoFields, by: resource.rules,
+            as: arguments.caller.name(in: resource.declaration))
+        var tombstone: UserRecord?
+        if past.now == nil {
+            // This throws for an id that has no history.
+            tombstone = try await node.versions(of: key, in: resource.declaration, before: nil, limit: 1)
+                .versions.first?.tombstone
         }
         if rights.hides(past.then) { throw Problem.otherOwner }
         guard let undo else {
@@ -212,7 +218,7 @@ struct HistoryEndpoints: Sendable {
             }
         }
         let plan: RecordResource.Plan = resource.plan(
-            undo, to: past, for: arguments.caller, rights, views: node.declarations.views)
+            undo, to: past, over: tombstone, for: arguments.caller, rights, views: node.declarations.views)
         try resource.checkRightsHold(rights, of: arguments.caller, on: node)
         return Consistency.Transaction(writes: [plan.write], concerns: []) { outcomes in
             guard let outcome = outcomes.first, outcome != .missing else { return .json(.ok, JSONValue.null) }
@@ -304,7 +310,7 @@ struct HistoryEndpoints: Sendable {
             arguments.body.string("after") == nil ? try await node.catchUp(on: rules.declaration.name) : []
         let page: Node.UndonePage = try await node.undo(
             rules, to: time, fields: arguments.body.undoFields, after: arguments.body.string("after"),
-            isDryRun: arguments.body.boolean("dry_run") == true)
+            isDryRun: arguments.body.boolean("dry_run") == true, as: arguments.caller.name(in: rules.declaration))
         let increments: [JSONValue] = page.increments.map {
             ["field": .string($0.field), "records": .integer($0.recordCount), "change": .integer($0.change)]
         }

@@ -124,7 +124,7 @@ struct RecordBatch {
         var counts: [(resource: RecordResource, count: Int)] = []
         do throws(Problem) {
             for (resource, plan) in zip(resources, plans) where !counts.contains(where: { $0.resource === resource }) {
-                let count: Int = plans.indices.count { resources[$0] === resource && plans[$0].isLimited }
+                let count: Int = plans.indices.count { resources[$0] === resource && plans[$0].isCounted }
                 try resource.checkRightsHold(plan.rights, of: caller, on: node)
                 try resource.count(writes: count, of: arguments)
                 counts.append((resource, count))

@@ -123,7 +123,7 @@ extension RecordResource {
     var refusals: [Problem] {
         let all: [Problem?] = [
             declaration.fields.first { $0.writers != nil }.map { .protected(field: $0.name) },
-            declaration.limits?.writes.map { .tooManyWrites($0.text, retryAfterSeconds: 1) },
+            limits?.writes.map { .tooManyWrites($0.text, retryAfterSeconds: 1) },
         ]
         return all.compactMap(\.self)
     }

@@ -27,12 +27,12 @@ extension RecordResource {
     /// Call this just before the write.
     func admit(_ plan: Plan, _ arguments: Arguments, on node: Node) throws(Problem) {
         try checkRightsHold(plan.rights, of: arguments.caller, on: node)
-        if plan.isLimited { try count(writes: 1, of: arguments) }
+        if plan.isCounted { try count(writes: 1, of: arguments) }
     }
 
     /// Throws 429, and then counts nothing. A negative count takes writes back.
     func count(writes count: Int, of arguments: Arguments) throws(Problem) {
-        guard count != 0, let rate = declaration.limits?.writes else { return }
+        guard count != 0, let rate = limits?.writes else { return }
         let (user, start): (Int, ContinuousClock.Instant) = (ListCaller(arguments).id, Self.start)
         guard let wait = rates.update({ $0?.take(count, for: user, at: .now - start) }) else { return }
         var problem: Problem = .tooManyWrites(rate.text, retryAfterSeconds: Int((wait / .seconds(1)).rounded(.up)))

@@ -25,13 +25,16 @@ extension RecordResource {
     final class Plan {
         let write: RecordWrite
         let rights: Rights
-        /// Whether it counts towards `limits.writes`.
-        let isLimited: Bool
+        /// Those that bind it.
+        let limits: UserLimits?
 
-        init(_ plan: WritePlan, _ rights: Rights, isLimited: Bool = false) {
+        /// Whether it counts towards `limits.writes`.
+        var isCounted: Bool { limits?.writes != nil }
+
+        init(_ plan: WritePlan, _ rights: Rights, limits: UserLimits? = nil) {
             write = plan.write
             self.rights = rights
-            self.isLimited = isLimited
+            self.limits = limits
         }
     }
 
@@ -44,14 +47,15 @@ extension RecordResource {
             !request.faults.isEmpty && rights.readsUpdates
             ? BrokenRules(request.faults, request.action, request.body, by: rules) : nil
         guard request.faults.isEmpty || broken != nil else { throw .invalid(RequestFaults(list: request.faults)) }
-        if rights.isUnbound { return Plan(try write(request, request.body, despite: broken), rights) }
+        if rights.isUnbound { return Plan(try write(request, request.body, by: caller, despite: broken), rights) }
         var judge: WriteGuard = try writeGuard(for: request, caller, rights)
         judge.viewFilters = ReadFilter.ofViews(views, over: declaration.name, for: caller, rights)
         let creation: Creation? =
             request.action.verbs.contains(.create)
             ? Creation(request, by: caller, rights, declaration) : nil
         if let refusal = creation?.refusal, request.action == .create || rights.update == .nothing { throw refusal }
-        var write: WritePlan = try write(request, creation?.body ?? request.body, despite: broken, keeping: judge.kept)
+        var write: WritePlan = try write(
+            request, creation?.body ?? request.body, by: caller, despite: broken, keeping: judge.kept)
         if write.draft.pinsExpiry, rights.isUser || !request.action.verbs.contains(where: { isStaff(caller, to: $0) }) {
             write.draft.pinsExpiry = false
         }
@@ -68,26 +72,29 @@ extension RecordResource {
             let foreign: Problem? = creation.hasIDOfOthers && !claimed.isEmpty ? .foreignID : nil
             judge.withoutRecord = creation.refusal ?? foreign ?? (mayEnd ? .earlierEnd : nil)
             let supplied: [ArraySlice<UInt8>] = isFirst ? [] : creation.supplied + claimed
-            judge.judgeCreate(by: write.draft, of: creation.ownership, supplied: supplied)
+            judge.judgeCreate(by: write.draft, of: creation.ownership, supplied: supplied, emptied: creation.emptied)
         }
         let plan: Plan = bind(write, by: judge, verbs: request.action.verbs, owner: rights.membership.subject)
-        if plan.isLimited, plan.write.timeToLive?.length ?? 0 > declaration.timeToLive?.length ?? 0 {
+        if plan.limits != nil, plan.write.timeToLive?.length ?? 0 > declaration.timeToLive?.length ?? 0 {
             throw .longerTimeToLive
         }
         return plan
     }
 
     /// An operator's undo restores the whole version. Any other is a put of its declared fields, or a delete.
+    /// `tombstone`: that of a record which is deleted now.
     func plan(
-        _ undo: WritePlan, to past: PastRecord, for caller: Caller, _ rights: Rights,
+        _ undo: WritePlan, to past: PastRecord, over tombstone: UserRecord?, for caller: Caller, _ rights: Rights,
         views: [CollectionDeclaration]
     ) -> Plan {
-        if rights.isComplete, caller.claim == nil || isStaff(caller, to: .update) { return Plan(undo, rights) }
+        if rights.isComplete { return Plan(undo, rights) }
         let refusal: Problem = .forbidden("the caller lacks the right to what this undo does")
         var judge = WriteGuard(rights: rights, rules: rules, withoutRecord: refusal, outOfReach: refusal)
         guard let version = past.then else { return bind(undo, by: judge, verbs: [.delete], owner: nil) }
         let ownership: Ownership = rights.ownership(of: version)
-        if rights.mayRestore(ownership) { judge.withoutRecord = nil }
+        if rights.mayRestore(ownership) {
+            judge.withoutRecord = rights.mayUndo(tombstone, of: ownership) ? nil : .foreignDelete
+        }
         var put: WritePlan = undo
         put.narrowToDeclaredFields()
         // As new values, owner and team would undo a concurrent handover. As defaults, they would lose to the create of a
@@ -101,13 +108,13 @@ extension RecordResource {
             owner: ownership.owner == .null ? nil : ownership.owner)
     }
 
-    /// Whether the caller has this right by a role that no stranger can get.
     private func isStaff(_ caller: Caller, to verb: Rights.Verb) -> Bool {
-        caller.hasRole(in: declaration.access(to: verb), besides: declaration.isRoleOfStrangers)
+        caller.isNamed(in: declaration.access(to: verb), of: declaration)
     }
 
     private func write(
-        _ request: Request, _ body: JSONObject, despite broken: BrokenRules?, keeping kept: [String] = []
+        _ request: Request, _ body: JSONObject, by caller: Caller, despite broken: BrokenRules?,
+        keeping kept: [String] = []
     )
         throws(Problem) -> WritePlan
     {
@@ -121,6 +128,7 @@ extension RecordResource {
         } catch {
             throw Problem(error)
         }
+        write.sign(as: caller.name(in: declaration))
         write.broken = broken
         if keepsExpiry { write.keepExpiry() }
         if !request.conditions.isEmpty {
@@ -158,9 +166,7 @@ extension RecordResource {
             guard rights.readsUpdates else { throw refusal }
             judge.needs.append((rights.read, refusal))
         }
-        if action.verbs.contains(.update), shortensLife(request) {
-            judge.needs.append((rights.delete, .earlierEnd))
-        }
+        judge.shortensLife = action.verbs.contains(.update) && shortensLife(request)
         return judge
     }
 
@@ -182,14 +188,14 @@ extension RecordResource {
         -> Plan
     {
         write.rights = judge
-        if judge.rights.limitedVerbs.contains(.create), let count = declaration.limits?.recordCount,
-            let name = declaration.owner?.storedName, let owner
-        {
-            write.draft.quota = ((name, owner), count)
+        // The records without an owner are one share. In a collection without owners, these are all.
+        let hasShare: Bool = declaration.owner != nil && owner != nil || judge.rights.publicVerbs.contains(.create)
+        if hasShare, let count = judge.rights.limits(for: [.create], in: declaration)?.recordCount {
+            write.draft.quota = (declaration.owner.map { ($0.storedName, owner ?? .null) } ?? ([], .null), count)
         }
-        let isLimited: Bool = declaration.limits != nil && judge.rights.isLimited(in: verbs)
-        if isLimited { write.draft.maxContentBytes = declaration.limits?.recordBytes }
-        return Plan(write, judge.rights, isLimited: isLimited)
+        let limits: UserLimits? = judge.rights.limits(for: verbs, in: declaration)
+        write.draft.maxContentBytes = limits?.recordBytes
+        return Plan(write, judge.rights, limits: limits)
     }
 }
 

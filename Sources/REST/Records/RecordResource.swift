@@ -23,6 +23,8 @@ final class RecordResource: Sendable {
     /// Set once a reload has changed or removed the declaration.
     let isReplaced: AtomicFlag = AtomicFlag()
     let rules: RecordRules
+    /// The declared ones, with the defaults for `public` if that may write.
+    let limits: UserLimits?
     let rates: LockedBox<RateLimiter?>
     /// With the base path of a proxy.
     let path: String
@@ -39,7 +41,8 @@ final class RecordResource: Sendable {
         pathBeforeID = path + "/"
         (columns, digest) = (declaration.layout.columns, [declaration].digest ?? "")
         (form, rules) = (RecordForm(columns.map(\.name)), RecordRules(declaration, clock: clock))
-        rates = LockedBox(declaration.limits?.writes.map(RateLimiter.init))
+        limits = declaration.publicLimits ?? declaration.limits
+        rates = LockedBox(limits?.writes.map(RateLimiter.init))
         var fields: [Schema.Property] = declaration.layout.fields.map { .optional($0.name, $0.schema) }
         if !declaration.layout.references.isEmpty {
             fields.append(

@@ -35,12 +35,17 @@ extension CollectionDeclaration {
     }
 
     private var limitNotes: [String] {
+        Self.note(on: limits, for: "each user")
+            + Self.note(on: publicLimits == limits ? nil : publicLimits, for: "`public`")
+    }
+
+    private static func note(on limits: UserLimits?, for callers: String) -> [String] {
         guard let limits else { return [] }
         var parts: [String] = []
         if let count = limits.recordCount { parts.append("\(count) records (403)") }
         if let bytes = limits.recordBytes { parts.append("\(bytes) bytes in a record (413)") }
         if let rate = limits.writes { parts.append("writes at \(rate.text) (429)") }
-        return parts.isEmpty ? [] : ["Limits for each user: \(parts.joined(separator: ", "))."]
+        return parts.isEmpty ? [] : ["Limits for \(callers): \(parts.joined(separator: ", "))."]
     }
 
     private static func roleList(_ access: Access) -> String {

@@ -17,6 +17,8 @@ struct Creation {
     private(set) var refusal: Problem?
     /// The fields whose values the token decides, or that let the caller read the record. They become defaults.
     private(set) var supplied: [ArraySlice<UInt8>] = []
+    /// The owner field, if it has to stay empty in spite of a default.
+    private(set) var emptied: ArraySlice<UInt8>?
     /// Whether the caller has chosen an id that `isOfOthers`.
     private(set) var hasIDOfOthers: Bool = false
 
@@ -25,7 +27,7 @@ struct Creation {
         body = given
         if rights.create == .nothing { refusal = caller.refusal }
         if rights.create.isConfined || rights.update != .all { body.members.removeAll { $0.name == "created_at" } }
-        // A free choice of the owner would evade the quota, and with a key it would merge into another user's record.
+        // A free choice of the id would evade the quota, and with a key a free team would merge into another's record.
         let hasQuota: Bool = rights.limitedVerbs.contains(.create) && declaration.limits?.recordCount != nil
         let mayMerge: Bool =
             !declaration.key.isEmpty && rights.update != .all
@@ -41,12 +43,15 @@ struct Creation {
         }
         if let column = declaration.owner {
             let (named, own): (FieldValue?, FieldValue?) = (value(of: column), rights.membership.subject)
-            if request.action == .upsert, given[column.name] == .null {
-                if isBound(column) { refusal = refusal ?? .otherOwner }
-            } else if isBound(column) {
+            let isOwn: Bool = isBound(column) || !rights.choosesOwner(in: .create)
+            if request.action == .upsert, given[column.name] == .null, own != nil || !isOwn {
+                if isOwn { refusal = refusal ?? .otherOwner }
+            } else if isOwn {
+                let isNeeded: Bool =
+                    rights.create.isConfined || declaration.fields.contains { $0.column == column && $0.isRequired }
                 if named != nil && named != own { refusal = refusal ?? .otherOwner }
-                if own == nil, rights.create.isConfined { refusal = refusal ?? .noSubject }
-                if let own { supply(own, as: column) }
+                if own == nil, isNeeded { refusal = refusal ?? .noSubject }
+                if let own { supply(own, as: column) } else { emptied = column.storedName }
             } else if named == nil, let own, !Self.mayBeAnothers(chosen, than: own, declaration) {
                 supply(own, as: column)
             }
@@ -59,17 +64,22 @@ struct Creation {
         }
         guard let chosen, refusal == nil else { return }
         hasIDOfOthers = isOfOthers(chosen, declaration)
-        if rights.update != .all || isBound(declaration.owner) || isBound(declaration.team?.column) {
+        let isUser: Bool = declaration.owner != nil && !rights.choosesOwner(in: .create)
+        // Of two users' creates, the later one gives the owner. That must show it no values of the earlier one.
+        let mayReveal: Bool = isUser && rights.membership.subject != nil && rights.read != .all
+        if rights.update != .all || isBound(declaration.owner) || isBound(declaration.team?.column) || mayReveal {
             refusal = refusal(of: chosen, isInPath: id != nil, rights, declaration)
         } else if comesIntoReach, hasIDOfOthers {
             refusal = .foreignID
+        } else if isUser, Self.mayBeAnothers(chosen, than: rights.membership.subject, declaration) {
+            refusal = .idOfOtherUser
         }
     }
 
-    /// Whether a user of another owner or team may have created this id. Of two defaults, the later one would win.
+    /// Whether a record of another owner or team may have this id on another node. It may lack a written owner or team.
     private func isOfOthers(_ id: String, _ declaration: CollectionDeclaration) -> Bool {
-        declaration.key.isEmpty && id.utf8.contains(Self.colon) && !id.utf8.starts(with: idStart(declaration))
-            && declaration.access(to: .create).roles.contains(where: declaration.isRoleOfStrangers)
+        let start: [UInt8] = idStart(declaration)
+        return declaration.key.isEmpty && (start.isEmpty || !id.utf8.starts(with: start))
     }
 
     private func value(of column: Rights.Column) -> FieldValue? {
@@ -96,10 +106,11 @@ struct Creation {
     }
 
     /// Whether another user may have created this id on another node. Of two owners from tokens, the later one would win.
-    private static func mayBeAnothers(_ id: String?, than subject: FieldValue, _ declaration: CollectionDeclaration)
+    private static func mayBeAnothers(_ id: String?, than subject: FieldValue?, _ declaration: CollectionDeclaration)
         -> Bool
     {
-        guard let id, id.utf8.contains(colon), !id.utf8.starts(with: subject.bytes + [colon]) else { return false }
+        guard let id, id.utf8.contains(colon) else { return false }
+        if let subject, id.utf8.starts(with: subject.bytes + [colon]) { return false }
         return declaration.key.isEmpty
             && declaration.access(to: .create).roles.contains(where: declaration.isRoleOfStrangers)
     }

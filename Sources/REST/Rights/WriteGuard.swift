@@ -19,6 +19,8 @@ struct WriteGuard: WriteRights {
     var kept: [String] = []
     /// Further rights that the write needs to an existing record.
     var needs: [(reach: Reach, refusal: Problem)] = []
+    /// Whether its `?ttl` is shorter than the declared one, which counts as a delete.
+    var shortensLife: Bool = false
     /// Those of the views that show the caller a part of the collection.
     var viewFilters: [ReadFilter] = []
     /// The values that a new record gets as defaults. A default loses to each written value, so a repeated create on a
@@ -26,8 +28,12 @@ struct WriteGuard: WriteRights {
     private(set) var defaults: [RecordWrite.Value] = []
 
     /// Judges the record that the write would create. `supplied`: the fields whose values are not the caller's choice.
-    mutating func judgeCreate(by write: RecordWrite, of ownership: Ownership, supplied: [ArraySlice<UInt8>]) {
+    /// `emptied`: a field that gets no default.
+    mutating func judgeCreate(
+        by write: RecordWrite, of ownership: Ownership, supplied: [ArraySlice<UInt8>], emptied: ArraySlice<UInt8>? = nil
+    ) {
         defaults = write.changes.values.filter { supplied.contains($0.name) }
+        if let emptied { defaults.append((emptied, .null)) }
         for field in rights.protectedFields where !field.reach.contains(ownership) && !isOwnership(field.column) {
             let name: ArraySlice<UInt8> = field.column.storedName
             let initial: FieldValue = rules.defaultValue(of: name) ?? .null
@@ -51,7 +57,14 @@ struct WriteGuard: WriteRights {
         let verb: Rights.Verb = write.action == .create ? .create : write.action == .delete ? .delete : .update
         guard rights[verb].contains(ownership) else { throw withoutRecord ?? outOfReach }
         if let need = needs.first(where: { !$0.reach.contains(ownership) }) { throw need.refusal }
-        guard verb == .update else { return }
+        guard verb != .create else { return }
+        let barrier: Rights.Column? = barrier(toDeleting: record, ownership)
+        if shortensLife, !rights.delete.contains(ownership) { throw Problem.earlierEnd }
+        if let barrier, verb == .delete || shortensLife { throw Problem.protectedFromDelete(field: barrier.name) }
+        guard verb == .update else {
+            if rules.declaration.layout.history != nil { write.deleter = rights.deleterRoles(for: ownership).first }
+            return
+        }
         let fixed: [Rights.Column] = fixedColumns(in: ownership)
         for column in fixed { try check(write, keeps: column, of: record, ownership) }
         // Written again, a field that is not the caller's would undo a concurrent change.
@@ -64,7 +77,19 @@ struct WriteGuard: WriteRights {
             // The record may have been handed over on another node. A repeated owner or team would take it back.
             write.changes.values.removeAll { filter.names.contains($0.name) && $0.value == record[$0.name] }
         }
-        restrictExpiry(&write, of: record, mayDelete: rights.delete.contains(ownership))
+        restrictExpiry(&write, of: record, mayDelete: rights.delete.contains(ownership) && barrier == nil)
+    }
+
+    /// A field that the caller may not write, and that has been given another value than its default.
+    private func barrier(toDeleting record: UserRecord, _ ownership: Ownership) -> Rights.Column? {
+        rights.protectedFields.first { field in
+            guard field.barsDelete, !field.reach.contains(ownership), !isOwnership(field.column) else { return false }
+            let name: ArraySlice<UInt8> = field.column.storedName
+            let isWritten: Bool =
+                field.column.kind == .plain
+                ? (record.fields.shown(name)?.stamp ?? .least) != .least : record[name] != .null
+            return isWritten && !field.column.showsSame(record[name], rules.defaultValue(of: name) ?? .null)
+        }?.column
     }
 
     /// All ways in which an update can show a record to the caller. A confined one writes neither owner nor team.
@@ -89,9 +114,8 @@ struct WriteGuard: WriteRights {
 
     /// The fields that the caller may not change in such a record.
     private func fixedColumns(in record: Ownership) -> [Rights.Column] {
-        let hasQuota: Bool = rights.limitedVerbs.contains(.update) && rules.declaration.limits?.recordCount != nil
         let own: [Rights.Column?] = [
-            rights.update.isConfined || hasQuota ? rules.declaration.owner : nil,
+            rights.choosesOwner(in: .update) ? nil : rules.declaration.owner,
             rights.update.isConfined ? rules.declaration.team?.column : nil,
         ]
         return own.compactMap(\.self) + rights.protectedFields.filter { !$0.reach.contains(record) }.map(\.column)

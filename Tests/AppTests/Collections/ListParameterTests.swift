@@ -144,7 +144,13 @@ struct ListParameterTests {
     @Test(
         "A fault of a view, an owner or an automatic field names its cause",
         arguments: [
-            ("a: {fields: {b: {type: string, auto: updated}}}", "", "does not apply to the type string"),
+            ("a: {fields: {b: {type: string, auto: updated}}}", "", "expected user for the type string"),
+            ("a: {fields: {b: {type: timestamp, auto: user}}}", "", "expected updated for the type timestamp"),
+            ("a: {fields: {b: {type: integer, auto: user}}}", "", "does not apply to the type integer"),
+            ("a: {fields: {b: {type: string, auto: user, max_length: 9}}}", "", "leave out max_length"),
+            ("a: {fields: {b: {type: string, auto: user}}, owner: b}", "", "expected one without auto"),
+            ("a: {fields: {b: string}, owner: b}", "", "confines nobody without access"),
+            ("a: {}", "v: {sql: SELECT id FROM a, owner: id}", "confines nobody without access"),
             ("a: {fields: {b: {type: timestamp, auto: updated, required: true}}}", "", "each write sets this field"),
             ("a: {fields: {b: {type: string, format: phone}}}", "", "email or uri"),
             ("a: {fields: {b: integer}, owner: b}", "", "a declared field of the type string"),

@@ -190,18 +190,22 @@ struct FieldEffects {
     }
 
     private func ofAuto(of field: FieldDeclaration, after before: FieldDeclaration?) -> [PossibleEffect] {
-        guard let before, before.isAutomatic != field.isAutomatic else { return [] }
+        guard let before, (before.isAutomatic, before.namesWriter) != (field.isAutomatic, field.namesWriter) else {
+            return []
+        }
         let name: ArraySlice<UInt8> = field.column.storedName
         guard field.isAutomatic else {
+            let value: String = before.namesWriter ? "name" : "time"
             return [
                 new.effect(
-                    .widens, field: field.name, "Callers may choose a time that each write has set",
-                    advice: "Check that no client takes \(field.name) for the time of the last write")
+                    .widens, field: field.name, "Callers may choose a \(value) that each write has set",
+                    advice: "Check that no client takes \(field.name) for the \(value) of the last write")
             ]
         }
+        let value: String = field.namesWriter ? "the name of its caller" : "the present time"
         return [
             new.effect(
-                .loses, field: field.name, "Each write will replace the value of a field with the present time",
+                .loses, field: field.name, "Each write will replace the value of a field with \(value)",
                 advice: "To keep the values, add another field for auto", counted: "stored values",
                 tally: .certain { $0[name] == .null ? 0 : 1 })
         ]

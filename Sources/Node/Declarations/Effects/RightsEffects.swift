@@ -26,12 +26,27 @@ struct RightsEffects {
             effect(.widens, "More callers may write records", of: Verb.writes, gains),
             effect(.hides, "Callers lose the right to read records", of: [.read], losses),
             effect(.refuses, "Writes will be refused, since callers lose a right", of: Verb.writes, losses),
+            effect(.refuses, "Deletes will be refused while a protected field is set", of: [.delete]) { _ in
+                rolesThatRecreate(among: gains(.create))
+            },
+            effect(.widens, "More callers may delete a record whose protected field is set", of: [.delete]) { _ in
+                rolesThatRecreate(among: losses(.create))
+            },
         ]
         let claims: [PossibleEffect] =
             audience.hasNewReadScope(in: new, after: old) ? audience.refusedClaims(in: new, reportedFor: new) : []
         let hasWiderWriters: Bool = !gains(.create).isEmpty || !gains(.update).isEmpty
         return all.compactMap(\.self) + claims + ofBlindUpdates(by: losses(.read))
             + (hasWiderWriters ? ofUnboundTeam : [])
+    }
+
+    /// A named role that may create and delete could reset a field that it may not write, so that field bars its deletes.
+    private func rolesThatRecreate(among creators: [Audience.Member]) -> [Audience.Member] {
+        creators.filter { member in
+            guard case .role(let name) = member else { return false }
+            return [old, new].allSatisfy { $0.access(to: .delete).roles.contains(name) }
+                && new.fields.contains { $0.writers.map { !$0.isPublic && !$0.roles.contains(name) } == true }
+        }
     }
 
     /// The answers to some updates tell of stored values.
@@ -77,14 +92,16 @@ struct RightsEffects {
             + DeclarationKey.Limit.allCases.flatMap { (key: DeclarationKey.Limit) -> [PossibleEffect] in
                 let bound: [Audience.Member] = writers { Self.isTighter(key, $1, than: $0) }
                 let freed: [Audience.Member] = writers { before, after in
-                    Self.isTighter(key, before, than: nil) && !Self.isTighter(key, after, than: nil)
+                    // A declaration that raises a limit says so itself. A default does not.
+                    Self.isTighter(key, before, than: after)
+                        && (after == nil || !Self.isTighter(key, new.limits, than: nil))
                 }
                 var effects: [PossibleEffect] = []
                 if !bound.isEmpty {
                     var effect: PossibleEffect = new.effect(
                         .refuses, "Writes beyond a new limit will be refused",
                         advice: "Check that limits.\(key.rawValue) is enough for \(audience.names(bound))")
-                    if key == .recordSize, let most = new.limits?.recordBytes {
+                    if key == .recordSize, let most = (new.publicLimits ?? new.limits)?.recordBytes {
                         effect.effect.counted = "larger stored records"
                         effect.tally = .certain { $0.contentBytes > most ? 1 : 0 }
                     }
@@ -207,8 +224,9 @@ struct RightsEffects {
                 let isBoundByField: Bool = each.fields.contains {
                     ($0.column == before || $0.column == after) && $0.writers != nil
                 }
+                let isBoundAsUser: Bool = role == Access.owner && member == .user && !each.readers.followsServer
                 return audience.mayWrite(member, in: each)
-                    && (isConfined || isBoundByField || each.limits?.recordCount != nil
+                    && (isConfined || isBoundAsUser || isBoundByField || each.limits?.recordCount != nil
                         || (!each.key.isEmpty && !update.isAll))
             }
         }
@@ -250,8 +268,12 @@ struct RightsEffects {
             Verb.writes.contains { verb in
                 func limits(in declaration: CollectionDeclaration) -> UserLimits? {
                     guard !declaration.readers.followsServer else { return nil }
-                    guard case .role(let name) = member else { return declaration.limits }
-                    return declaration.access(to: verb).roles.contains(name) ? nil : declaration.limits
+                    var access: Access = declaration.access(to: verb)
+                    if case .role(let name) = member, access.roles.contains(name) { return nil }
+                    access.isPublic = false
+                    let isPublicOnly: Bool = !audience.reach(of: member, by: access, in: declaration).isAll
+                    return declaration.access(to: verb).isPublic && isPublicOnly
+                        ? declaration.publicLimits : declaration.limits
                 }
                 let keepsRight: Bool = [old, new].allSatisfy { !audience.reach(of: member, to: verb, in: $0).isEmpty }
                 return keepsRight && condition(limits(in: old), limits(in: new))
