@@ -52,6 +52,7 @@ def configure(node):
     node.settings["cluster"]["join_timeout"] = 1
     node.settings["node"]["database"] |= {"collection_interval": 1, "tombstone_retention": 1}
     node.settings["node"]["http"] |= {
+        "token": None,
         "admin_token": ADMIN,
         "roles": {"buyer": {"token": BUYER}, "clerk": {"token": CLERK}},
     }
@@ -378,7 +379,6 @@ def test_a_change_says_what_it_does_and_its_advice_works(nodes):
     new = {
         "sales": {
             "fields": {"size": "string", "shop": "string"} | fields,
-            "owner": "shop",
         }
     }
     start_cluster([node], executable())

@@ -59,6 +59,7 @@ def start(node: Node, declarations: str) -> None:
     secret.write_text(f"{SECRET}-jwt")
     roles = {"office": {"token": "${OFFICE_TOKEN}"}, "cashier": {"token": f"{SECRET}-cashier"}}
     settings = node.settings["node"]
+    settings["http"]["token"] = None
     settings["http"] |= {"roles": roles, "jwt": {"secret_file": str(secret)}, "admin_token": f"{SECRET}-admin"}
     node.start(text=f"node: {json.dumps(settings)}\n{declarations}")
     node.await_synced()

@@ -35,6 +35,7 @@ def node(stage: Stage) -> Iterator[Node]:
     secret.write_text(SECRET)
     node = declared(stage, dict(COLLECTIONS), admin_token=ADMIN, jwt={"secret_file": str(secret), "roles_claim": "r"})
     node.settings["views"] = {"labels": {"sql": "SELECT user AS id, name FROM profiles"}}
+    node.settings["node"]["http"]["token"] = None
     node.token = ADMIN
     with node:
         yield node
@@ -46,9 +47,10 @@ def open_as_ann(stage: Stage, node: Node) -> Tab:
     tab = Tab(stage.browser)
     tab.open(f"{node.url}/health/live")
     urls = [f"http://127.0.0.1:{free_port()}", node.url]
+    token = jwt.encode({"sub": "ann", "exp": 2**32}, SECRET)
     tab.run(f"""import("/client.js").then((module) => {{
         window.Client = module.Client;
-        window.newClient = () => new Client({urls}, {{ token: "{jwt.encode({"sub": "ann"}, SECRET)}" }});
+        window.newClient = () => new Client({urls}, {{ token: "{token}" }});
         window.client = newClient();
     }})""")
     return tab

@@ -52,7 +52,7 @@ class Machine(Node):
         self.environment = {"LD_PRELOAD": str(library), "CLOCK_OFFSET_FILE": str(self.clock)}
         secret = directory / "secret"
         secret.write_text(SECRET)
-        self.settings["node"]["http"]["jwt"] = {"secret_file": str(secret)}
+        self.settings["node"]["http"] |= {"token": None, "jwt": {"secret_file": str(secret)}}
         self.settings["cluster"]["join_timeout"] = 1
         self.settings["collections"] = COLLECTIONS
 

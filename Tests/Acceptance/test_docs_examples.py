@@ -39,6 +39,7 @@ USERS = {
 }
 COLLECTIONS = {
     "plain": {"fields": RULES | {"changed": {"type": "timestamp", "auto": "updated"}}, "search": ["name"]},
+    "signed": {"fields": {"name": "string", "changed_by": {"type": "string", "auto": "user"}}},
     "needed": {"fields": {name: rule | {"required": True} for name, rule in RULES.items()}, **HISTORY},
     "patients": {"fields": RULES, "key": ["name", "year"], **HISTORY},
     "visits": {
@@ -83,6 +84,7 @@ def http(folder: pathlib.Path) -> Record:
         (folder / name).write_text(text)
     return {
         "jwt": {"issuer": CLAIMS["iss"], "audience": CLAIMS["aud"], "secret_file": str(folder / "secret")},
+        "token": None,
         "admin_tokens_file": str(folder / "admin"), "roles": {"office": {"tokens_file": str(folder / "office")}},
     }
 

@@ -23,7 +23,7 @@ def serving(folder):
         node.settings["cluster"]["declarations"] = "shared"
         node.settings["cluster"]["seeds"] = [node.address]
         http = {"admin_token": ADMIN, "token": CLIENT, "roles": {"till": {"token": TILL}}}
-        node.settings["node"]["http"] |= http | LOGIN.settings(folder)
+        node.settings["node"]["http"] |= LOGIN.settings(folder) | http
         node.token = CLIENT
         node.start_ready()
         yield node

@@ -1,20 +1,16 @@
 """The command `token`, and the messages for a newcomer's mistakes."""
 
-import itertools
 import json
 import pathlib
-import signal
 import subprocess
 from typing import Any
 
 import jwt
 import pytest
-from harness.nodes import PATIENCE_SECONDS, Endpoint, Node, eventually, executable, run
-from test_rights_declarations import check, named
+from harness.nodes import PATIENCE_SECONDS, Endpoint, Node, executable, run
 
 SECRET = "a secret of more than thirty-two bytes"
 FIELDS = {"author": "string", "board": "string", "price": "integer"}
-OTHER_NAME = "another user's name"
 
 
 def configured(folder: pathlib.Path, collections: dict[str, Any], **settings: object) -> Node:
@@ -23,14 +19,14 @@ def configured(folder: pathlib.Path, collections: dict[str, Any], **settings: ob
     del node.settings["cluster"], node.settings["node"]["transport"]
     (folder / "secret").touch(0o600)
     (folder / "secret").write_text(SECRET + "\n")
-    node.settings["node"]["http"]["jwt"] = {"secret_file": str(folder / "secret"), **settings}
+    node.settings["node"]["http"] |= {"token": None, "jwt": {"secret_file": str(folder / "secret"), **settings}}
     node.settings["collections"] = {name: {"fields": FIELDS} | keys for name, keys in collections.items()}
     node.configuration.write_text(json.dumps(node.settings))
     return node
 
 
 def user(node: Node, **claims: object) -> Endpoint:
-    return Endpoint(node.port, "ben", jwt.encode({"sub": "ben", **claims}, SECRET))
+    return Endpoint(node.port, "ben", jwt.encode({"sub": "ben", "exp": 2**32, **claims}, SECRET))
 
 
 def test_a_token_has_its_claims_and_opens_teams_and_roles(tmp_path: pathlib.Path) -> None:
@@ -87,49 +83,6 @@ def test_a_token_names_one_of_several_audiences(tmp_path: pathlib.Path) -> None:
         valid = [Endpoint(node.port, "ann", token), user(node, aud="web"), user(node, aud=["bank", "the app"])]
         invalid = [user(node), user(node, aud="app"), user(node, aud=[])]
         assert [each.request("GET", "/api/cards")[0] for each in valid + invalid] == [200] * 3 + [401] * 3
-
-
-def test_the_warning_names_just_the_collections_in_which_ben_creates_as_ann(tmp_path: pathlib.Path) -> None:
-    extras: list[dict[str, Any]] = [
-        {},
-        {"key": ["author"]},
-        {"limits": {"records": 5}},
-        {"limits": {"writes": "60/m"}},
-        *({"fields": {"author": {"type": "string", "write": [role]}}} for role in ["owner", "authenticated"]),
-    ]
-    cases = itertools.product(["public", "authenticated", "owner"], ["authenticated", "owner"], extras)
-    collections = {
-        f"c{index}": {"owner": "author", "access": {"read": ["owner"], "create": [create], "update": [update]}} | extra
-        for index, (create, update, extra) in enumerate(cases)
-    }
-    status, text = check(tmp_path, collections)
-    with configured(tmp_path, collections).running() as node:
-        answers = {name: user(node).request("POST", f"/api/{name}", {"author": "ann"})[0] for name in collections}
-    assert (status, set(answers.values())) == (0, {201, 403})
-    allowed = {name for name in answers if answers[name] == 201}
-    assert named(text, OTHER_NAME) == named(node.log.read_text(), OTHER_NAME) == allowed
-
-
-def test_a_reload_warns_of_creates_in_another_name_and_its_advice_works(tmp_path: pathlib.Path) -> None:
-    with configured(tmp_path, {"posts": {"owner": "author"}}).running() as node:
-        for count, (role, status) in enumerate([("authenticated", 201), ("owner", 403)], 1):
-            node.settings["collections"]["posts"]["access"] = {"read": ["owner"], "create": [role]}
-            node.configuration.write_text(json.dumps(node.settings))
-            assert node.process
-            node.process.send_signal(signal.SIGHUP)
-            eventually("it reloads", lambda n=count: node.log.read_text().count('reloaded="collections') == n)
-            assert node.log.read_text().count("allow create to owner") == 1
-            assert user(node).request("POST", "/api/posts", {"author": "ann"})[0] == status
-        assert user(node).ask("POST", "/api/posts", {})["author"] == "ben"
-
-
-def test_only_a_deliberate_null_on_loopback_ends_the_warning_of_open_data(tmp_path: pathlib.Path) -> None:
-    for keys, is_warned in [({}, False), ({"tokens_file": None}, True), ({"host": "::"}, True)]:
-        node = configured(tmp_path, {"cards": {}})
-        node.settings["node"]["http"] |= {"token": None, **keys}
-        node.configuration.write_text(json.dumps(node.settings))
-        text = run("sh", "-c", '"$0" check-config "$1" 2>&1', executable(), node.configuration)
-        assert ("the todos" in text, "collections.cards" in text) == (is_warned, is_warned), text
 
 
 @pytest.mark.parametrize("base", ["", "/shop"])

@@ -31,7 +31,7 @@ def public(key: Any, algorithm: str = "ES256") -> Record:
 
 
 def user(node: Node, subject: str = "ann", key: Any = OLD, **claims: object) -> Client:
-    return Client(node, jwt.encode({"sub": subject, **claims}, key, "ES256"))
+    return Client(node, jwt.encode({"sub": subject, "exp": 2**32, **claims}, key, "ES256"))
 
 
 def make_node(folder: pathlib.Path, readers: str = "authenticated", **settings: str) -> Node:
@@ -39,10 +39,9 @@ def make_node(folder: pathlib.Path, readers: str = "authenticated", **settings: 
     if "jwks_url" not in settings:
         (folder / "keys").write_text(json.dumps(public(OLD)))
         settings["jwks_file"] = str(folder / "keys")
-    node.settings["node"]["http"]["jwt"] = settings
-    node.settings["collections"] = {
-        "notes": {"fields": {"text": "string"}, "access": {"read": [readers], "write": ["public"]}}
-    }
+    node.settings["node"]["http"] |= {"token": None, "jwt": settings}
+    access, limits = {"read": [readers], "write": ["public"]}, {"record_size": "64KiB", "writes": "1000/m"}
+    node.settings["collections"] = {"notes": {"fields": {"text": "string"}, "access": access, "limits": limits}}
     return node
 
 
@@ -241,13 +240,13 @@ def test_both_names_of_ed25519_pass(tmp_path: pathlib.Path, of_key: str | None) 
         signer.register_algorithm(name, jwt.get_algorithm_by_name("EdDSA"))
     with node.running():
         for name, status in ("Ed25519", 200), ("EdDSA", 200), ("Ed448", 401):
-            node.token = signer.encode(b'{"sub": "ann"}', key, name)
+            node.token = signer.encode(b'{"sub": "ann", "exp": 4294967296}', key, name)
             assert node.request("GET", "/api/notes")[0] == status, name
 
 
 def test_roles_and_teams_may_be_keys_or_integers_and_issuers_a_list(tmp_path: pathlib.Path) -> None:
     def read(path: str, iss: object = "login", **claims: object) -> tuple[int, Any]:
-        node.token = jwt.encode({"sub": "ann", "iss": iss, **claims}, OLD, "ES256")
+        node.token = jwt.encode({"sub": "ann", "exp": 2**32, "iss": iss, **claims}, OLD, "ES256")
         status, content = node.request("GET", path)
         return status, json.loads(content)
 

@@ -109,7 +109,8 @@ def test_an_owner_takes_the_delete_of_a_large_set_back(merged: pathlib.Path) -> 
 
     def http(folder: pathlib.Path) -> Record:
         (folder / "secret").write_text(secret)
-        return {"jwt": {"issuer": claims["iss"], "audience": claims["aud"], "secret_file": str(folder / "secret")}}
+        login = {"issuer": claims["iss"], "audience": claims["aud"], "secret_file": str(folder / "secret")}
+        return {"token": None, "jwt": login}
 
     with cluster(1, {"collections": {"lists": LISTS}}, http) as [node]:
         load(node, merged / "jsonl")

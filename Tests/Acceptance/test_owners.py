@@ -141,13 +141,14 @@ class Login:
     def settings(self, folder: pathlib.Path) -> Record:
         is_secret = self.algorithm == "HS256"
         (folder / "keys").write_text(self.key + "\n" if is_secret else self.key_set())
-        return {"jwt": CLAIMS | {"secret_file" if is_secret else "jwks_file": str(folder / "keys")}}
+        return {"token": None, "jwt": CLAIMS | {"secret_file" if is_secret else "jwks_file": str(folder / "keys")}}
 
     def invalid_tokens(self) -> dict[str, str]:
         """Each would have the role office."""
         head, claims, _ = self.token("ann", "office").split(".")
         tokens = {
             "expired": self.token("ann", "office", exp=int(time.time()) - 1),
+            "without an end": self.token("ann", "office", exp=None),
             "not valid yet": self.token("ann", "office", nbf=int(time.time()) + 600),
             "of another audience": self.token("ann", "office", aud=["bank"]),
             "without an audience": self.token("ann", "office", aud=None),
@@ -437,7 +438,7 @@ class KeyServer:
                     self.wfile.write(f"HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n{outer.login.key_set()}".encode())
 
         self.server = http.server.ThreadingHTTPServer(("127.0.0.1", free_port()), Handler)
-        self.settings = {"jwt": CLAIMS | {"jwks_url": f"http://127.0.0.1:{self.server.server_port}/keys"}}
+        self.settings = {"token": None, "jwt": CLAIMS | {"jwks_url": f"http://127.0.0.1:{self.server.server_port}/keys"}}
 
     def __enter__(self) -> "KeyServer":
         threading.Thread(target=self.server.serve_forever, daemon=True).start()

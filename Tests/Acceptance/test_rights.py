@@ -39,8 +39,9 @@ CARD = f"/api/cards/{ID}"
 
 @contextlib.contextmanager
 def serving(collections, views=None, count=1):
-    """Nodes that know JWTs, the admin token, and the token of the role `form`."""
-    tokens = {"admin_token": ADMIN, "roles": {"form": {"token": FORM}}}
+    """Nodes that know JWTs, the admin token, and tokens for the roles `form` and `manager`."""
+    roles = {"form": {"token": FORM}, "manager": {"token": "the-token-of-the-manager"}}
+    tokens = {"admin_token": ADMIN, "roles": roles}
     declarations = {"collections": collections} | ({"views": views} if views else {})
     with cluster(count, declarations, lambda folder: LOGIN.settings(folder) | tokens) as nodes:
         for node in nodes:
@@ -429,7 +430,7 @@ def test_roles_with_tokens_of_their_own_read_or_write_until_the_token_is_replace
     roles = {name: {"tokens_file": str(tmp_path / name)} for name in ["till", "guest", "office"]}
     for name in roles:
         (tmp_path / name).write_text(tokens[name])
-    with cluster(1, {"collections": collections}, lambda _: {"roles": roles}) as [node]:
+    with cluster(1, {"collections": collections}, lambda _: {"roles": roles, "token": None}) as [node]:
         callers = [Client(node, token) for token in [None, *tokens.values()]]
         nobody, stranger, server, till, guest, office = callers
         office.expect(201, "PUT /api/items/a", {"text": "secret", "stock": 5})

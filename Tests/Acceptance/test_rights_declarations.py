@@ -5,20 +5,19 @@ import re
 import subprocess
 
 from harness.clients import Client
-from harness.nodes import PATIENCE_SECONDS, executable
-from test_rights import ADMIN, CARDS, TEAM, TITLES, serving
+from harness.nodes import PATIENCE_SECONDS, eventually, executable
+from test_rights import ADMIN, CARDS, LOGIN, TEAM, TITLES, serving
 
 FIELDS = {"author": "string", "board": "string", "size": "integer", "hits": "counter", "tags": "set"}
-LIMITS = {"limits": {"writes": "60/m"}}
 TOKEN = "the-token-of-the-server"
 
 
-def check(folder, collections, has_jwt=True, **http):
-    """The exit status and the messages. The node has the role `staff`, and takes no roles from JWTs."""
+def check(folder, collections, has_jwt=True, views=None, login=None, **http):
+    """The exit status and the messages. The node has the role `staff`. `login` has further settings for JWTs."""
     http |= {"host": "127.0.0.1", "roles": {"staff": {"token": "the-token-of-the-staff"}}}
-    http |= {"jwt": {"secret_file": str(folder / "secret")}} if has_jwt else {}
+    http |= {"jwt": {"secret_file": str(folder / "secret"), **(login or {})}} if has_jwt else {}
     declared = {name: {"fields": FIELDS} | declaration for name, declaration in collections.items()}
-    settings = {"node": {"http": http}, "collections": declared}
+    settings = {"node": {"http": http}, "collections": declared, "views": views or {}}
     for name, text in {"secret": "s" * 32, "node.yaml": json.dumps(settings)}.items():
         (folder / name).write_text(text)
         (folder / name).chmod(0o600)
@@ -53,6 +52,12 @@ FAULTS = [
     ("key", {"key": ["size"], "owner": "author"}),
     ("key", {"key": ["author"], "owner": "author", "team": TEAM}),
     ("limits", {"limits": {"records": 5}}),
+    ("limits", {"limits": {"records": 5}, "access": {"create": ["authenticated"], "update": ["public"]}}),
+    ("owner", {"owner": "author"}),
+    ("team", {"team": TEAM}),
+    *(("access", {"owner": "author", "team": TEAM, "access": {verb: ["authenticated", role]}}) for verb, role in [
+        ("read", "owner"), ("write", "owner"), ("delete", "team"), ("create", "team"),
+    ]),
     *(("limits", {"owner": "author", "limits": limits}) for limits in [
         {"records": -1}, {"record_size": "large"}, {"writes": 60}, {"writes": "60/y"}, {"writes": "0/m"},
         {"writes": f"{2 ** 64}/s"}, {"reads": "60/m"},
@@ -75,25 +80,49 @@ def test_a_team_needs_jwts(tmp_path):
     assert (status, named(text, "jwt")) == (2, {"cards"})
 
 
-def test_what_is_open_beside_jwts_gets_a_warning(tmp_path):
-    collections = {"forgotten": {}, "guarded": {"access": {"read": ["public"], "write": ["staff"]}}}
-    status, text = check(tmp_path, collections)
-    assert (status, named(text, "warning"), "todos" in text) == (0, {"forgotten"}, True), text
-    for status, text in [check(tmp_path, collections, token=TOKEN), check(tmp_path, collections, has_jwt=False)]:
-        assert (status, named(text, "warning"), "todos" in text) == (0, set(), False), text
+def test_a_view_with_an_owner_needs_access(tmp_path):
+    status, text = check(tmp_path, {"notes": {}}, views={"own": {"sql": "SELECT id FROM notes", "owner": "id"}})
+    assert status == 2 and "views.own.owner" in text, text
 
 
-def test_what_strangers_may_write_without_limits_gets_a_warning(tmp_path):
-    unlimited = {
-        "of_visitors": {"access": {"create": ["public"]}},
+def test_a_role_of_jwts_that_reads_a_part_may_not_create_any_id(tmp_path):
+    access = {"read": ["team"], "write": ["manager"]}
+    for more, expected in [({}, 2), ({"create": ["team"]}, 0)]:
+        declared = {"stock": {"team": TEAM, "access": access | more}}
+        status, text = check(tmp_path, declared, login={"roles_claim": "roles"}, token=TOKEN)
+        assert (status, "manager reads only some records" in text) == (expected, bool(expected)), text
+
+
+def test_what_users_and_visitors_may_write_gets_no_warning(tmp_path):
+    collections = {
+        "of_visitors": {"access": {"create": ["public"]}, "limits": {"records": 5}},
         "of_users": {"access": {"update": ["authenticated"]}},
-        "of_owners": {"owner": "author", "access": {"write": ["owner"]}},
+        "of_authors": {"owner": "author", "access": {"read": ["public"], "create": ["authenticated", "public"]}},
+        "of_owners": {"owner": "author", "access": {"write": ["owner"], "create": ["owner", "authenticated"]}},
         "of_teams": {"team": TEAM, "access": {"create": ["team", "staff"]}},
     }
-    limited = {f"limited_{name}": declaration | LIMITS for name, declaration in unlimited.items()}
-    status, text = check(tmp_path, unlimited | limited, token=TOKEN)
-    assert status == 0, text
-    assert named(text, "limits") == named(text, "warning") == set(unlimited)
+    status, text = check(tmp_path, collections, token=TOKEN)
+    assert (status, named(text, "warning")) == (0, set()), text
+
+
+def test_a_node_serves_shared_declarations_without_the_right_that_is_a_fault_there():
+    stock = {"fields": FIELDS, "team": TEAM, "access": {"read": ["team"], "write": ["manager"]}}
+    with serving({}) as [node]:
+        def apply(declaration):
+            text = json.dumps({"collections": {"stock": declaration}})
+            return Client(node, ADMIN).send("PUT /admin/declarations", {"yaml": text})
+
+        mia = Client(node, LOGIN.token("mia", "manager", groups=["north"]))
+        assert "confines nobody" in apply({"fields": FIELDS, "owner": "author"}).text
+        assert apply(stock).status == 200
+        eventually("the node follows", lambda: mia.send("PUT /api/stock/tea", {"board": "south"}).status == 201)
+        node.stop()
+        del node.settings["node"]["http"]["roles"]["manager"]
+        node.start_ready()
+        mia.expect(403, "POST /api/stock", {"board": "south"})
+        mia.expect(200, "PATCH /api/stock/tea", {"size": 1})
+        eventually("the log names the fault", lambda: "manager may not create" in node.log.read_text())
+        assert "manager reads only some records" in apply(stock).text
 
 
 def test_the_api_shows_the_declarations():

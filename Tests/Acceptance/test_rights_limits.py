@@ -126,6 +126,43 @@ def test_visitors_are_limited_by_address():
             assert other.getresponse().status == 201
 
 
+def test_public_writes_have_limits_that_a_declaration_raises():
+    form = {"fields": {"text": "string"}, "access": {"write": ["public", "form"]}}
+    collections = {
+        "plain": form, "faster": form | {"limits": {"writes": "1000/m"}},
+        "larger": form | {"limits": {"record_size": "64KiB"}},
+        "of_users": form | {"access": {"write": ["public", "authenticated"]}},
+    }
+    with serving(collections) as [node]:
+        visitor, ann = Client(node), user(node, "ann")
+        for client, name, statuses in [
+            (visitor, "plain", (413, 429)), (ann, "plain", (413, 429)), (Client(node, FORM), "plain", (201, 200)),
+            (visitor, "faster", (413, 200)), (visitor, "larger", (201, 429)),
+            (visitor, "of_users", (413, 429)), (ann, "of_users", (201, 200)),
+        ]:
+            large = client.send(f"POST /api/{name}", {"text": "x" * 16_384})
+            many = client.send("POST /api/_batch", batch(*[(f"POST /api/{name}", {})] * 61))
+            assert (large.status, many.status) == statuses, name
+        visitor.expect(200, "POST /api/_batch", batch(*[("POST /api/plain", {"text": "x" * 16_000})] * 59))
+        description = node.ask("GET", "/openapi.json")["tags"]
+        assert "100000 records (403), 16384 bytes in a record (413), writes at 60/m" in str(description)
+
+
+def test_the_records_of_all_visitors_are_one_share():
+    form = {"fields": {"author": "string"}, "access": {"write": ["public", "staff"]}, "limits": {"records": 2}}
+    with serving({"messages": form, "owned": form | {"owner": "author"}}) as [node]:
+        for name, of_ann in [("messages", 403), ("owned", 201)]:
+            visitor, create = Client(node), (f"POST /api/{name}", {})
+            visitor.expect(201, f"PUT /api/{name}/a", {})
+            assert visitor.expect(403, "POST /api/_batch", batch(create, create)).json["index"] == 1
+            visitor.expect(201, *create)
+            for request in [create[0], f"PUT /api/{name}/b", f"PATCH /api/{name}/b?create=true"]:
+                visitor.expect(403, request, {})
+            visitor.expect(200, "POST /api/_batch", batch((f"DELETE /api/{name}/a", None), create))
+            user(node, "ann").expect(of_ann, *create)
+            staff(node).expect(201, *create)
+
+
 def test_a_limited_user_can_only_shorten_the_ttl():
     with limited(records=10) as (node, ann):
         for ttl in ["never", "61m"]:

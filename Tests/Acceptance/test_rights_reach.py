@@ -1,10 +1,7 @@
 """A write never widens what its writer may read."""
 
-import subprocess
-
 import pytest
 from harness.clients import Client
-from harness.nodes import executable
 from test_owners import moment
 from test_rights import LOGIN, batch, serving, staff, user
 from test_undo import bring_back
@@ -46,11 +43,12 @@ def test_a_manager_changes_and_hands_over_as_before(node):
     staff(node).expect(201, "PUT /api/stock/rice", OF_SOUTH)
     assert mia.expect(200, "PATCH /api/stock/rice", {"depot": "east"}).json == {"id": "rice"}
     mia.expect(200, "PUT /api/stock/rice", {"memo": "counted"})
-    assert mia.expect(201, "PUT /api/stock/salt", {"depot": "north"}).json["keeper"] == "mia"
-    mia.expect(200, "PATCH /api/stock/salt", {"depot": "south"})
-    mia.expect(200, "PATCH /api/stock/salt", {"depot": "north", "keeper": "sam"})
-    mia.expect(200, "PATCH /api/stock/salt", {"depot": "south"})
-    mia.expect(404, "GET /api/stock/salt")
+    salt = "/api/stock/mia:north:salt"
+    assert mia.expect(201, f"PUT {salt}", {"depot": "north"}).json["keeper"] == "mia"
+    mia.expect(200, f"PATCH {salt}", {"depot": "south"})
+    mia.expect(200, f"PATCH {salt}", {"depot": "north", "keeper": "sam"})
+    mia.expect(200, f"PATCH {salt}", {"depot": "south"})
+    mia.expect(404, f"GET {salt}")
 
 
 @pytest.mark.parametrize("is_deleted", [False, True])
@@ -72,7 +70,7 @@ def test_a_create_takes_no_record_that_its_node_lacks(body):
         staff(a).expect(201, "PUT /api/stock/tea", OF_SOUTH)
         a.stop()
         b.start_ready()
-        manager(b).expect(201, "PUT /api/stock/tea", body)
+        manager(b).expect(403, "PUT /api/stock/tea", body)
         manager(b).expect(403, "PUT /api/stock/sam:south:1", body)
         manager(b).expect(201, "PUT /api/stock/mia:north:1", {"depot": "north"})
         bring_back([a, b], a)
@@ -119,14 +117,9 @@ def test_a_create_brings_no_record_that_its_node_lacks_into_a_view():
         manager(a).expect(403, "PATCH /api/transfers/t", {"target": "north"})
         a.stop()
         b.start_ready()
-        manager(b).expect(201, "PUT /api/transfers/t", {"target": "north"})
+        manager(b).expect(403, "PUT /api/transfers/t", {"target": "north"})
         bring_back([a, b], a)
         assert manager(b).get("/api/parcels").ids == ["out-t"]
-
-
-def warnings(node):
-    command = [executable(), "check-config", node.configuration]
-    return subprocess.check_output(command, stderr=subprocess.STDOUT, text=True)
 
 
 def test_a_role_that_reads_only_through_a_view_takes_no_id_of_another_team():
@@ -135,12 +128,9 @@ def test_a_role_that_reads_only_through_a_view_takes_no_id_of_another_team():
     with serving({"stock": stock}, {"shelves": view}) as [node]:
         manager(node).expect(403, "PUT /api/stock/sam:south:1", {"depot": "north"})
         manager(node).expect(201, "PUT /api/stock/mia:north:1", {"depot": "north"})
-        assert "manager reads only some records" in warnings(node)
 
 
-def test_a_role_that_may_create_more_than_it_reads_gets_a_warning_whose_advice_works(node):
-    assert "manager reads only some records" in warnings(node)
-    with serving({"stock": STOCK | {"access": STOCK["access"] | {"create": ["team", "staff"]}}}) as [other]:
-        assert "reads only some" not in warnings(other)
-        manager(other).expect(404, "PUT /api/stock/tea", {"depot": "north"})
-        manager(other).expect(201, "PUT /api/stock/mia:north:1", {"depot": "north"})
+def test_a_role_without_create_makes_records_only_as_a_member():
+    with serving({"stock": STOCK | {"access": STOCK["access"] | {"create": ["team", "staff"]}}}) as [node]:
+        manager(node).expect(404, "PUT /api/stock/tea", {"depot": "north"})
+        manager(node).expect(201, "PUT /api/stock/mia:north:1", {"depot": "north"})

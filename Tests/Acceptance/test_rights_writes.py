@@ -116,7 +116,8 @@ def test_a_user_renews_an_expiry_of_her_own(node):
 
 
 def test_a_stranger_binds_no_user_to_an_expiry(node):
-    name = Client(node).expect(201, "POST /api/inbox?ttl=1h", {"author": "ann"}).json["id"]
+    name = Client(node).expect(201, "POST /api/inbox?ttl=1h", {}).json["id"]
+    staff(node).expect(200, f"PATCH /api/inbox/{name}?ttl=unchanged", {"author": "ann"})
     assert end(user(node, "ann"), f"PATCH /api/inbox/{name}?ttl=never") is None
 
 

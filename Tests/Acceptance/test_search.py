@@ -122,12 +122,12 @@ def test_a_wrong_list_names_its_fault(tmp_path):
 
 def test_true_gets_a_warning_where_it_reads_ids(tmp_path):
     declared = {
-        "owned": {"owner": "author"},
-        "shared": {"team": {"field": "board", "claim": "groups"}},
+        "owned": {"owner": "author", "access": {"read": ["owner"]}},
+        "shared": {"team": {"field": "board", "claim": "groups"}, "access": {"read": ["team"]}},
         "linked": {"fields": {"link": {"type": "string", "references": "plain"}}},
         "numbered": {"fields": {"link": {"type": "integer", "references": "plain"}}},
-        "listed": {"owner": "author", "search": ["author"]},
-        "off": {"owner": "author", "search": False},
+        "listed": {"owner": "author", "search": ["author"], "access": {"read": ["owner"]}},
+        "off": {"owner": "author", "search": False, "access": {"read": ["owner"]}},
         "plain": {},
     }
     status, text = check(tmp_path, {name: {"search": True} | keys for name, keys in declared.items()}, token=TOKEN)

@@ -54,7 +54,8 @@ def altered(token: str, algorithm: str, key: Any) -> dict[str, str]:
         "longer": signature + b"\0",
         "leading zero": b"\0" + signature,
     } | other_forms(algorithm, key, f"{head}.{claims}".encode(), signature)
-    other_head, other_claims, _ = jwt.encode({"sub": "bob"}, key, algorithm, {"typ": "at+jwt"}).split(".")
+    other = jwt.encode({"sub": "bob", "exp": 2**32}, key, algorithm, {"typ": "at+jwt"})
+    other_head, other_claims, _ = other.split(".")
     return {name: f"{head}.{claims}.{base64url_encode(each).decode()}" for name, each in signatures.items()} | {
         "other header": f"{other_head}.{claims}.{encoded}",
         "other claims": f"{head}.{other_claims}.{encoded}",
@@ -75,7 +76,7 @@ def test_a_token_passes_only_as_it_was_signed(tmp_path, algorithm: str) -> None:
     node = Node(tmp_path, "node")
     node.settings["node"]["http"]["jwt"] = {"secret_file" if key == text else "jwks_file": str(tmp_path / "keys")}
     node.settings["collections"] = {"notes": {"fields": {"text": "string"}, "access": {"read": ["authenticated"]}}}
-    token = jwt.encode({"sub": "ann"}, key, algorithm)
+    token = jwt.encode({"sub": "ann", "exp": 2**32}, key, algorithm)
     with node.running():
         assert status(token) == 200
         assert [name for name, each in altered(token, algorithm, key).items() if status(each) != 401] == []

@@ -102,7 +102,7 @@ def test_only_operators_see_why_a_reload_has_failed(tmp_path: pathlib.Path, toke
         misspell(node)
         eventually("the reload fails", lambda: troubles(node) == ["reload"])
         assert ("acess" if token else "the log has the cause") in warnings(node)
-        for other in [None, jwt.encode({"sub": "ann"}, SECRET)]:
+        for other in [None, jwt.encode({"sub": "ann", "exp": 2**32}, SECRET)]:
             for path in ["/", "/health/info", "/metrics"]:
                 assert b"acess" not in Endpoint(node.port, "stranger", other).request("GET", path)[1]
 

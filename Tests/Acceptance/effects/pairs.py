@@ -63,6 +63,7 @@ CHOICES: dict[str, list[Any]] = {
     "field.maximum": [None, 100, 1000],
     "field.stored_as": [None, "gone", "unused"],
     "field.format": [None, "email", "uri"],
+    # A string gets `user` in its place.
     "field.auto": [None, "updated"],
     "field.write": [None, *RIGHTS],
     "field.references": [None, "people", "firms"],
@@ -80,7 +81,7 @@ TYPES: dict[str, list[str]] = {
     **{f"field.{key}": ["string"] for key in ["min_length", "max_length", "enum", "format"]},
     "field.minimum": NUMBERS,
     "field.maximum": NUMBERS,
-    "field.auto": ["timestamp"],
+    "field.auto": ["timestamp", "string"],
     "field.references": ["string", "integer"],
 }
 # Harm hides best in these, so they come more often.
@@ -119,6 +120,8 @@ class Pair:
         collection, field, view = (mapping(draw, part) for part in ["collection", "field", "view"])
         if "default" in field:
             field["default"] = VALUES[field["type"]][field["default"]]
+        if "auto" in field and field["type"] == "string":
+            field["auto"] = "user"
         name = collection.pop("fields", None)
         if name == "renamed":
             field.setdefault("stored_as", "x")

@@ -14,6 +14,7 @@ from .records import KEYS, TEXTS, Key, fields, keys_of, texts, unexpired
 from .rights import GUARDED, PROTECTED, reaches
 from .steps import Skipped, Turn, step
 from .world import COLLECTIONS, World, read, shown
+from .writes import check_writer
 
 
 def admitted(turn: Turn) -> list[int]:
@@ -145,7 +146,9 @@ def undo_record(turn: Turn, body: Record, refusals: list[int]) -> Record | None:
     """Without `refusals`, it has to succeed for a caller who may update the record."""
     statuses = admitted(turn) + refusals + ([403] if turn.owner and refusals else [])
     statuses += [] if turn.may("update") and (turn.may("delete") or not refusals) else [404]
-    found = fields(turn.send(f"POST {turn.path}/undo", body, expect=statuses).json)
+    answer = turn.send(f"POST {turn.path}/undo", body, expect=statuses).json
+    check_writer(turn, answer)
+    found = fields(answer)
     judge_version(turn, found)
     return found
 

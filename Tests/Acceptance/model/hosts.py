@@ -20,15 +20,18 @@ NUMBERS = [1, 2, 3]
 # Each absence outlasts the short one, and none the long one.
 RETENTIONS = {"short": "300ms", "long": "7d"}
 SECRET = "the secret of the model's login service"
-TOKENS = {name: f"the-token-of-the-{name}" for name in ["admin", "office"]}
-TOKENS |= {name: jwt.encode(vars(user), SECRET, "HS256") for name, user in USERS.items()}
-TOKENS |= {name: jwt.encode(vars(user) | {"roles": ["manager"]}, SECRET, "HS256") for name, user in MANAGERS.items()}
+TOKENS = {name: f"the-token-of-the-{name}" for name in ["admin", "office", "manager"]}
+TOKENS |= {
+    name: jwt.encode(vars(user) | {"exp": 2**32, "roles": ["manager"] * (name in MANAGERS)}, SECRET, "HS256")
+    for name, user in (USERS | MANAGERS).items()
+}
 TRANSFERS = "transfers"
 PARTS = "parts"
 # The collection that the field `link` refers to.
 TARGETS = {"notes": "cards", "sessions": "notes", "cards": "sessions"}
 FIELDS = {"author": "string", "title": "string", "text": "string", "hits": "counter", "tags": "set"}
 PAID = {"type": "boolean", "default": False, "write": ["office"]}
+CHANGED_BY = {"type": "string", "auto": "user"}
 ENTRY = {
     "fields": {"author": "string", "item": "string", "stars": "integer", "paid": PAID},
     "owner": "author", "access": {"read": ["office"], "create": ["owner"], "update": ["office"]},
@@ -49,7 +52,7 @@ DECLARATIONS = {
     "collections": {
         "notes": declaration("notes") | {"search": True},
         "sessions": declaration("sessions") | {"ttl": "never"},
-        "cards": declaration("cards", board="string", paid=PAID) | TEAM,
+        "cards": declaration("cards", board="string", paid=PAID, changed_by=CHANGED_BY) | TEAM,
         **ENTRIES,
     },
     "views": {"scores": {
@@ -61,7 +64,8 @@ DECLARATIONS = {
 
 def unequal_declarations(number: int) -> Record:
     """The second node has a lower limit, and the third lacks a protected field."""
-    fields = {"author": "string", "title": "string", "text": "string"} | ({} if number == 3 else {"banned": PAID})
+    fields = {"author": "string", "title": "string", "text": "string", "changed_by": CHANGED_BY}
+    fields |= {} if number == 3 else {"banned": PAID}
     limits = {"records": 1 if number == 2 else 2, "record_size": "1KiB", "writes": "1000/s"}
     common = {"owner": "author", "history": "1d", "limits": limits}
     return {
@@ -101,7 +105,8 @@ def protect(node: Node) -> None:
         (folder / name).write_text(text)
         (folder / name).chmod(0o600)
     node.settings["node"]["http"] |= {
-        "admin_token": TOKENS["admin"], "roles": {"office": {"token": TOKENS["office"]}},
+        "token": None, "admin_token": TOKENS["admin"],
+        "roles": {name: {"token": TOKENS[name]} for name in ["office", "manager"]},
         "jwt": {"secret_file": str(folder / "secret"), "roles_claim": "roles"},
     }
 

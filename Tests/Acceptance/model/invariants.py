@@ -12,7 +12,7 @@ import re
 from harness.clients import Record
 
 from .records import Key, collection_of, texts, unexpired
-from .rights import GUARDED, MANAGERS, OWNERSHIP, USERS, reaches
+from .rights import GUARDED, MANAGERS, OWNERSHIP, PROTECTED, USERS, bars_delete, name_of, reaches
 
 
 class Breach(Exception):
@@ -24,9 +24,8 @@ class Caveat(enum.Enum):
 
     FORMER_OWNER = "concurrent-writes.md", "The node answers, and judges `If-Match` and owners, by what it has"
     UNSEEN_RECORD = "concurrent-writes.md", "delete also removes a record of that id which another node created earlier"
-    CREATED_AGAIN = "access.md", "A user who may delete a record can create it again, with the default"
     RESCUED = "concurrent-writes.md", "Then the later create stays, and the earlier record is [rescued]"
-    GIVEN_AWAY = "access.md", "Once a wider role has set the owner, a user's create does not change it"
+    GIVEN_AWAY = "access.md", "Once a named role has set the owner, a user's create does not change it"
     LATER_EXPIRY = "collections.md", "Of two writes the later one sets the end, also with `ttl=never`"
 
 
@@ -46,6 +45,8 @@ class Request:
     seen: frozenset["Request"] = dataclasses.field(repr=False)
     # Its caller and `Idempotency-Key`.
     receipt: tuple[str, str] | None = None
+    # The fields that its node declares.
+    declared: frozenset[str] = dataclasses.field(default=frozenset(PROTECTED), repr=False)
 
     @property
     def is_of_user(self) -> bool:
@@ -68,7 +69,15 @@ class Request:
         return {one for one in {self, *self.seen} if one.begins}
 
     def may(self, verb: str, record: Record | None) -> bool:
-        return reaches(self.caller, verb, collection_of(self.key), record)
+        is_barred = verb == "delete" and bars_delete(self.caller, record, self.declared)
+        return reaches(self.caller, verb, collection_of(self.key), record) and not is_barred
+
+    @property
+    def undoes_delete_of_another(self) -> bool:
+        """Whether each last delete that it has seen is of somebody else. In the model only owners and staff delete."""
+        deletes = [one for one in self.seen if one.before and not one.after]
+        last = [one for one in deletes if not any(one in other.seen for other in deletes)]
+        return self.restores and not any(name_of(one.caller) == name_of(self.caller) for one in last)
 
     def grants(self, name: str, value: object) -> bool:
         """Whether staff gives a field that value."""
@@ -154,6 +163,7 @@ class Audit:
             is_own = request.may("create", after) and after["author"] == USERS[user].sub
             is_plain = not any(after.get(name) for name in GUARDED if name not in OWNERSHIP)
             forbid(not is_own or not is_plain, f"{user} has created {key} as {after}")
+            forbid(request.undoes_delete_of_another, f"{user} has undone a delete of {key} by somebody else")
         else:
             forbid(not request.may("update", before), f"{user} has updated {key}: {before}")
             for name in changed(before, after):
@@ -179,7 +189,7 @@ class Audit:
         # No delete excuses a change of a record that was created after it.
         born = first_living_create(known, arrived)
         if ends := [one for one in arrived if one.ends and (one.after or one.number > born)]:
-            self.count_ends(before, after, known, ends)
+            self.count_ends(before, known, ends)
             return
         if rescued_until > min((one.number for one in arrived), default=0):
             self.caveats[Caveat.RESCUED] += 1
@@ -206,13 +216,11 @@ class Audit:
         if merged:
             self.transfers[merged] = found
 
-    def count_ends(self, before: Record, after: Record | None, known: frozenset[Request], ends: list[Request]) -> None:
+    def count_ends(self, before: Record, known: frozenset[Request], ends: list[Request]) -> None:
         """`judge_request` has found each of these deletes and expiries rightful by what its own node showed."""
         if not any(one.may("delete", before) or known <= one.seen for one in ends):
             is_shared = any(one.creates <= known for one in ends)
             self.caveats[Caveat.FORMER_OWNER if is_shared else Caveat.UNSEEN_RECORD] += 1
-        elif after and all(one.is_of_user for one in ends):
-            self.caveats[Caveat.CREATED_AGAIN] += 1
 
     def judge_answer(self, caller: str, answer: object, question: object = "") -> None:
         """Looks for texts in any answer, whatever its format. It may repeat those of the question."""

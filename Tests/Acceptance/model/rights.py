@@ -1,6 +1,7 @@
 """The callers, and the records that each of them reaches."""
 
 import dataclasses
+from collections.abc import Collection
 
 from harness.clients import Record
 
@@ -32,6 +33,17 @@ OWNERSHIP = ["author", "board"]
 PROTECTED = ["paid", "banned"]
 # No user changes these fields.
 GUARDED = OWNERSHIP + PROTECTED
+
+
+def name_of(caller: str) -> str:
+    """What a field with `auto: user` gets."""
+    user = (USERS | MANAGERS).get(caller)
+    return user.sub if user else caller
+
+
+def bars_delete(caller: str, record: Record | None, declared: Collection[str] = PROTECTED) -> bool:
+    """Whether the record has a protected field that is set. A node knows only those that it declares."""
+    return caller in USERS and any((record or {}).get(name) for name in PROTECTED if name in declared)
 
 
 def reaches(caller: str, verb: str, collection: str, record: Record | None) -> bool:

@@ -15,6 +15,7 @@ from .hosts import Host
 from .migrations import migrate, migrate_a_part
 from .pasts import cut, evict, joined_from_outside, rejoin, restore, start, stop
 from .scenes import KEY, Scene
+from .unequal import attempt, versions
 from .world import patiently, rescued
 from .writes import delete
 
@@ -248,12 +249,22 @@ def a_manager_saves_records_that_the_office_has_handed_over(scene: Scene, a: Hos
     for name in transfers.IDS:
         put(a, "office", name, author="ann", board="red")
         put(a, "office", name, author="ben", board="blue")
-    put(c, "mia", "tea", board="red")
-    for name, values in (hers | {"tea": {"board": "red"}}).items():
+    assert not scene.take(c, transfers.attempt, "mia", "PUT /api/transfers/tea", {"board": "red"})
+    for name, values in hers.items():
         put(c, "mia", name, title="saved", **values)
     rejoin(scene.world, c)
     for name in transfers.IDS:
-        expect(a, f"transfers/{name}", author="ben", board="blue", title="saved")
+        expect(a, f"transfers/{name}", author="ben", board="blue", title="saved" if name in hers else None)
+
+
+@breach
+def an_author_tries_to_shake_off_a_ban_and_a_delete(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    scene.send(a, "ann", "PUT", POST, {"title": "t1"})
+    first = {"version": scene.take(a, versions, POST)[0]["version"]}
+    scene.send(a, "office", "PATCH", POST, {"banned": True})
+    assert not scene.take(b, attempt, "ann", "DELETE", POST)
+    scene.send(a, "office", "DELETE", POST)
+    assert not scene.take(b, attempt, "ann", "POST", POST, first, "/undo")
 
 
 @breach

@@ -10,7 +10,7 @@ from harness.nodes import await_equal
 
 from .invariants import agree, forbid
 from .records import TEXTS, UNEQUAL_KEYS, Key, collection_of
-from .rights import OWNERS, TEAMS, USERS
+from .rights import OWNERS, TEAMS, USERS, name_of
 from .steps import Refused, Turn, step
 from .world import read
 
@@ -32,6 +32,7 @@ def attempt(turn: Turn, caller: str, method: str, key: Key, body: Record | None 
     records = world.observe(turn.host, collection)
     after = turn.ideal.observed[key] = records.get(key)
     world.note(key, after)
+    forbid(after and after["changed_by"] != name_of(caller), f"a write of {caller} has left {after}")
     named = {*(body or {}), *["expires_at"] * ("ttl=" in query and "unchanged" not in query)}
     named |= {*turn.host.settings["collections"][collection]["fields"]} if method == "PUT" else set()
     if before or after:
@@ -52,6 +53,8 @@ def versions(turn: Turn, key: Key) -> list[Record]:
 def some_body(turn: Turn, key: Key, caller: str, is_whole: bool) -> Record:
     body = {name: turn.text() for name in TEXTS if turn.one_in(2)}
     guarded = {"author": turn.pick(OWNERS), "board": turn.pick(TEAMS), "banned": not turn.one_in(3)}
+    if turn.one_in(4):
+        body["changed_by"] = turn.pick(OWNERS)
     if caller in USERS and is_whole:
         body["board"] = (turn.ideal.observed.get(key) or {}).get("board", "red")
     for name, value in guarded.items():

@@ -154,7 +154,8 @@ class World:
         restores: bool, receipt: Receipt | None = None,
     ) -> None:
         seen = host.ideal.requests[key]
-        request = Request(next(self.numbers), caller, key, before, after, named, restores, seen, receipt)
+        declared = frozenset(host.settings["collections"][collection_of(key)]["fields"])
+        request = Request(next(self.numbers), caller, key, before, after, named, restores, seen, receipt, declared)
         self.audit.judge_request(request)
         host.ideal.requests[key] |= {request}
 

@@ -13,7 +13,7 @@ from .hosts import TARGETS, Host
 from .ideal import Change
 from .merging import begins
 from .records import EMPTY, TEXTS, Key, fields, keys_of, now
-from .rights import GUARDED, OWNERS, TEAMS, USERS
+from .rights import GUARDED, OWNERS, TEAMS, USERS, bars_delete, name_of
 from .steps import Refused, Skipped, Turn, step
 from .world import patiently
 
@@ -134,13 +134,21 @@ def plan_patch(turn: Turn) -> Plan:
 
 
 def plan_delete(turn: Turn) -> Plan:
-    return Plan("DELETE", turn.path, None, [204 if turn.may("delete") else 404], Change(deletes=True))
+    status = 404 if not turn.may("delete") else 403 if bars_delete(turn.caller, turn.record) else 204
+    return Plan("DELETE", turn.path, None, [status], Change(deletes=True))
+
+
+def check_writer(turn: Turn, record: Record | None) -> None:
+    """The answer to a repeat may show a later write."""
+    if record and "changed_by" in record and not turn.receipt:
+        same(record["changed_by"], name_of(turn.caller), f"the last writer of {record['id']}")
 
 
 def carry_out(turn: Turn, plan: Plan, headers: dict[str, str] | None = None) -> None:
     answer = turn.send(f"{plan.method} {plan.url}", plan.body, headers, expect=plan.statuses)
     turn.wrote(plan.change)
     same(fields(answer.json) if answer.text else None, turn.record, f"the answer for {turn.key}")
+    check_writer(turn, answer.json if answer.text else None)
     if not turn.host.is_outside:
         turn.world.outputs["tokens"].append((turn.key, turn.token, turn.ideal.log(turn.key)[-1]))
 
@@ -235,6 +243,7 @@ def carry_out_batch(turn: Turn, plans: dict[Key, Plan]) -> None:
     for (key, plan), response in zip(plans.items(), answer.json["responses"], strict=True):
         turn.wrote(plan.change, key)
         same(([response["status"]], fields(response.get("body"))), (plan.statuses, turn.ideal.record(key)), key)
+        check_writer(turn, response.get("body"))
 
 
 @step(weight=3)
