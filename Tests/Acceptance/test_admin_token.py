@@ -232,6 +232,7 @@ def test_a_port_that_speaks_only_tls_is_named_with_https(tmp_path):
 def test_a_token_crosses_the_network_in_clear_only_to_a_node_that_takes_it(tmp_path, kind, status, words):
     [machine] = make_hosts("far")
     more = {"plain": {}, "tls": {"tls": tls(tmp_path)}, "allowed": {"allow_clear": ["192.0.2.0/24"]}}[kind]
+    more = {"allow_open": False, "allow_clear": False} | more
     (tmp_path / "tokens").write_text(ADMIN)
     every_protocol = socket.htons(3)
     with (

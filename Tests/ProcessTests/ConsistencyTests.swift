@@ -148,6 +148,8 @@ struct ConsistencyTests {
     @Test("other nodes refuse a foreign cursor, and warn once of a balancer")
     func notBalanced() async throws {
         let cluster = try cluster()
+        // A request with `Forwarded` counts as one from another machine.
+        try cluster.configure(1, replacing: "http: {", with: "http: { allow_open: true,")
         let tied = try cluster.dealTiedTodos(4)
         try await cluster.startAll()
         try await cluster.converged(count: tied.count)

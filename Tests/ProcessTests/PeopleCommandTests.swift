@@ -60,7 +60,7 @@ final class PeopleCommandTests: SingleNode {
             """
         let lines = try Companion.run(["script", "-qec", line, "/dev/null"]).split(whereSeparator: \.isNewline)
         #expect(lines.first?.hasSuffix(" info    Listening for HTTP  url=http://localhost:\(port)") == true, "\(lines)")
-        #expect(lines.contains { $0.contains(" warning Neither tokens") }, "\(lines)")
+        #expect(lines.contains { $0.contains(" warning Some clients are refused") }, "\(lines)")
     }
 
     @Test("make run ends at once on another system, and points to the container")

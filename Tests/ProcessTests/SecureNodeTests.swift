@@ -47,7 +47,7 @@ struct SecureNodeTests {
         node.stop()
     }
 
-    @Test("TLS 1.2 and 1.3 are accepted; older versions and requests in clear are refused")
+    @Test("TLS 1.2 and 1.3 are accepted; older versions are refused, and this machine needs none")
     func versions() async throws {
         let node = try await start("tls: { cert: first.pem, key: first.key }")
         for (version, isSpoken) in [("1.0", false), ("1.1", false), ("1.2", true), ("1.3", true)] {
@@ -57,13 +57,14 @@ struct SecureNodeTests {
             #expect((answer.status == 200) == isSpoken, "\(version): \(answer)")
             #expect(isSpoken || answer.complaint.contains("alert protocol version"), "\(answer)")
         }
-        #expect(try await Curl.get("http://127.0.0.1:\(port)/health/ready").status == 0)
+        #expect(try await Curl.get("http://127.0.0.1:\(port)/todos").status == 200)
         node.stop()
     }
 
-    @Test("a request in clear is refused at once")
+    @Test("where clients need a certificate, a request in clear is refused at once")
     func measuredClear() async throws {
-        let node = try await start("tls: { cert: first.pem, key: first.key }")
+        let own = trust("first") + ["--cert", files.path("first.pem"), "--key", files.path("first.key")]
+        let node = try await start("tls: { cert: first.pem, key: first.key, client_ca: first.pem }", readyOptions: own)
         let start = ContinuousClock.now
         let plain = try await Curl.get("http://127.0.0.1:\(port)/health/ready")
         #expect(plain.status == 0 && ContinuousClock.now - start < .seconds(5))

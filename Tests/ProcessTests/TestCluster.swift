@@ -90,11 +90,13 @@ final class TestCluster: Logged {
         let addresses = names.map { "\"\($0)\"" }.joined(separator: ", ")
         let publishes = member.publishPort.map { ", publish_addr: \"\(member.host):\($0)\"" } ?? ""
         let database = "\(disks[index]?.directory.path ?? ".")/\(member.database)"
+        // The tests are another machine to a node on a host of its own.
+        let opening = network == nil ? "" : ", allow_open: true, allow_clear: true"
         let configuration = """
             node:
               name: \(member.name)
               transport: { kind: \(member.transport), bind_addr: "\(member.address)"\(publishes) }
-              http: { host: \(member.host), port: \(member.httpPort) }
+              http: { host: \(member.host), port: \(member.httpPort)\(opening) }
               database: { path: "\(database)" }
             cluster:
               seeds: [\(addresses)]

@@ -41,7 +41,7 @@ def make_hosts(*names: str) -> list[Host]:
 
 
 class HostedNode(Node):
-    """A node on a host of its own, with its transport at port 7946."""
+    """A node on a host of its own, with its transport at port 7946. It serves the test like its own machine."""
 
     def __init__(self, directory: pathlib.Path, machine: Host, transport: str, key: str | None = None) -> None:
         super().__init__(directory, machine.name, transport, key)
@@ -49,7 +49,7 @@ class HostedNode(Node):
         self.host = machine.address
         self.address = f"{self.host}:7946"
         self.url = f"http://{self.host}:{self.port}"
-        self.settings["node"]["http"]["host"] = self.host
+        self.settings["node"]["http"] |= {"host": self.host, "allow_open": True, "allow_clear": True}
         self.settings["node"]["transport"]["bind_addr"] = self.address
 
     def start(self, program: str | None = None, text: str | None = None) -> None:

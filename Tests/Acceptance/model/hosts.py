@@ -118,7 +118,7 @@ class Host(Node):
         self.url, self.address = f"http://{self.host}:{self.port}", f"{self.host}:7946"
         self.settings |= copy.deepcopy(DECLARATIONS)
         self.settings["collections"] |= unequal_declarations(number)
-        self.settings["node"]["http"]["host"] = self.host
+        self.settings["node"]["http"] |= {"host": self.host, "allow_open": True, "allow_clear": True}
         self.settings["node"]["transport"]["bind_addr"] = self.address
         self.settings["node"]["database"] |= {"collection_interval": 0.3, "tombstone_retention": RETENTIONS[retention]}
         self.settings["cluster"] = {"allow_clear": True, "seeds": [f"192.0.2.{other}:7946" for other in NUMBERS]}
