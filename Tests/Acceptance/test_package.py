@@ -7,6 +7,7 @@ import http.client, itertools, json, os, re, socket, ssl, subprocess, threading
 
 import pytest
 from harness.machines import PATIENCE, PROJECT, SHARED, WORK, Failure, Machine, eventually, make_network, run
+from harness.visitors import PROXY_PORT, Visitor, admin_routes, plain_nginx
 
 pytestmark = [pytest.mark.extended, pytest.mark.isolated("net", "cgroup")]
 
@@ -147,6 +148,15 @@ def check_installation(machine):
         bash -c '. bash-completion/completions/{NAME} && complete -p {NAME}'""")
 
 
+def check_proxy(machine):
+    with plain_nginx(["ip", "netns", "exec", machine.name], WORK / "nginx"):
+        proxy = Visitor(f"http://{machine.address}:{PROXY_PORT}")
+        proxy.await_ready()
+        expect("the admin operations that a proxy opens", proxy.admitted(admin_routes(proxy.routes())), {})
+    machine.run(f"{NAME} export")
+    step("a proxy opens no admin operation, and root's commands find the admin token")
+
+
 def check_modes(machine):
     expect("owners and modes", machine.run(f"stat -c '%U:%G %a' /etc/{NAME} {CONFIGURATION} {DATA}").splitlines(),
            [f"root:{NAME} 750", f"root:{NAME} 640", f"{NAME}:{NAME} 700"])
@@ -268,6 +278,7 @@ def test_the_package_installs_upgrades_under_load_and_is_purged(control_group):
         for machine in machines:
             check_installation(machine)
         step("the package starts a node as a user of its own, for its own machine only")
+        check_proxy(machines[0])
         check_cut_off(machines[0])
         todos = check_upgrade(machines, version, configure(machines))
         check_supervision(machines[0])
