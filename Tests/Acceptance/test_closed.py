@@ -29,6 +29,8 @@ isolated = pytest.mark.isolated("net")
 
 # The probes, and the page's own files.
 OPEN = r"(GET|HEAD) /(health/live|health/ready|client\.js)?"
+# `make run` lets everybody read this collection. The two common routes show no other.
+GUESTBOOK = r"(GET|HEAD) /(api|api/_changes|api/guestbook|api/guestbook/1|events/guestbook)"
 TOKEN, ADMIN, TILL = (f"the-token-of-the-{name}" for name in ["clients", "operators", "tills"])
 SECRET = "the secret of the login service, of 32 bytes or more"
 RECORD = "a-name-that-only-the-shop-knows"
@@ -142,8 +144,7 @@ def map_port(host: Host, stranger: Visitor) -> None:
     ids=lambda kind: kind.__name__,
 )
 def test_a_stranger_gets_only_the_probes_and_the_page_and_a_proxy_nothing_of_admin(kind, tmp_path):
-    # `make run` declares a guestbook that everybody may read.
-    public = OPEN + r"|(GET|HEAD) /(api|events)/guestbook(/1)?" * (kind is starts.MakeRun)
+    public = f"{OPEN}|{GUESTBOOK}" if kind is starts.MakeRun else OPEN
     with started(kind, tmp_path) as way:
         outside = way.site.add("stranger")
         for host in way.hosts:
@@ -165,6 +166,9 @@ def test_a_stranger_gets_only_the_probes_and_the_page_and_a_proxy_nothing_of_adm
                 admitted = each.admitted(routes)
                 assert beyond(public, admitted) == {}
                 assert admitted["GET /health/live"] == admitted["GET /health/ready"] == 200
+            if kind is starts.MakeRun:
+                assert [each["name"] for each in stranger.send("GET /api").json] == ["guestbook"]
+                assert stranger.status("GET /api/_changes?collection=products") == 401
 
             with proxied(host, outside) as proxy:
                 # Nothing tells such a proxy from a client on the node's machine, which needs only a configured token.
