@@ -71,7 +71,7 @@ def test_curl_node_and_strict_python_trust_a_host_by_its_authority_alone() -> No
             assert get(host, "/todos", token, trust=strict) == []
         assert get("localhost", "/todos", token) == []
         [curl] = blocks("deploy.md", "TLS")
-        assert desk.type(re.sub(r"\ba\b", "127.0.0.1", curl).replace("curl ", "curl --fail ")) == "[]"
+        assert desk.type(re.sub(r"\ba\b", "127.0.0.1", curl).replace("curl ", "curl --fail ")) == "[]\n"
         fetch = "fetch('https://127.0.0.1:8080/health/live').then(answer => console.log(answer.status))"
         assert desk.type(f'NODE_EXTRA_CA_CERTS=shop/ca.pem node -e "{fetch}"') == "200\n"
         desk.type(f"{NAME} init other --hosts a; curl --cacert other/ca.pem https://127.0.0.1:8080/", status=60)
