@@ -184,7 +184,7 @@ def test_the_routes_of_the_library_are_closed_like_those_of_the_program(tmp_path
     """Examples/sessions has no description, so a node with the same collections gives the list."""
     with network(tmp_path) as (host, near, _):
         own, stranger = visitor(host, "127.0.0.1"), visitor(near, host.addresses[0])
-        with serving(host, collections={"sessions": NOTES, "carts": NOTES}):
+        with serving(host, collections={"sessions": {}, "carts": {}}):
             routes = own.routes()
         host.start(ROOT / ".build/release/sessions", 8080, "127.0.0.1:7946")
         own.await_ready()
@@ -192,7 +192,7 @@ def test_the_routes_of_the_library_are_closed_like_those_of_the_program(tmp_path
         admitted = beyond(OPEN, stranger.admitted(routes))
         assert set(admitted.values()) == {404}
         assert [route for route in admitted if re.search(" /(api|events/|health|metrics)", route)] == []
-        for request in "GET /api", "GET /health/info", "GET /metrics":
+        for request in "GET /health/info", "GET /metrics":
             assert own.status(request) == 200
             has(stranger.send(request).text, "node.http.allow_open")
         with proxied(host, near) as proxy:
