@@ -110,7 +110,10 @@ package struct NodeAPI: Sendable {
                 CollectionEndpoints(node: node, basePath: basePath).all + [DropEndpoint(node: node).endpoint]
             (api.tags, api.roles) = (records.tags + api.tags + [AdminEndpoints.tag], tokens.roles)
             api.notFound = { [all = declarations.collections + declarations.views] path, caller in
-                Problem.unknownCollection(at: path, for: caller, among: all, isShared: node.takesApply)
+                Problem.unknownCollection(at: path, for: caller, among: all, isShared: node.takesApply).map {
+                    // The cluster may declare what the node's own file lacks.
+                    parts.readiness == .closed(.newDatabase) ? .notReady(.closed(.newDatabase)) : $0
+                }
             }
             api.example = { [examples = RequestExamples(declarations.collections)] in examples.example(of: $0) }
             if parts.isEmbedded {

@@ -55,7 +55,7 @@ def test_two_wiped_nodes_wait_for_the_member_with_the_data(nodes):  # noqa: F811
         lose_disk(node)
         start_anew(node)
     await_waiting(office, north)
-    has(operate(office, "status", status=1)[0], south.address, WAY_OUT)
+    has(operate(office, "status")[0], south.address, WAY_OUT)
     has(operate(office, "apply", "-", "--yes", text=json.dumps({"collections": FIRST}), status=1)[1], WAY_OUT)
     south.start()
 
@@ -66,6 +66,8 @@ def test_two_wiped_nodes_wait_for_the_member_with_the_data(nodes):  # noqa: F811
 
     for node in [office, north]:
         eventually("the right stays withdrawn", lambda node=node: is_withdrawn(node), pause=0.002)
+        node.await_state("ready")
+        Client(node, BUYER).expect(403, f"GET {TEA}")
         assert Client(node, CLERK).get(TEA).json["name"] == "Tea"
 
 
@@ -148,7 +150,7 @@ def test_an_unknown_role_is_a_fault_until_shared_declarations_replace_the_file(n
     del node.settings["node"]["http"]["roles"]["buyer"]
     file: pathlib.Path = node.log.with_name("next.yaml")
     file.write_text(json.dumps(node.settings))
-    run(executable(), "check-config", file, statuses=(1,))
+    run(executable(), "check-config", file, statuses=(2,))
     apply(node, SECOND, "--yes")
     await_followed([node], "unit")
     run(executable(), "check-config", file)
