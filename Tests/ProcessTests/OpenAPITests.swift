@@ -19,10 +19,10 @@ struct OpenAPITests {
           sessions: {fields: {user: string, visits: counter, pages: set}, ttl: 1h, history: 1h}
         """
 
-    /// The first node has the declaration.
+    /// The first node has the declaration, and keeps it when a checker applies another.
     private func start(_ count: Int) async throws -> TestCluster {
         let cluster = try TestCluster(count, transport: "udp")
-        try cluster.configure(0, replacing: "cluster:", with: Self.declaration + "\ncluster:")
+        try cluster.configure(0, replacing: "cluster:", with: Self.declaration + "\ncluster:\n  declarations: local")
         try await cluster.startAll()
         return cluster
     }
