@@ -99,7 +99,9 @@ def merged():
                 staff(office).expect(201, f"PUT {path_of(name, kind)}", SAVED)
                 await_settled([office, shop])
                 request = ("DELETE", None) if kind == "undo_delete" else ("PATCH", {"memo": "first"})
-                assert staff(office).send(f"{request[0]} {path_of(name, kind)}", request[1]).status < 300
+                # A member undoes only the delete of a member.
+                writer = manager(office) if (name, kind) == ("by_member", "undo_delete") else staff(office)
+                assert writer.send(f"{request[0]} {path_of(name, kind)}", request[1]).status < 300
         await_settled([office, shop])
         shop.stop()
         for name, kind in CASES:

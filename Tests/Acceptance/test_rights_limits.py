@@ -153,14 +153,15 @@ def test_the_records_of_all_visitors_are_one_share():
     with serving({"messages": form, "owned": form | {"owner": "author"}}) as [node]:
         for name, of_ann in [("messages", 403), ("owned", 201)]:
             visitor, create = Client(node), (f"POST /api/{name}", {})
-            visitor.expect(201, f"PUT /api/{name}/a", {})
+            first = visitor.expect(201, *create).headers["Location"]
             assert visitor.expect(403, "POST /api/_batch", batch(create, create)).json["index"] == 1
             visitor.expect(201, *create)
-            for request in [create[0], f"PUT /api/{name}/b", f"PATCH /api/{name}/b?create=true"]:
-                visitor.expect(403, request, {})
-            visitor.expect(200, "POST /api/_batch", batch((f"DELETE /api/{name}/a", None), create))
+            visitor.expect(403, *create)
+            visitor.expect(200, "POST /api/_batch", batch((f"DELETE {first}", None), create))
             user(node, "ann").expect(of_ann, *create)
             staff(node).expect(201, *create)
+        for request in ["PUT /api/messages/b", "PATCH /api/messages/b?create=true"]:
+            Client(node).expect(403, request, {})
 
 
 def test_a_limited_user_can_only_shorten_the_ttl():

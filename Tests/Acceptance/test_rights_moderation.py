@@ -93,13 +93,16 @@ def test_no_field_keeps_a_moderator_from_deleting(node):
 def test_a_node_that_was_away_knows_who_has_deleted():
     with serving({"posts": posts()}, count=2) as [a, b]:
         ann = user(a, "ann")
-        (own, [_, of_own]), (moderated, [_, of_moderated]) = create(ann, "posts"), create(ann, "posts")
+        (own, [_, of_own]), (moderated, [_, of_moderated]), (both, [_, of_both]) = (create(ann, "posts") for _ in "abc")
         await_equal([a, b])
-        ann.expect(204, f"DELETE {moderated}?w=all")
+        ann.expect(204, f"DELETE {both}?w=all")
         b.stop()
         ann.expect(204, f"DELETE {own}")
-        ann.expect(200, f"POST {moderated}/undo", of_moderated)
-        staff(a).expect(204, f"DELETE {moderated}")
+        ann.expect(200, f"POST {both}/undo", of_both)
+        for path in [moderated, both]:
+            staff(a).expect(204, f"DELETE {path}")
         bring_back([a, b], b)
         user(b, "ann").expect(403, f"POST {moderated}/undo", of_moderated)
+        # This node has missed a whole life of the record, so it cannot tell its last owner.
+        user(b, "ann").expect(404, f"POST {both}/undo", of_both)
         user(b, "ann").expect(200, f"POST {own}/undo", of_own)

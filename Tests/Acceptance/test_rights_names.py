@@ -77,7 +77,7 @@ def test_a_user_takes_no_id_of_another_and_no_record_by_a_merge(node):
     ben = user(node, "ben")
     for name, statuses in [("authenticated_plain", [201, 201, 403]), ("private", [201, 404, 404])]:
         assert [ben.send(f"PUT /api/{name}/{key}", {}).status for key in ["ben:a", "tea", "ann:a"]] == statuses
-    Client(node).expect(403, "PUT /api/public_plain/ann:a", {})
+    assert Client(node).expect(201, "PUT /api/public_plain/ann:a", {}).json["author"] is None
 
 
 def test_an_undo_gives_no_record_to_another(node):

@@ -24,7 +24,10 @@ OWNERS = {
 # A batch that ends with this request writes nothing. Its error tells whether the node would have taken the others.
 FAILING = {"method": "PATCH", "url": "/api/people/nobody", "body": {}}
 # The targets of references. A node slows down each user without a role that some declaration names.
-TARGET = {"fields": {"name": "string"}, "access": {"read": ["public"], "write": ["public", "trusted"]}}
+TARGET = {
+    "fields": {"name": "string"}, "access": {"read": ["public"], "write": ["public", "trusted"]},
+    "limits": {"writes": "1000000/s"},
+}
 SHARED = {"people": TARGET, "firms": TARGET}
 
 Request = tuple[str, str, Any]
