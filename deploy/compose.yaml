@@ -12,8 +12,10 @@ x-node: &node
   image: auto-cluster-sync
   pull_policy: never
   command: [-config, /etc/auto-cluster-sync/config.yaml]
-  # The token of the commands in a container.
-  environment: { AUTO_CLUSTER_SYNC_TOKENS: /run/secrets/admin-tokens }
+  # The tokens of the commands in a container.
+  environment:
+    AUTO_CLUSTER_SYNC_TOKENS: /run/secrets/tokens
+    AUTO_CLUSTER_SYNC_ADMIN_TOKENS: /run/secrets/admin-tokens
   configs:
     - { source: node, target: /etc/auto-cluster-sync/config.yaml }
   secrets:

@@ -131,9 +131,10 @@ spec:
         - name: node
           image: registry.example/auto-cluster-sync:VERSION
           args: [-config, /etc/auto-cluster-sync/config.yaml]
-          # The token of the commands in the container.
+          # The tokens of the commands in the container.
           env:
-            - { name: AUTO_CLUSTER_SYNC_TOKENS, value: /run/secrets/auto-cluster-sync/admin-tokens }
+            - { name: AUTO_CLUSTER_SYNC_TOKENS, value: /run/secrets/auto-cluster-sync/tokens }
+            - { name: AUTO_CLUSTER_SYNC_ADMIN_TOKENS, value: /run/secrets/auto-cluster-sync/admin-tokens }
           ports:
             - { name: http, containerPort: 8080 }
             - { name: probes, containerPort: 9090 }

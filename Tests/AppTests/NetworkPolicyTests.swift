@@ -65,9 +65,9 @@ struct NetworkPolicyTests {
         for headers in [
             [("X-Forwarded-For", "192.0.2.7")], [("X-Forwarded-For", "127.0.0.1, 192.0.2.7")],
             [("X-Forwarded-For", "127.0.0.1"), ("X-Forwarded-For", "192.0.2.7")], [("X-Real-IP", "unknown")],
-            [("Forwarded", "for=192.0.2.7")], [("Via", "1.1 proxy")],
+            [("Forwarded", "for=192.0.2.7")], [("Via", "1.1 proxy")], [("X-Forwarded-Proto", "https")],
         ] { #expect(try await status("GET /todos", headers) == 401, "\(headers)") }
-        let near = [("X-Forwarded-For", "127.0.0.1, ::1")]
+        let near = [("X-Forwarded-For", "127.0.0.1, ::1"), ("X-Forwarded-Proto", "http")]
         #expect(try await status("GET /todos", near) == 200)
         #expect(try await status("GET /todos", from: Self.far, near) == 401)
     }
@@ -84,6 +84,10 @@ struct NetworkPolicyTests {
         for client in [Client(), Self.farWithTLS] {
             #expect(try await status(line, from: client, hasToken: true) == 200)
         }
+        for (scheme, expected) in [("http", 403), ("https", 200)] {
+            let headers = [("X-Forwarded-For", "192.0.2.7"), ("X-Forwarded-Proto", scheme)]
+            #expect(try await status(line, hasToken: true, headers) == expected)
+        }
         api.network.allowsClear = { _ in true }
         #expect(try await status(line, from: Self.far, hasToken: true) == 200)
         #expect(try await status(line, from: Self.far) == 401)
@@ -98,6 +102,8 @@ struct NetworkPolicyTests {
         api.isOpenOnPurpose = true
         #expect(try await status("GET /todos") == 200)
         #expect(try await status("GET /todos", from: Self.farWithTLS) == 401)
+        api.network.allowsOpen = true
+        #expect(try await status("POST /guestbook", from: Self.far, hasToken: true) == 403)
     }
 
     @Test("A port with TLS takes clear requests only where they are safe, and checks their host names")
@@ -143,6 +149,7 @@ struct NetworkPolicyTests {
             ("jwt: {secret_file: s}", ["allow_open", "allow_clear", "token"]),
             ("host: 127.0.0.1, roles: {till: {tokens_file: t}}, token: null", []),
             ("host: 127.0.0.1, jwt: {secret_file: s}, token: null, tokens_file: null", ["token"]),
+            ("host: 127.0.0.1, jwt: {secret_file: s}, tokens_file: null", ["token"]),
         ])
     func cutOffs(http: String, keys: [String]) throws {
         let settings = try readSettings("node: {http: {\(http)}}").finished(hostName: "m")

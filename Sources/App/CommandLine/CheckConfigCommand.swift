@@ -69,6 +69,9 @@ struct CheckConfigCommand: AsyncParsableCommand {
             try settings.node.checkKeys(logger: logger)
         }
         logger.noteCutOffs(of: settings)
+        if upgrade, settings.http.jwt != nil {
+            logger.warning("A JWT without exp is refused: check that yours have it")
+        }
         guard !upgrade || settings.cutOffs.isEmpty else {
             throw CommandFailure(
                 "\(path) may refuse clients that an earlier version has served; add the lines above first")

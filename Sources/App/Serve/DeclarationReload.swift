@@ -106,6 +106,12 @@ final class DeclarationReload: Sendable {
         guard settings.http.jwt == old.jwt, (settings.http.tokens == nil) == (old.tokens == nil) else {
             throw StartError("node.http.jwt has changed, or whether there is a node.http.token; that needs a restart")
         }
+        guard settings.http.allowsOpen ?? false == old.allowsOpen ?? false,
+            settings.http.clearNetworks ?? [] == old.clearNetworks ?? [],
+            settings.isOpenOnPurpose == node.configuration.isOpenOnPurpose
+        else {
+            throw StartError("node.http.allow_open, allow_clear or 'token: null' has changed; that needs a restart")
+        }
         if settings.http.adminTokens != old.adminTokens {
             node.logger.warning("node.http.admin_token or admin_tokens_file has changed; that needs a restart")
         }

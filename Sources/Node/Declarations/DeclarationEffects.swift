@@ -16,7 +16,7 @@ struct DeclarationEffects {
     init(store: Store, _ settings: Settings, hasLaggards: Bool = false) {
         self.store = store
         self.hasLaggards = hasLaggards
-        hasServerTokens = settings.guardsData
+        hasServerTokens = settings.dataNeedsToken
     }
 
     func all(from former: CollectionsFile, to file: CollectionsFile) async throws(StoreError) -> [DeclarationEffect] {

@@ -4,7 +4,9 @@ package import NIOCore
 /// What the settings let other machines do.
 extension Settings {
     /// Whether todos and collections without `access` need an API token, which the node may not have.
-    package var guardsData: Bool { http.tokens != nil || (http.jwt != nil || !http.roles.isEmpty) && !isOpenOnPurpose }
+    package var dataNeedsToken: Bool {
+        http.tokens != nil || (http.jwt != nil || !http.roles.isEmpty) && !isOpenOnPurpose
+    }
 
     /// The clients that the node refuses unless the file has a further line, each with that line.
     package var cutOffs: [ConfigurationFault] {
@@ -12,7 +14,8 @@ extension Settings {
         func add(_ key: String, _ message: String) {
             found.append(ConfigurationFault(location: "node.http.\(key)", message: message))
         }
-        let hasProxy: Bool = !http.hosts.isEmpty || !http.basePath.isEmpty || http.isBalanced
+        let hasPublicPage: Bool = http.origins.contains { $0.hasPrefix("https:") }
+        let hasProxy: Bool = !http.hosts.isEmpty || !http.basePath.isEmpty || http.isBalanced || hasPublicPage
         if http.tokens == nil, http.tls?.clientCA == nil, http.allowsOpen == nil, !http.isLoopback || hasProxy {
             add(
                 "allow_open",
@@ -27,7 +30,7 @@ extension Settings {
                     + "need none below node.http, as in 'allow_clear: [10.0.0.0/24]' or 'allow_clear: true', or "
                     + "'allow_clear: false' if there are no such clients")
         }
-        if http.tokens == nil, guardsData {
+        if http.tokens == nil, dataNeedsToken {
             add(
                 "token",
                 "beside JWTs or roles, todos and collections without access are refused without an API token. Set "

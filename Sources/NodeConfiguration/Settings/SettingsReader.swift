@@ -26,7 +26,7 @@ struct SettingsReader {
             read(root, at: "", into: &draft)
             let tokens = ["token", "tokens_file"].compactMap { root["node"]?["http"]?[$0] }
             // A copy of the reference file has both keys as null, which shows no purpose.
-            draft.settings.isOpenOnPurpose = tokens.map(\.isAbsent) == [true]
+            draft.settings.isOpenOnPurpose = tokens.map(\.isAbsent) == [true] && root["node"]?["http"]?["token"] != nil
             if !placeholders.isEmpty, tokens.allSatisfy(\.isAbsent) {
                 let message = "empty, like tokens_file, so the node has no API token; write null if that is meant"
                 draft.settings.warnings.append(

@@ -42,7 +42,7 @@ package struct Caller: Sendable {
         realm = api.title
         var request: HTTPRequest = request
         var hasToken: Bool = request.headerFields.contains(.authorization)
-        if hasToken, !api.network.isPrivate(client) {
+        if hasToken, !api.network.isPrivate(request, from: client) {
             isTokenExposed = true
             hasToken = false
             request.headerFields[.authorization] = nil
@@ -122,7 +122,7 @@ package struct Caller: Sendable {
     /// The same for a request's operation, or for a path without one.
     func refusal(by match: RouteTable.Match, isRead: Bool) -> Problem? {
         // Otherwise a user's write to a public collection would silently count as a stranger's.
-        if isTokenExposed, !isRead, !passesServer { return .tokenInClear }
+        if isTokenExposed, !isRead, !passesServer || match.access != nil { return .tokenInClear }
         if match.isAlwaysServed, isAdmitted, !isJudgedAsAdmin { return nil }
         // A role is no stranger, and learns that a path does not exist.
         guard roles.isEmpty || match.route != nil else { return nil }

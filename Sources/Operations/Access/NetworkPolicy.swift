@@ -21,9 +21,15 @@ package struct NetworkPolicy: Sendable {
 
     package init() {}
 
-    /// Whether no stranger can read what the client sends. A proxy on this machine answers for the way to itself.
+    /// Whether no stranger can read what the client sends.
     func isPrivate(_ client: Client) -> Bool {
         client.isEncrypted || client.isOnThisMachine || allowsClear(client.address())
+    }
+
+    /// The same for the whole way of a request. A proxy answers for the way to itself, unless it says that this was clear.
+    func isPrivate(_ request: HTTPRequest, from client: Client) -> Bool {
+        guard isPrivate(client) else { return false }
+        return !request.hasComeInClear || request.isLocal(from: client) || allowsClear(client.address())
     }
 
     /// Whether the request may pass without a token, if the server has none of its own.
@@ -32,20 +38,27 @@ package struct NetworkPolicy: Sendable {
     }
 }
 
+/// What a proxy in front tells of a request (RFC 7239, RFC 9110 §7.6.3, and by custom).
 extension HTTPRequest {
-    /// Whether the request comes from this machine, as far as a proxy in front tells (RFC 7239, RFC 9110 §7.6.3, and by custom).
+    /// Whether the request comes from this machine. One through a proxy does so only if the proxy names such an address.
     func isLocal(from client: Client) -> Bool {
-        client.isOnThisMachine
-            && headerFields.allSatisfy { field in
-                switch field.name.canonicalName {
-                case "forwarded", "via": false
-                case "x-forwarded-for", "x-real-ip":
-                    field.value.split { $0 == "," || $0 == " " }.allSatisfy {
-                        (try? SocketAddress(ipAddress: String($0), port: 0))?.isOnThisMachine() == true
-                    }
-                default: true
-                }
+        guard client.isOnThisMachine else { return false }
+        var hasProxy: Bool = false
+        var addresses: [Substring] = []
+        for field in headerFields {
+            switch field.name.canonicalName {
+            case "forwarded", "via": return false
+            case "x-forwarded-for", "x-real-ip": addresses += field.value.split { $0 == "," || $0 == " " }
+            case "x-forwarded-host", "x-forwarded-proto": hasProxy = true
+            default: break
             }
+        }
+        guard !addresses.isEmpty else { return !hasProxy }
+        return addresses.allSatisfy { (try? SocketAddress(ipAddress: String($0), port: 0))?.isOnThisMachine() == true }
+    }
+
+    fileprivate var hasComeInClear: Bool {
+        headerFields.contains { $0.name.canonicalName == "x-forwarded-proto" && $0.value.lowercased() == "http" }
     }
 }
 

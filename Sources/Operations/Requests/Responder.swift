@@ -147,7 +147,7 @@ package final class Responder: Sendable {
         if let answer = browsers.preflight(call.request) { return answer }
         if let origin = browsers.unlistedOrigin(of: call.request) { observer?.originRefused(origin) }
         if let identify = api.identify, !call.match.isAdmin, !call.match.isOpen,
-            let token = AccessTokens.jwt(in: call.request), api.network.isPrivate(call.client)
+            let token = AccessTokens.jwt(in: call.request), api.network.isPrivate(call.request, from: call.client)
         {
             call.identity = await identify(token)
         }

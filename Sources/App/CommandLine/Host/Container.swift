@@ -11,8 +11,9 @@ enum Container {
     private static var tokensFile: String? { Environment["AUTO_CLUSTER_SYNC_TOKENS"] }
 
     /// For a command. `nil` outside the image, and where a configuration has kept the node from making the file.
-    static var token: String? {
-        guard let file = tokensFile.flatMap({ try? SmallFile($0, maximumBytes: AccessTokenFile.maximumBytes) }) else {
+    static func token(takingAdmin: Bool) -> String? {
+        let path: String? = (takingAdmin ? Environment["AUTO_CLUSTER_SYNC_ADMIN_TOKENS"] : nil) ?? tokensFile
+        guard let file = path.flatMap({ try? SmallFile($0, maximumBytes: AccessTokenFile.maximumBytes) }) else {
             return nil
         }
         return AccessTokenFile.validTokens(in: file.bytes).first.map { String(decoding: $0.bytes, as: UTF8.self) }

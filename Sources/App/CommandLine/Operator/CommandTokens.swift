@@ -42,7 +42,10 @@ final class CommandTokens: Sendable {
         let configured: String? = try host?.token(for: operation, over: channel)
         guard !operation.isOpen else { return nil }
         if operation.takesAdminToken, let file = madeFile.value { return try file.token(over: channel) }
-        guard let given else { return configured ?? (channel.staysOnThisMachine ? Container.token : nil) }
+        guard let given else {
+            return configured
+                ?? (channel.staysOnThisMachine ? Container.token(takingAdmin: operation.takesAdminToken) : nil)
+        }
         guard channel.staysOnThisMachine || mayTravel.value else { throw WouldTravelInClear() }
         return given
     }

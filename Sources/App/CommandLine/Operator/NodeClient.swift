@@ -142,14 +142,12 @@ struct NodeClient: ImportDestination {
         do { return try await attempt() } catch let wanted as AdminTokenWanted { throw wanted.refusal }
     }
 
-    /// Shows an empty token in place of the real one. Throws if the node takes none without TLS, or speaks only TLS.
+    /// Shows an empty token in place of the real one. Throws unless the node has judged it, and so takes tokens without TLS.
     private func askAboutClearTokens() async throws {
         do {
             try await exchange(.declarations, nil, further: [], token: { _ in "" }) { _ in }
         } catch let refusal as NodeRefusal {
-            if refusal.status == 403, refusal.description.contains("allow_clear") {
-                throw CommandFailure("\(refusal)\nThe token was not sent.")
-            }
+            guard refusal.status == 401 else { throw CommandFailure("\(refusal)\nThe token was not sent.") }
         }
         tokens.allowClear()
     }
