@@ -46,7 +46,8 @@ struct FirstMeeting: Sendable {
         let report: PeerReport = table[report: node]
         guard report.notBlankSince != nil, !Self.lacksData(of: node, ledger, table) else { return }
         let (hasRows, knowsCluster): (Bool, Bool) = (report.rowCount > 0, !ledger.misses(.unknownReplica))
-        if isRequired ? hasRows || knowsCluster || report.isSynced : hasRows && knowsCluster { end() }
+        let isMember: Bool = report.isSynced || report.missesReplica
+        if isRequired ? hasRows || knowsCluster || isMember : hasRows && knowsCluster { end() }
     }
 
     mutating func noteOpening(_ ledger: Ledger, _ table: PeerTable) {

@@ -19,6 +19,8 @@ struct PeerReport: Hashable, Sendable {
     private(set) var isBlank = false
     /// Since when its heartbeats have said that it is not blank.
     private(set) var notBlankSince: EngineInstant?
+    /// It has known its cluster, and misses a replica of it.
+    private(set) var missesReplica: Bool = false
     /// For which members the peer is a witness, as in `ReplicationMessage.Heartbeat`; `nil`: it is none.
     private(set) var witness: UInt32?
     /// Since when the peer's root has differed from this node's although all its changes are here; `nil`: it does not.
@@ -58,6 +60,7 @@ struct PeerReport: Hashable, Sendable {
         (summary, gcDigest) = (heartbeat.summary, heartbeat.gcDigest)
         (isReady, isSynced, isBlank) = (heartbeat.isReady, heartbeat.isSynced, heartbeat.isBlank)
         notBlankSince = isBlank ? nil : notBlankSince ?? now
+        missesReplica = heartbeat.replicaSum != nil
         witness = heartbeat.witness
         unequalSince = heartbeat.summary == own ? nil : unequalSince ?? now
         if heartbeat.summary == own {
