@@ -98,6 +98,36 @@ def test_small_records_with_history_can_be_removed(tmp_path: pathlib.Path, delet
 
 
 @pytest.mark.isolated
+@pytest.mark.parametrize("way", ["drop", "history", "declaration"])
+def test_long_values_leave_a_full_disk_at_once(tmp_path: pathlib.Path, way: str) -> None:
+    with on_disks(tmp_path, [64], history="7d") as [node]:
+        client = Client(node)
+        answers = (client.send(f"PUT /api/notes/{n % 5}", {"text": os.urandom(30_000).hex()}) for n in range(5_000))
+        same(next(each.status for each in answers if each.status >= 300), 507, "the refusal")
+        if way == "drop":
+            drop(node)
+        else:
+            node.stop()
+            node.settings["collections"] = {"notes" if way == "history" else "others": {"fields": {"text": "string"}}}
+            node.start_ready()
+        if way == "declaration":
+            client.expect(200, "GET /api/others")
+        else:
+            client.expect(201, "PUT /api/notes/new", NOTE)
+
+
+def test_a_deleted_long_value_is_overwritten() -> None:
+    with cluster(1, {"collections": {"notes": {"fields": {"text": "string"}}}}) as [node]:
+        Client(node).expect(201, "PUT /api/notes/a", {"text": "a secret " * 5_000})
+        node.stop()
+        require(b"a secret" in node.database.read_bytes(), "the value has not reached the file")
+        node.start_ready()
+        Client(node).expect(204, "DELETE /api/notes/a")
+        node.stop()
+        require(b"a secret" not in node.database.read_bytes(), "the file has the deleted value")
+
+
+@pytest.mark.isolated
 def test_a_node_that_its_peer_has_filled_takes_deletes_and_catches_up(tmp_path: pathlib.Path) -> None:
     with on_disks(tmp_path, [16, 8]) as [large, small]:
         ids = fill(Client(large))

@@ -56,6 +56,7 @@ struct Transaction {
         self.database = database
         self.context = context
         self.options = options
+        try database.overwriteFreedPages(!options.savesRoom && room?.admitsWrites != false)
         try giveUpBuildsWithoutRoom()
     }
 

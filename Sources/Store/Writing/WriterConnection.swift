@@ -36,6 +36,7 @@ final class WriterConnection {
     private var gauge: DiskGauge = DiskGauge()
     /// See `StoreConfiguration.checkpointPages`.
     private let checkpointPages: Int
+    private var overwritesFreedPages: Bool = true
     /// During an import: the calls of `relax` that its settings still last for.
     private var largeWrites: Int?
 
@@ -212,6 +213,13 @@ final class WriterConnection {
     func room() throws(StoreError) -> DiskRoom? {
         guard let capacity = gauge.capacity(for: files) else { return nil }
         return try DiskRoom(capacity: capacity, connection)
+    }
+
+    /// Each page that is overwritten passes through the log. Without that, SQLite clears only the pages that stay in use.
+    func overwriteFreedPages(_ isWanted: Bool) throws(StoreError) {
+        guard isWanted != overwritesFreedPages else { return }
+        try connection.execute("PRAGMA secure_delete = \(isWanted ? "ON" : "FAST")")
+        overwritesFreedPages = isWanted
     }
 
     /// Lets the next call of `room` ask the system.
