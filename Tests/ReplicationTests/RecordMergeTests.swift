@@ -23,6 +23,18 @@ struct RecordMergeTests {
         return ab
     }
 
+    @Test("the name of a deleter is no life beside a concurrent create")
+    func deleter() {
+        let stamps = (1...3).map { Stamp(time: HybridTime(milliseconds: $0), origin: NodeID(UInt64($0))) }
+        let key = RowKey(.record, "things/one")
+        let deleted = UserRecord(key: key, presence: Register(.deleted, stamps[1])).naming(deleter: "all")
+        let created = UserRecord(
+            key: key, presence: Register(.created(atMilliseconds: 0), stamps[2]), since: stamps[0])
+        #expect(deleted.isDeleted(by: "all") && !deleted.isDeleted(by: "owner:ann"))
+        let merged = created.merged(with: deleted)
+        #expect(!merged.isDeleted(by: "all") && merged.earlierLives.isEmpty && merged.livesOfCreates.isEmpty)
+    }
+
     @Test("merging is commutative, associative and idempotent, and the result survives encoding and parting")
     func laws() {
         var random = RandomRecords(seed: 1)

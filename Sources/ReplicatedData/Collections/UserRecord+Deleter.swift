@@ -15,10 +15,12 @@ extension UserRecord {
         writing([Field(name: Self.registerName(of: deleter), value: .null, stamp: presence.stamp)])
     }
 
-    /// The lives of all registers. That of a deleter is a delete, which stays in the record after a concurrent create.
+    /// The lives of all registers but those of deleters, which stay in the record after a concurrent create.
     package var livesOfCreates: [Stamp] {
-        (fields + entries).filter { !$0.name.starts(with: Self.deleterPrefix) }.map(\.life)
+        (fields + entries).filter { !Self.namesDeleter($0) }.map(\.life)
     }
+
+    static func namesDeleter(_ register: Field) -> Bool { register.name.starts(with: deleterPrefix) }
 
     private static func registerName(of deleter: String) -> ArraySlice<UInt8> {
         (deleterPrefix + SipHash(key0: 0, key1: 0).hash(Array(deleter.utf8)).hexText.utf8)[...]

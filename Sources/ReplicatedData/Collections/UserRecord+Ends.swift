@@ -35,7 +35,7 @@ extension UserRecord {
         guard presence.stamp > old.presence.stamp, !isDeleted, let expiry = old.expiresAtMilliseconds,
             since <= old.life, !key.isBookkeeping
         else { return false }
-        let first: Stamp = (fields + entries).reduce(presence.stamp) { min($0, $1.life) }
+        let first: Stamp = livesOfCreates.reduce(presence.stamp, min)
         return first.time > old.life.time && expiry <= min(first.time.milliseconds, milliseconds)
     }
 
@@ -53,7 +53,7 @@ extension UserRecord {
         let time: Int64 = min(
             wall.confirmedMilliseconds, wall.isAgreed ? .max : merged.presence.stamp.time.milliseconds)
         // The registers of a damaged record have the least life.
-        return isAlive(at: time) && (fields + entries).contains { $0.life < merged.since && $0.life != .least }
+        return isAlive(at: time) && livesOfCreates.contains { $0 < merged.since && $0 != .least }
     }
 }
 
