@@ -145,23 +145,7 @@ def test_public_writes_have_limits_that_a_declaration_raises():
             assert (large.status, many.status) == statuses, name
         visitor.expect(200, "POST /api/_batch", batch(*[("POST /api/plain", {"text": "x" * 16_000})] * 59))
         description = node.ask("GET", "/openapi.json")["tags"]
-        assert "100000 records (403), 16384 bytes in a record (413), writes at 60/m" in str(description)
-
-
-def test_the_records_of_all_visitors_are_one_share():
-    form = {"fields": {"author": "string"}, "access": {"write": ["public", "staff"]}, "limits": {"records": 2}}
-    with serving({"messages": form, "owned": form | {"owner": "author"}}) as [node]:
-        for name, of_ann in [("messages", 403), ("owned", 201)]:
-            visitor, create = Client(node), (f"POST /api/{name}", {})
-            first = visitor.expect(201, *create).headers["Location"]
-            assert visitor.expect(403, "POST /api/_batch", batch(create, create)).json["index"] == 1
-            visitor.expect(201, *create)
-            visitor.expect(403, *create)
-            visitor.expect(200, "POST /api/_batch", batch((f"DELETE {first}", None), create))
-            user(node, "ann").expect(of_ann, *create)
-            staff(node).expect(201, *create)
-        for request in ["PUT /api/messages/b", "PATCH /api/messages/b?create=true"]:
-            Client(node).expect(403, request, {})
+        assert "16384 bytes in a record (413), writes at 60/m" in str(description)
 
 
 def test_a_limited_user_can_only_shorten_the_ttl():

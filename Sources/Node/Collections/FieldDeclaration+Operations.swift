@@ -50,8 +50,6 @@ extension RecordRules {
         case .fixed: invalid("expected the stored value, since a field of the unique key cannot change")
         case .otherID: NodeError(faults: [RequestFault(message: Self.derivedIDExpectation, location: "body.id")])
         case .recordTooLarge(let most): NodeError(.tooLarge, "the record would exceed its record_size of \(most) bytes")
-        case .overQuota(let most) where rejection.name.isEmpty:
-            NodeError(.full, "the collection takes public creates only up to \(most) records; see limits.records")
         case .overQuota(let most):
             NodeError(.full, "the limit for the records of one user is \(most); delete some first")
         case .reusedKey: .reusedKey

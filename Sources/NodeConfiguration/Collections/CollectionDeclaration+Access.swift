@@ -41,8 +41,8 @@ extension CollectionDeclaration {
         guard Verb.writes.contains(where: { access(to: $0).isPublic }) else { return nil }
         let usual: UserLimits = .ofPublic
         return UserLimits(
-            recordCount: limits?.recordCount ?? usual.recordCount,
-            recordBytes: limits?.recordBytes ?? usual.recordBytes, writes: limits?.writes ?? usual.writes)
+            recordCount: limits?.recordCount, recordBytes: limits?.recordBytes ?? usual.recordBytes,
+            writes: limits?.writes ?? usual.writes)
     }
 
     /// The roles in `access`, and in the `write` of fields.

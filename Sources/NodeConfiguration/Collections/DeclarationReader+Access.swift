@@ -20,7 +20,7 @@ extension DeclarationReader {
                 declaration.team = CollectionDeclaration.Team(column: column, claim: claim)
             case "key": declaration.key = key(entry, among: fields)
             case "limits":
-                declaration.limits = limits(entry)
+                declaration.limits = limits(entry, hasOwner: parts.contains { $0.name == "owner" })
                 declaration.layout.recordBytes = declaration.limits?.recordBytes
             default: break
             }
@@ -29,14 +29,6 @@ extension DeclarationReader {
         declaration.layout.team = declaration.team?.column.storedName
         for entry in parts where entry.name == "team" && declaration.team != nil {
             if declaration.team?.column == declaration.owner { fault(entry, "expected another field than the owner") }
-        }
-        for entry in parts where entry.name == "limits" && declaration.limits?.recordCount != nil {
-            guard !parts.contains(where: { $0.name == "owner" }), !declaration.access(to: .create).isPublic else {
-                continue
-            }
-            fault(
-                (entry.name, entry.node["records"] ?? entry.node, "\(entry.path).records"),
-                "counts the records of each owner, so expected `owner: FIELD` too, or public among those who create")
         }
         for entry in parts where entry.name == "key" {
             do { try declaration.checkKey() } catch { fault(entry, error.message) }
@@ -94,12 +86,13 @@ extension DeclarationReader {
         return columns
     }
 
-    private mutating func limits(_ all: Entry) -> UserLimits {
+    private mutating func limits(_ all: Entry, hasOwner: Bool) -> UserLimits {
         if all.node.isAbsent { fault(all, "expected a mapping with records, record_size or writes, found nothing") }
         var limits: UserLimits = .init()
         for entry in entries(of: all.node, at: all.path, keys: DeclarationKey.Limit.names) {
             switch entry.name {
             case "records":
+                if !hasOwner { fault(entry, "counts the records of each owner, so expected `owner: FIELD` too") }
                 limits.recordCount = parsed(entry, "1 to \(UserLimits.maximumRecordCount)") {
                     Int($0).flatMap { (1...UserLimits.maximumRecordCount).contains($0) ? $0 : nil }
                 }

@@ -24,12 +24,12 @@ package struct UserLimits: Sendable, Equatable {
         }
     }
 
-    /// The writer counts the records for each create, which takes some milliseconds for each 100,000.
-    static let maximumRecordCount: Int = 100_000_000
+    /// The writer counts an owner's records for each create, which takes some milliseconds for so many.
+    static let maximumRecordCount: Int = 100_000
     /// What holds for `public` where a declaration says nothing.
-    static let ofPublic: UserLimits = UserLimits(recordCount: 100_000, recordBytes: 16 << 10, writes: Rate("60/m"))
+    static let ofPublic: UserLimits = UserLimits(recordBytes: 16 << 10, writes: Rate("60/m"))
 
-    /// The living records of one owner, or those without an owner.
+    /// The living records of one owner.
     package var recordCount: Int?
     /// The names and values of one record.
     package var recordBytes: Int?

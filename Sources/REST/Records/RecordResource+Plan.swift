@@ -75,7 +75,8 @@ extension RecordResource {
             judge.judgeCreate(by: write.draft, of: creation.ownership, supplied: supplied, emptied: creation.emptied)
         }
         let plan: Plan = bind(write, by: judge, verbs: request.action.verbs, owner: rights.membership.subject)
-        if plan.limits != nil, plan.write.timeToLive?.length ?? 0 > declaration.timeToLive?.length ?? 0 {
+        let hasDeclaredLimits: Bool = plan.limits != nil && declaration.limits != nil
+        if hasDeclaredLimits, plan.write.timeToLive?.length ?? 0 > declaration.timeToLive?.length ?? 0 {
             throw .longerTimeToLive
         }
         return plan
@@ -188,10 +189,10 @@ extension RecordResource {
         -> Plan
     {
         write.rights = judge
-        // The records without an owner are one share. In a collection without owners, these are all.
-        let hasShare: Bool = declaration.owner != nil && owner != nil || judge.rights.publicVerbs.contains(.create)
-        if hasShare, let count = judge.rights.limits(for: [.create], in: declaration)?.recordCount {
-            write.draft.quota = (declaration.owner.map { ($0.storedName, owner ?? .null) } ?? ([], .null), count)
+        if judge.rights.limitedVerbs.contains(.create), let count = declaration.limits?.recordCount,
+            let name = declaration.owner?.storedName, let owner
+        {
+            write.draft.quota = ((name, owner), count)
         }
         let limits: UserLimits? = judge.rights.limits(for: verbs, in: declaration)
         write.draft.maxContentBytes = limits?.recordBytes

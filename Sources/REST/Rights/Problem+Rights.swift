@@ -18,7 +18,8 @@ extension Problem {
     static let longerTimeToLive: Problem = forbidden("ttl can only shorten the time to live of the collection")
     static let earlierEnd: Problem = forbidden(
         "a shorter ttl needs the right to delete, unless the node gives the record a new id")
-    static let foreignDelete: Problem = forbidden("only the role that has deleted the record can undo that")
+    static let foreignDelete: Problem = forbidden(
+        "a user can undo only a delete by the same role, and no expiry; create the record again")
     static let changedRights: Problem = .init(
         status: .serviceUnavailable, detail: "the rights to the collection have changed; repeat the request",
         headers: [.retryAfter: "1"])

@@ -88,8 +88,7 @@ package struct RecordWrite: Sendable {
     package var compactsUpTo: HybridTime?
     /// `nil`: only the id has to be new.
     package var uniqueKey: UniqueKey?
-    /// In an atomic transaction, a create fails if so many living records of the collection have this value. With an empty
-    /// name and null, all records count.
+    /// In an atomic transaction, a create fails if so many living records of the collection have this value.
     package var quota: (owner: Value, count: Int)?
     /// For a delete: see `UserRecord.isDeleted(by:)`.
     package var deleter: String?

@@ -39,16 +39,14 @@ extension Transaction {
     )
         throws(StoreError) -> Int
     {
-        guard let layout = state.tables.live[name]?.layout else { throw .tableChanges(name: name) }
-        let column: CollectionLayout.Column? = layout.fields.first { $0.storedName == owner.name }
-        guard column != nil || owner.name.isEmpty else { throw .tableChanges(name: name) }
-        let isOwned: String = "\(column?.quoted ?? "NULL") IS ?1"
+        guard let layout = state.tables.live[name]?.layout,
+            let column = layout.fields.first(where: { $0.storedName == owner.name })
+        else { throw .tableChanges(name: name) }
         let alive: String = layout.hasExpiry ? " AND coalesce(\(CollectionLayout.Column.expiresAt.quoted) > ?2, 1)" : ""
         let select: Statement = try .init(
-            "SELECT count(*) FROM (SELECT 1 FROM \(layout.quoted) WHERE \(isOwned)\(alive) LIMIT ?3)",
+            "SELECT count(*) FROM (SELECT 1 FROM \(layout.quoted) WHERE \(column.quoted) = ?1\(alive) LIMIT ?3)",
             on: database.connection)
-        let value: FieldValue.Content = column?.content(of: owner.value) ?? .null
-        try select.bind([value, Timestamp.format(wallReading.milliseconds), Int64(limit)])
+        try select.bind([column.content(of: owner.value), Timestamp.format(wallReading.milliseconds), Int64(limit)])
         return try select.step() ? Int(select.integer(0)) : 0
     }
 }
