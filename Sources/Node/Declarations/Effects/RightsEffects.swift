@@ -36,8 +36,27 @@ struct RightsEffects {
         let claims: [PossibleEffect] =
             audience.hasNewReadScope(in: new, after: old) ? audience.refusedClaims(in: new, reportedFor: new) : []
         let hasWiderWriters: Bool = !gains(.create).isEmpty || !gains(.update).isEmpty
-        return all.compactMap(\.self) + claims + ofBlindUpdates(by: losses(.read))
+        return all.compactMap(\.self) + claims + ofBlindUpdates(by: losses(.read)) + ofProtectedValues
             + (hasWiderWriters ? ofUnboundTeam : [])
+    }
+
+    /// A value in a protected field bars deletes, so such a value matters when it appears or goes.
+    private var ofProtectedValues: [PossibleEffect] {
+        let changes: [(DeclarationEffect.Kind, String, CollectionDeclaration, CollectionDeclaration)] = [
+            (.refuses, "Deletes will be refused, since a protected field shows stored values", new, old),
+            (.widens, "More callers may delete records, since a protected field loses its values", old, new),
+        ]
+        return changes.flatMap { (kind, message, own, other) -> [PossibleEffect] in
+            own.fields.filter { $0.writers != nil }.map(\.column).filter { column in
+                !other.fields.contains {
+                    $0.column.storedName == column.storedName && $0.type == column.type && $0.column.kind == column.kind
+                }
+            }.map { (column: CollectionLayout.Column) -> PossibleEffect in
+                new.effect(
+                    kind, field: column.name, message, advice: "Check the callers that may delete and not write it",
+                    tally: .ifAny { $0[column.storedName] == .null ? 0 : 1 })
+            }
+        }
     }
 
     /// A named role that may create and delete could reset a field that it may not write, so that field bars its deletes.
