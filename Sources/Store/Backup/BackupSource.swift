@@ -27,6 +27,9 @@ package struct BackupSource: Hashable, Sendable {
         cluster.isSameCluster(as: other.cluster) || nodeID == other.nodeID && !cluster.isForeign(to: other.cluster)
     }
 
+    /// Whether both are of one database. A new, restored or adopted one has another node id.
+    package func isSameDatabase(as other: Self) -> Bool { nodeID == other.nodeID }
+
     /// Whether both clusters have the same name.
     package func hasClusterName(of other: Self) -> Bool { cluster.name == other.cluster.name }
 }
