@@ -69,6 +69,24 @@ def test_the_newest_backups_stay_and_an_empty_database_displaces_none() -> None:
         same(names(directory), good, "the backups after the loss of the database")
 
 
+def test_a_node_that_begins_again_from_an_old_backup_keeps_the_later_ones(tmp_path: pathlib.Path) -> None:
+    with scheduled(1, keep=2) as ([node], directory):
+        start(node)
+        run(executable(), "backup", tmp_path / "old.db", "--url", node.url)
+        add(node, "milk")
+        await_backups(node, 3)
+        node.stop()
+        good = set(names(directory))
+        for path in node.database.parent.glob(node.database.name + "*"):
+            path.unlink()
+        run(executable(), "restore", tmp_path / "old.db", node.database)
+        start(node)
+        add(node, "tea")
+        await_backups(node, 5)
+        eventually("the new database keeps two", lambda: len(set(names(directory)) - good) == 2)
+        require(good <= set(names(directory)), "backups of the lost database are gone")
+
+
 def test_a_restart_keeps_the_schedule_and_the_age() -> None:
     with scheduled(1, keep=2, interval="1h") as ([node], directory):
         directory.write_text("not a directory")

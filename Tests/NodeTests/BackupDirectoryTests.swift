@@ -16,10 +16,11 @@ struct BackupDirectoryTests {
     init() throws { nodes = try TestNodes() }
 
     private static func source(_ number: UInt64) -> BackupSource {
-        BackupSource(nodeID: NodeID(number), cluster: ClusterIdentity(madeAt: 0, key0: number, key1: 0))
+        BackupSource(nodeID: NodeID(number), cluster: ClusterIdentity(madeAt: 0, key0: number % 100, key1: 0))
     }
 
-    /// The files that stay for the node `a` of cluster 1, which keeps two. A file's content is the number of its cluster.
+    /// The files that stay for the node `a` of cluster 1, which keeps two. A file's content is the id of its
+    /// node, whose last two digits are its cluster.
     private func pruned(_ names: [String], content: String = "1", unconfirmedAfter confirmed: Int64? = nil) throws
         -> [String]
     {
@@ -44,6 +45,13 @@ struct BackupDirectoryTests {
         let doubtful: [String] = (4...7).map { name($0, ".doubtful") }
         #expect(try pruned([name(1), name(2), name(3)] + doubtful) == [name(2), name(3), name(7, ".doubtful")])
         #expect(try pruned([name(8)]) == [name(3), name(8)])
+    }
+
+    @Test("The backups of an earlier database of the cluster stay, and take no place")
+    func earlierDatabase() throws {
+        let earlier: [String] = [name(1), name(2), name(3), name(4, ".doubtful")]
+        #expect(try pruned(earlier, content: "101") == earlier)
+        #expect(try pruned((5...8).map { name($0) }) == earlier + [name(7), name(8)])
     }
 
     @Test("Backups from a clock that was ahead go first")

@@ -13,6 +13,7 @@ struct BackupDirectory: Sendable {
         /// The time in its name, since 1970.
         let milliseconds: Int64
         let isGood: Bool
+        let isOfPresentDatabase: Bool
     }
 
     /// A file whose name begins like that of a good backup.
@@ -73,20 +74,23 @@ struct BackupDirectory: Sendable {
         }
         let files: [File] = try entries().compactMap { entry in
             guard entry.suffix.isEmpty || entry.suffix == Self.doubtfulSuffix,
-                entry.source?.isSameCluster(as: own) == true
+                let source = entry.source, source.isSameCluster(as: own)
             else { return nil }
-            return File(path: entry.path, milliseconds: entry.milliseconds, isGood: entry.suffix.isEmpty)
+            return File(
+                path: entry.path, milliseconds: entry.milliseconds, isGood: entry.suffix.isEmpty,
+                isOfPresentDatabase: source.isSameDatabase(as: own))
         }
         return files.sorted { rank($0) > rank($1) }
     }
 
     /// Leaves the newest good backups, and a doubtful one if it is newer than all others. Also removes the drafts of a
-    /// node that was killed, so no backup may be under way.
+    /// node that was killed, so no backup may be under way. The backups of an earlier database stay: the present one may lack
+    /// their data.
     ///
     /// `confirmed`: the time that has certainly come, while `now` is in doubt. The files up to it and the later ones then
     /// rotate separately. So neither kind displaces the other, and at most twice the usual number stay.
     func prune(of own: BackupSource, at now: Int64, unconfirmedAfter confirmed: Int64? = nil) throws {
-        let all: [File] = try files(of: own, at: now)
+        let all: [File] = try files(of: own, at: now).filter(\.isOfPresentDatabase)
         let limit: Int64 = confirmed ?? .max
         let groups: [[File]] = [all.filter { $0.milliseconds <= limit }, all.filter { $0.milliseconds > limit }]
         let surplus: [File] = groups.flatMap { (group: [File]) -> [File] in

@@ -59,7 +59,7 @@ struct BackupSchedule: Sendable {
             guard !directory.isRecent(files.first, at: now) else { return }
         }
         let path: String = try await Blocking.run {
-            // A node that has lost its database would otherwise replace its backups by empty ones.
+            // A node that has lost its database would otherwise offer an empty backup as its newest.
             if store.summary.count == 0, let last = try lastGood?.path ?? directory.lastNamesake(of: own),
                 let rows = (try? FileCheck(last))?.rows,
                 rows.todoCount + rows.recordCount > 0
