@@ -74,7 +74,7 @@ def backup(turn: Turn) -> None:
             run_sql(turn.host, f"UPDATE {turn.collection} SET hits = hits + 1 WHERE id = '{turn.id}'")
             count += 1
     command.result()
-    run(executable(), "verify", path)
+    run(executable(), "verify", path, statuses=(0, 3))
     text = run(executable(), "export", "--from", path, "--collection", turn.collection, statuses=(0, 3))
     saved = exported(turn.collection, text).get(turn.key)
     states, told = [Ideal(turn.ideal)], len(turn.world.story)

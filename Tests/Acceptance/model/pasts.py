@@ -208,7 +208,7 @@ def restore(world: World, host: Host, backup: Backup) -> None:
     stop(world, host)
     host.wipe()
     world.tell(f"-- {host.name} is restored from {backup.path.name}")
-    run(executable(), "restore", backup.path, host.database)
+    run(executable(), "restore", backup.path, host.database, statuses=(0, 3))
     host.ideal = Ideal(backup.ideal)
 
 

@@ -4,7 +4,9 @@ import Testing
 
 @Suite("The manual's procedures for data", .serialized, .timeLimit(.minutes(5)))
 struct ManualDataTests {
-    @Test("backup and export warn and end with 3 on a node that reaches no other replica, or is not synced")
+    @Test(
+        "backup, verify, restore and export warn and end with 3 on a node that reaches no other replica, or is not synced"
+    )
     func warnings() async throws {
         let cluster = try await TestCluster.serving(["a"], count: 2)
         let (directory, url) = (cluster.directory, cluster[0].client.urlOption)
@@ -14,8 +16,8 @@ struct ManualDataTests {
 
         func warns(_ name: String, _ reason: String) throws {
             let lines = [
-                ("backup \(name).db \(url)", 3), ("export \(name).jsonl \(url)", 3), ("verify \(name).db", 0),
-                ("restore \(name).db \(name)-restored.db", 0), ("export \(name)-saved.jsonl --from \(name).db", 3),
+                ("backup \(name).db \(url)", 3), ("export \(name).jsonl \(url)", 3), ("verify \(name).db", 3),
+                ("restore \(name).db \(name)-restored.db", 3), ("export \(name)-saved.jsonl --from \(name).db", 3),
             ]
             for (line, status) in lines {
                 let output = try directory.command(line + " --json", status: Int32(status))

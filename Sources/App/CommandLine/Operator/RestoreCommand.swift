@@ -20,7 +20,7 @@ struct RestoreCommand: ParsableCommand {
         From the damaged database of a stopped node, it takes all records, todos and deletes that are intact. Keep \
         the -wal file beside that database. A damaged backup is refused.
         """, failure: "no database was made",
-        more: "3 if the database was made, but may lack rows or writes of the damaged one")
+        more: "3 if the database was made, but the backup may lack writes, or the damaged database has lost some")
 
     @Argument(help: "A file that 'backup' has made, or a damaged database. It stays as it is.", completion: .file())
     var file: String
@@ -40,7 +40,7 @@ struct RestoreCommand: ParsableCommand {
         if let advice = backup.advice(file: file) { next += "\n" + advice }
         try result.show("Restored \(to) from a backup of \(backup.text)\n\(next)", backup.json(file: to))
         backup.warnOfUndeclared()
-        backup.warning?.show()
+        try backup.warning?.raise()
     }
 
     private func restore(_ damaged: DamagedDatabase, to target: NewFile) throws {

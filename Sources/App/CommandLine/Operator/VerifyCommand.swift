@@ -6,8 +6,9 @@ struct VerifyCommand: ParsableCommand {
         "verify", "Proves that a backup is whole.",
         """
         Checks every page and row, and compares the rows with the fingerprint that the node had. Only reads the \
-        file. Repeats the warning of 'backup', if there was one.
-        """, failure: "the file is damaged or is no backup")
+        file.
+        """, failure: "the file is damaged or is no backup",
+        more: "3 if the backup may lack writes, as 'backup' has warned")
 
     @Argument(help: "A file that 'backup' has made.", completion: .file()) var file: String
     @OptionGroup var result: ResultOptions
@@ -16,6 +17,6 @@ struct VerifyCommand: ParsableCommand {
         let backup = try VerifiedBackup(file, name: file)
         try result.show("\(file) is whole: \(backup.text)", backup.json(file: file))
         backup.warnOfUndeclared()
-        backup.warning?.show()
+        try backup.warning?.raise()
     }
 }
