@@ -135,6 +135,7 @@ def check_installation(machine):
     wait_until_ready(machine)
     expect("the user of the node", machine.run(f"stat -c %U /proc/{unit(machine, 'MainPID')}/"), NAME)
     check_modes(machine)
+    eventually("the node makes a backup by itself", lambda: machine.run(f"find {BACKUPS} -name '*.db'"))
     try:
         socket.create_connection((machine.address, 8080), 30).close()
         raise Failure("a node with the default configuration answers other machines")
@@ -257,7 +258,10 @@ def check_removal(machine, todos):
     expect("the todos that a removal has lost", todos - stored_ids(machine, status=3), set())
     step("a removal stops the node and keeps its data; a new installation serves the data")
 
+    machine.run(f"systemctl stop {NAME}")
+    database = machine.run(f"sha256sum <{DATA}/todos.db")
     machine.run(f"dpkg --purge {NAME}")
+    expect("the database after a purge", machine.run(f"cat {BACKUPS}/purged-*/todos.db | sha256sum"), database)
     expect("the unit after a purge", unit(machine, "ActiveState"), "inactive")
     expect("the files after a purge", machine.run(f"find /etc /usr /var -name '*{NAME}*'").split(),
            [f"/etc/{NAME}", BACKUPS])
@@ -265,7 +269,7 @@ def check_removal(machine, todos):
            ["admin-tokens", "ca.pem", "collections.yaml", "node.key", "node.pem", "tokens"])
     machine.run(f"ls {BACKUPS}/*.db*")
     expect("the overrides after a purge", NAME in machine.run("dpkg-statoverride --list", check=False), False)
-    step("a purge leaves only backups, and the operator's files")
+    step("a purge leaves only the database, the backups, and the operator's files")
 
 
 def test_the_package_installs_upgrades_under_load_and_is_purged(control_group):

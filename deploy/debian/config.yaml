@@ -15,6 +15,11 @@ node:
     # balanced: true
   database:
     path: /var/lib/auto-cluster-sync/todos.db
+  backup:
+    # The service sets this variable to /var/backups/auto-cluster-sync. For no backups, remove this section.
+    directory: ${AUTO_CLUSTER_SYNC_BACKUPS:-backups}
+    interval: 1d
+    keep: 7
 
 # Without this section the node stands alone. All nodes of a cluster have the same section, and different host names.
 # They reach each other at port 7946, over UDP and TCP. zmq needs one more TCP port: behind a firewall, set
