@@ -255,7 +255,7 @@ def test_roles_and_teams_may_be_keys_or_integers_and_issuers_a_list(tmp_path: pa
     node.settings["collections"]["cards"] = {
         "fields": {"board": "string"},
         "team": {"field": "board", "claim": "groups"},
-        "access": {"read": ["team"], "write": ["office"]},
+        "access": {"read": ["team"], "create": ["office"]},
     }
     with node.running():
         for issuer, status in ("login", 200), ("https://login", 200), ("other", 401), ("", 401):

@@ -196,7 +196,10 @@ def try_routes(login: Login, tokens: Record) -> list[str]:
                 if column > 0 and ("/api" in route or "/events/" in route):
                     office.send("PUT /api/notes/ann:a", {"author": "ann", "text": "mine"})
                     office.send("PUT /api/news/ann:a", {})
-                answer = Client(node, token).send(request, {"to": moment()} if body == {"to": "NOW"} else body)
+                client = Client(node, token)
+                # Nobody must not become the operator at `/admin`.
+                client.admin_headers = lambda _: {}
+                answer = client.send(request, {"to": moment()} if body == {"to": "NOW"} else body)
                 if route == "GET /events/notes" and answer.status == 200:
                     # `send` reads only the head of a stream.
                     with Stream(Client(node, token), "/events/notes?snapshot=true") as stream:
