@@ -72,6 +72,7 @@ def test_the_newest_backups_stay_and_an_empty_database_displaces_none() -> None:
 def test_a_node_that_begins_again_from_an_old_backup_keeps_the_later_ones(tmp_path: pathlib.Path) -> None:
     with scheduled(1, keep=2) as ([node], directory):
         start(node)
+        add(node, "bread")
         run(executable(), "backup", tmp_path / "old.db", "--url", node.url)
         add(node, "milk")
         await_backups(node, 3)

@@ -136,7 +136,6 @@ struct TLSContextTests {
         settings.tls = files("a.pem", "a.key")
         let recorder = LogRecorder()
         let credentials = try HTTPCredentials(settings, logger: recorder.logger)
-        credentials.warnOfExposure()
         let end = try #require(credentials.certificateEnd)
         credentials.noteCertificateEnd(now: end - 86_400)
         #expect(recorder.warningCount == 0)
@@ -144,24 +143,6 @@ struct TLSContextTests {
             for _ in 0..<3 { credentials.noteCertificateEnd(now: end - 60) }
             #expect(recorder.warningCount == count)
             credentials.reload()
-        }
-    }
-
-    @Test("A node that strangers reach warns where nothing keeps them from its todos")
-    func openToAll() throws {
-        chmod(certificates.path("a.key"), 0o600)
-        let tls = files("a.pem", "a.key")
-        let token = Settings.TokenSource.token(try #require(AccessToken("abcdefghijklmnop")))
-        let rows: [(String, Settings.TLSFiles?, Settings.TokenSource?, Bool)] = [
-            ("::", nil, nil, true), ("192.0.2.1", tls, nil, true), ("127.0.0.1", nil, nil, false),
-            ("::", tls, token, false), ("::", files("a.pem", "a.key", clientCA: "a.pem"), nil, false),
-        ]
-        for (host, tls, tokens, isOpen) in rows {
-            var settings = Settings.HTTP()
-            (settings.host, settings.tls, settings.tokens) = (host, tls, tokens)
-            let recorder = LogRecorder()
-            try HTTPCredentials(settings, logger: recorder.logger).warnOfExposure()
-            #expect(recorder.warningCount == (isOpen ? 1 : 0), "\(host) \(recorder.events)")
         }
     }
 

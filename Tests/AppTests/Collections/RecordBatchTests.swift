@@ -24,8 +24,8 @@ struct RecordBatchTests {
             return ["red"]
         }
         let caller = Caller(
-            HTTPRequest(method: .post, scheme: nil, authority: nil, path: "/api/_batch"), isAdmin: false, tokens: nil,
-            api: API(title: "", version: "", endpoints: []), identity: .success(identity))
+            HTTPRequest(method: .post, scheme: nil, authority: nil, path: "/api/_batch"), from: Client(),
+            isAdmin: false, tokens: nil, api: API(title: "", version: "", endpoints: []), identity: .success(identity))
         let requests = "ababab".map { name -> JSONValue in
             ["method": "POST", "url": .string("/api/\(name)"), "body": ["board": "red"]]
         }
