@@ -8,6 +8,7 @@ import os
 import pathlib
 import sqlite3
 import tempfile
+import time
 from collections.abc import Iterator
 
 import pytest
@@ -86,6 +87,35 @@ def test_a_node_that_begins_again_from_an_old_backup_keeps_the_later_ones(tmp_pa
         await_backups(node, 5)
         eventually("the new database keeps two", lambda: len(set(names(directory)) - good) == 2)
         require(good <= set(names(directory)), "backups of the lost database are gone")
+
+
+def test_a_restored_database_gets_a_backup_at_once() -> None:
+    with scheduled(1, keep=2, interval="1h") as ([node], _):
+        schedule = node.settings["node"].pop("backup")
+        start(node)
+        add(node, "milk")
+        node.stop()
+        node.settings["node"]["backup"] = schedule
+        start(node)
+        first = eventually("there is a backup", lambda: node.info()["backup"].get("file"))
+        node.stop()
+        for path in node.database.parent.glob(node.database.name + "*"):
+            path.unlink()
+        run(executable(), "restore", first, node.database)
+        start(node)
+        eventually("there is a new backup", lambda: node.info()["backup"].get("file") not in (None, first))
+
+
+def test_a_standalone_node_backs_up_once_it_has_data() -> None:
+    with scheduled(1, keep=2, interval="1h") as ([node], directory):
+        del node.settings["cluster"]
+        node.start_ready()
+        # The schedule looks once a second after the start.
+        time.sleep(2.5)
+        add(node, "milk")
+        file = eventually("there is a backup", lambda: node.info()["backup"].get("file"))
+        same(json.loads(run(executable(), "verify", "--json", file))["todo_count"], 1, "the todos")
+        same(len(names(directory, "*")), 1, "the number of backups")
 
 
 def test_a_restart_keeps_the_schedule_and_the_age() -> None:

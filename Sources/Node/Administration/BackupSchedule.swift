@@ -8,12 +8,14 @@ internal import Logging
 struct BackupSchedule: Sendable {
     private let directory: BackupDirectory
     private let interval: Duration
+    private let isStandalone: Bool
     private let state: LockedBox<BackupStatus>
 
     /// `nil` without a directory.
     init?(_ settings: Settings) {
         guard let path = settings.backup.directory else { return nil }
         interval = settings.backup.interval
+        isStandalone = settings.cluster == nil
         let sources: BackupSources = BackupSources()
         directory = BackupDirectory(
             path, nodeName: settings.nodeName, interval: interval, keepCount: settings.backup.keepCount,
@@ -50,15 +52,16 @@ struct BackupSchedule: Sendable {
         let own: BackupSource = BackupSource(nodeID: store.nodeID, cluster: store.cluster)
         let clock: HeldClock = node.clock
         let files: [BackupDirectory.File] = try await list(of: own, at: clock.milliseconds)
-        let (lastGood, now): (BackupDirectory.File?, Int64) = (files.first(where: \.isGood), clock.milliseconds)
-        guard !directory.isRecent(lastGood, at: now) else { return note(nil, node.logger) }
+        let (present, now): ([BackupDirectory.File], Int64) = (files.filter(\.isOfPresentDatabase), clock.milliseconds)
+        guard !directory.isRecent(present.first(where: \.isGood), at: now) else { return note(nil, node.logger) }
         guard node.isServing else { return }
         if let doubt = await node.doubt {
             guard !isStarting else { return }
             note(doubt, node.logger)
-            guard !directory.isRecent(files.first, at: now) else { return }
+            guard !directory.isRecent(present.first, at: now) else { return }
         }
-        let path: String = try await Blocking.run {
+        let lastGood: BackupDirectory.File? = files.first(where: \.isGood)
+        let path: String? = try await Blocking.run {
             // A node that has lost its database would otherwise offer an empty backup as its newest.
             if store.summary.count == 0, let last = try lastGood?.path ?? directory.lastNamesake(of: own),
                 let rows = (try? FileCheck(last))?.rows,
@@ -66,11 +69,14 @@ struct BackupSchedule: Sendable {
             {
                 throw NodeError(.refused, "the database is empty, and the last good backup is not")
             }
+            // The package starts such a node before a host gets the files of its cluster.
+            if isStandalone, store.summary.count == 0 { return nil }
             // A lower number to keep makes room on a full disk. The second call reports a failure.
             try? prune(of: own, by: clock)
             try directory.prepare(for: store.path)
             return try directory.path(of: own, at: now)
         }
+        guard let path else { return }
         let backup: Node.Backup = try await node.backup(to: path, doubtfulSuffix: BackupDirectory.doubtfulSuffix)
         try await list(of: own, at: clock.milliseconds)
         let suffix: String = backup.warning == nil ? "" : BackupDirectory.doubtfulSuffix
@@ -89,7 +95,7 @@ struct BackupSchedule: Sendable {
     @discardableResult
     private func list(of own: BackupSource, at now: Int64) async throws -> [BackupDirectory.File] {
         let files: [BackupDirectory.File] = try await Blocking.run { try directory.files(of: own, at: now) }
-        state.update { $0.lastGood = files.first(where: \.isGood) }
+        state.update { $0.lastGood = files.first { $0.isGood && $0.isOfPresentDatabase } }
         return files
     }
 
