@@ -135,7 +135,6 @@ def check_installation(machine):
     wait_until_ready(machine)
     expect("the user of the node", machine.run(f"stat -c %U /proc/{unit(machine, 'MainPID')}/"), NAME)
     check_modes(machine)
-    eventually("the node makes a backup by itself", lambda: machine.run(f"find {BACKUPS} -name '*.db'"))
     try:
         socket.create_connection((machine.address, 8080), 30).close()
         raise Failure("a node with the default configuration answers other machines")
@@ -270,6 +269,12 @@ def check_removal(machine, todos):
     machine.run(f"ls {BACKUPS}/*.db*")
     expect("the overrides after a purge", NAME in machine.run("dpkg-statoverride --list", check=False), False)
     step("a purge leaves only the database, the backups, and the operator's files")
+
+    machine.run("dpkg --install /mnt/new.deb")
+    wait_until_ready(machine)
+    machine.run(f"""echo '{{"extern_id": "tea", "todo": "Buy tea"}}' | {NAME} import""")
+    eventually("the node makes a backup by itself", lambda: f" ago, {BACKUPS}/" in machine.run(f"{NAME} status"))
+    step("the package's own configuration makes backups")
 
 
 def test_the_package_installs_upgrades_under_load_and_is_purged(control_group):
