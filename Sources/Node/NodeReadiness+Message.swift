@@ -14,7 +14,7 @@ extension NodeReadiness {
         case .closed(.halfLoaded):
             "the node has only a part of the data: start a member with the rest, or evict all that are gone for good"
         case .closed(.newDatabase):
-            "the database is new, and waits for a member or all seeds, which /health/info names; if none has data, set cluster.bootstrap: true for one start"
+            "the database is new: start a member with the data, or all seeds (if no node has data, set cluster.bootstrap: true for one start)"
         case .closed(.otherKey): "a seed has another cluster key, or only one side has one: check cluster.encrypt_key"
         case .closed(.otherTransport): "a seed has another transport: check node.transport.kind"
         case .closed(.nameTaken): "another node has this node's name: change node.name, or stop one of them"

@@ -106,7 +106,7 @@ struct MembershipLog {
                 [.durationMilliseconds: pause.wholeNanoseconds / 1_000_000, .repeats: repeats])
         case .startWaits:
             logger.info(
-                "This database is new, and no other node is there: waiting for the seeds before serving it; cluster.bootstrap: true starts at once"
+                "This database is new, and no other node is there: waiting for the seeds before serving it"
             )
         case .startDecided(.refused):
             logger.warning("No other member is there: serving what is here, which may not be all")

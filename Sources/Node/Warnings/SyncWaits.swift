@@ -28,7 +28,7 @@ extension StoreFigures {
 
 extension MissingSeed {
     fileprivate var sentence: String {
-        let remedy = ": start a node there, or take it out of cluster.seeds"
+        let remedy = ": start a node there, or take it out of cluster.seeds if its data is gone for good"
         let state =
             switch outcome {
             case nil, .noAnswer: "does not answer\(remedy)"

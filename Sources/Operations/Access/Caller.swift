@@ -115,7 +115,7 @@ package struct Caller: Sendable {
         problem.detail +=
             isAdmitted
             ? ". Beside JWTs or roles, data without access needs node.http.token, unless the configuration says token: null"
-            : ". This node serves other machines only with a token: set node.http.token, or node.http.allow_open: true"
+            : ". This node serves other machines only with a token: set node.http.token and node.http.tls in its configuration, or node.http.allow_open: true"
         return problem
     }
 

@@ -35,8 +35,10 @@ extension CollectionDeclaration {
     }
 
     private var limitNotes: [String] {
-        Self.note(on: limits, for: "each user")
-            + Self.note(on: publicLimits == limits ? nil : publicLimits, for: "`public`")
+        var ofPublic: UserLimits? = publicLimits == limits ? nil : publicLimits
+        // Records without an owner are not counted.
+        ofPublic?.recordCount = nil
+        return Self.note(on: limits, for: "each user") + Self.note(on: ofPublic, for: "`public`")
     }
 
     private static func note(on limits: UserLimits?, for callers: String) -> [String] {

@@ -272,7 +272,7 @@ struct NodeClient: ImportDestination {
         case let error as NIOConnectionError: error.connectionErrors.last.map { reason($0.error) } ?? "no such host"
         case NIOSSLError.uncleanShutdown: HTTPClient.Failure.closed.rawValue
         case is NIOSSLError, is NIOSSLExtraError, is BoringSSLError:
-            "TLS failed; does the node speak https, and do --cacert and --cert fit?"
+            "TLS failed; does the node speak https, is its authority (such as ca.pem) in --cacert, and does --cert fit?"
         case let error as HTTPClient.Failure: error.rawValue
         case HTTPParserError.invalidEOFState: HTTPClient.Failure.closed.rawValue
         case ChannelError.connectTimeout: "connect timeout"
