@@ -56,7 +56,8 @@ struct Transaction {
         self.database = database
         self.context = context
         self.options = options
-        try database.overwriteFreedPages(!options.savesRoom && room?.admitsWrites != false)
+        let hasRoom: Bool = room?.admitsWrites != false
+        try database.overwriteFreedPages(hasRoom && !options.savesRoom)
         try giveUpBuildsWithoutRoom()
     }
 
