@@ -56,10 +56,13 @@ extension Node {
 
     /// The replicas that would not follow `file` now, although it differs from their declarations or may do so.
     package func laggards(afterApplying file: CollectionsFile) async -> [Laggard] {
+        await replicas(differingFrom: file).filter { !$0.isUnderWay }
+    }
+
+    /// The replicas whose declarations differ from `file`, or may do so.
+    func replicas(differingFrom file: CollectionsFile) async -> [Laggard] {
         let digest: String? = Declarations(file).digest
-        return await announcements.filter { !$0.isKnown || $0.digest != digest }.map(Self.laggard).filter {
-            !$0.isUnderWay
-        }
+        return await announcements.filter { !$0.isKnown || $0.digest != digest }.map(Self.laggard)
     }
 
     /// The replicas that declare this collection or may do so, by name.

@@ -85,7 +85,7 @@ extension Node {
     /// The names of the other replicas whose declarations differ from this node's, or may do so.
     package var replicasWithOtherDeclarations: [String] {
         get async {
-            let all: [Laggard] = await laggards + laggards(afterApplying: keeper.ofTables.file)
+            let all: [Laggard] = await laggards + replicas(differingFrom: keeper.ofTables.file)
             return Set(all.map(\.name)).subtracting([configuration.nodeName]).sorted()
         }
     }
