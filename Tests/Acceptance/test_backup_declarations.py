@@ -133,7 +133,7 @@ def test_a_released_backup_restores_and_tells_what_it_lacks(tmp_path: pathlib.Pa
     text, complaint = command(None, "declare", backup, status=1)
     same(text, "", "the guessed declarations")
     has(complaint, "without declarations", "does not tell access", "things had the fields {")
-    has(command(None, "restore", backup, tmp_path / "node.db")[0], "which this backup lacks")
+    has(command(None, "restore", backup, tmp_path / "node.db", status=3)[0], "which this backup lacks")
 
 
 def test_a_backup_of_0_6_0_has_its_declarations() -> None:

@@ -46,6 +46,11 @@ def await_backups(node: Node, count: int) -> None:
     eventually(f"{count} more backups", lambda: seen.add(node.info()["backup"].get("file")) or len(seen) >= goal)
 
 
+def await_file(node: Node) -> str:
+    eventually("there is a backup", lambda: "file" in node.info()["backup"])
+    return str(node.info()["backup"]["file"])
+
+
 def await_fault(node: Node, words: str) -> None:
     eventually(f"the fault is {words!r}", lambda: words in node.info()["backup"].get("fault", ""))
     require(words in run(executable(), "status", "--url", node.url), f"status lacks {words!r}")
@@ -97,7 +102,7 @@ def test_a_restored_database_gets_a_backup_at_once() -> None:
         node.stop()
         node.settings["node"]["backup"] = schedule
         start(node)
-        first = eventually("there is a backup", lambda: node.info()["backup"].get("file"))
+        first = await_file(node)
         node.stop()
         for path in node.database.parent.glob(node.database.name + "*"):
             path.unlink()
@@ -113,7 +118,7 @@ def test_a_standalone_node_backs_up_once_it_has_data() -> None:
         # The schedule looks once a second after the start.
         time.sleep(2.5)
         add(node, "milk")
-        file = eventually("there is a backup", lambda: node.info()["backup"].get("file"))
+        file = await_file(node)
         same(json.loads(run(executable(), "verify", "--json", file))["todo_count"], 1, "the todos")
         same(len(names(directory, "*")), 1, "the number of backups")
 

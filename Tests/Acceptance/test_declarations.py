@@ -58,13 +58,12 @@ def test_a_drop_reaches_nodes_that_were_down_and_those_without_the_declaration()
         eventually("a new record is named again", lambda: first.info().get("undeclared") == ["staff"])
 
 
-def test_a_drop_needs_a_collection_and_the_rights_to_it() -> None:
+def test_a_drop_needs_a_collection_and_an_admin_token() -> None:
     guarded: Record = {"fields": {"name": "string"}, "access": {"read": ["public"], "write": []}}
     with cluster(1, {"collections": {**DECLARATIONS["collections"], "staff": guarded}}) as (node,):
         for name in ["staff", "undeclared"]:
-            status = Client(node).send(f"POST /admin/collections/{name}/drop", {}).status
-            require(status in (401, 403), f"the drop of {name} got {status}")
-        Client(node).expect(200, "POST /admin/collections/notes/drop", {})
+            Client(node, "no-token-of-this-node").expect(401, f"POST /admin/collections/{name}/drop", {})
+            Client(node).expect(200, f"POST /admin/collections/{name}/drop", {})
     with cluster(1, DECLARATIONS) as (node,):
         for name in ["todos", "acs_conflicts", "Notes", "a%2Fb"]:
             Client(node).expect(422, f"POST /admin/collections/{name}/drop", {})

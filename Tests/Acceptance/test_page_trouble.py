@@ -54,6 +54,7 @@ def test_the_page_shows_the_last_backup_and_its_failure(stage: Any) -> None:
     broken.write_text("no folder")
     node.settings["node"]["backup"] = {"directory": str(mount / "backups"), "interval": "1s"}
     with node.running():
+        node.add("milk")
         page = LivePage(stage, node)
         page.expect("the page has the last backup", "#page-node dl", "Last backup just now")
         broken.replace(mount)

@@ -95,7 +95,7 @@ def test_a_role_of_jwts_that_reads_a_part_may_not_create_any_id(tmp_path):
 
 def test_what_users_and_visitors_may_write_gets_no_warning(tmp_path):
     collections = {
-        "of_visitors": {"access": {"create": ["public"]}, "limits": {"records": 5}},
+        "of_visitors": {"access": {"create": ["public"]}},
         "of_users": {"access": {"update": ["authenticated"]}},
         "of_authors": {"owner": "author", "access": {"read": ["public"], "create": ["authenticated", "public"]}},
         "of_owners": {"owner": "author", "access": {"write": ["owner"], "create": ["owner", "authenticated"]}},

@@ -52,7 +52,7 @@ def test_a_user_undoes_her_own_delete_and_not_that_of_a_moderator(node, name):
         moderator.expect(204, f"DELETE {path}")
         ann.expect(404, f"DELETE {path}")
         for target in targets:
-            assert "only the role" in ann.expect(403, f"POST {path}/undo", target).text
+            assert "by the same role" in ann.expect(403, f"POST {path}/undo", target).text
         assert Client(node, ADMIN).expect(200, f"POST {path}/undo", targets[0]).json["author"] == "ann"
 
 

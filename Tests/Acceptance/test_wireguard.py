@@ -203,14 +203,17 @@ def check_faults(transport: str) -> None:
     began = time.monotonic()
     on("reset", f"PATH={HOMES}/1970:$PATH\n" + start.replace("./start", f"{clock} ./start"))
     sales = {till: [f"{till}-{number}" for number in range(20)] for till in tills}
-    for till in tills:
+    for till in "reset", "narrow":
         for sale in sales[till]:
             sell(till, sale)
+    assert ask("misled", "GET /api/sales")[0] == 503, "a till that has never met its cluster serves"
     assert "days behind" in str(ask("reset", "GET /health/info"))
     # After a restart, only a comparison finds what the office lacks.
     on("narrow", "kill -KILL $(cat node.pid); flock node.pid true; ./start")
     (HOMES / "misled/hosts").write_text(internet.names("misled"))
     internet.set_link("narrow", is_up=True)
+    for sale in sales["misled"]:
+        sell("misled", sale)
 
     def cut_off() -> list[str]:
         found = arrived()

@@ -8,11 +8,11 @@ import Testing
 struct AddressTests {
     /// Nodes that listen on all interfaces, with the addresses of all as seeds.
     private func cluster(
-        _ network: TestNetwork, _ transport: String, joinTimeout: Double = 10
+        _ network: TestNetwork, _ transport: String, joinTimeout: Double = 10, hasRecords: Bool = true
     ) throws -> TestCluster {
         let cluster = try TestCluster(
             network.hosts.count, transport: transport, joinTimeout: joinTimeout, network: network)
-        try cluster.addRecordLoad()
+        if hasRecords { try cluster.addRecordLoad() }
         for (index, member) in cluster.members.enumerated() {
             try cluster.configure(
                 index, replacing: #"bind_addr: "\#(member.address)""#, with: #"bind_addr: "[::]:\#(member.port)""#)
@@ -79,21 +79,22 @@ struct AddressTests {
     }
 
     @Test(
-        "nodes that all start before their network is up become one cluster once it is", arguments: Transports.all)
-    func site(transport: String) async throws {
+        "nodes that all start before their network is up become one cluster once it is", arguments: Transports.all,
+        [false, true])
+    func site(transport: String, hasRecords: Bool) async throws {
         let network = try TestNetwork(3)
         let hosts = network.hosts
-        let cluster = try cluster(network, transport, joinTimeout: 1)
+        let cluster = try cluster(network, transport, joinTimeout: 1, hasRecords: hasRecords)
         for index in 0..<3 {
             try network.removeAddress(of: index)
             try cluster.start(index)
         }
         for index in 0..<3 {
             // Only programs on its own machine reach it.
-            let info =
-                "curl --fail --silent --max-time 5 http://127.0.0.1:\(cluster.members[index].httpPort)/health/info"
-            try await cluster.eventually("node \(index + 1) goes on alone") {
-                try network.namespaces[index].run(info).contains(#""ready":true"#)
+            let (path, words) = hasRecords ? ("ready", "the database is new") : ("info", #""ready":true"#)
+            let ask = "curl --silent --max-time 5 http://127.0.0.1:\(cluster.members[index].httpPort)/health/\(path)"
+            try await cluster.eventually("node \(index + 1) goes on alone, or waits for its collections") {
+                try network.namespaces[index].run(ask).contains(words)
             }
         }
         for index in 0..<3 { try network.setAddress(of: index, to: hosts[index]) }
@@ -107,7 +108,7 @@ struct AddressTests {
         arguments: Transports.all)
     func wrong(transport: String) async throws {
         let network = try TestNetwork(3)
-        let cluster = try cluster(network, transport, joinTimeout: 3)
+        let cluster = try cluster(network, transport, joinTimeout: 3, hasRecords: false)
         let place = "\(network.freeAddress(9)):\(cluster.members[2].port)"
         try cluster.configure(2, replacing: "bind_addr:", with: #"advertise_addr: "\#(place)", bind_addr:"#)
         for index in 0..<3 { try cluster.start(index) }
@@ -119,7 +120,6 @@ struct AddressTests {
         let status = try cluster.directory.command("status \(cluster[2].client.urlOption)")
         #expect(status.contains("No other node reaches this node at \(place)."))
         #expect(try await cluster[0].info().status(of: "node-3") == nil)
-        // A new cluster takes no record before it has met the nodes behind its seeds.
         for index in [0, 2] { try await cluster[index].create("of \(index)", "x") }
         try await cluster.converged(count: 2)
     }

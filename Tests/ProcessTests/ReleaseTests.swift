@@ -386,8 +386,10 @@ final class ReleaseTests: SingleNode {
     @Test("a backup is verified and restored whole", arguments: laterVersions)
     func backup(version: String) async throws {
         try copy("backup.db", of: version, to: "backup.db")
-        #expect(try directory.command("verify backup.db").contains(expected(of: version).fingerprint))
-        try directory.command("restore backup.db node.db")
+        // From 0.3.0 on, the node that made it had a stopped peer.
+        let status: Int32 = version == "0.2.0" ? 0 : 3
+        #expect(try directory.command("verify backup.db", status: status).contains(expected(of: version).fingerprint))
+        try directory.command("restore backup.db node.db", status: status)
         try await openWhole(version)
     }
 

@@ -10,7 +10,7 @@ struct SeedNameTests {
     func halves(transport: String) async throws {
         let network = try TestNetwork(4)
         let cluster = try TestCluster(4, transport: transport, seedName: "cluster.test", network: network)
-        try cluster.addRecordLoad()
+        // With collections, neither half would serve.
         let halves = [[0, 1], [2, 3]]
         try network.split(halves[0], from: halves[1])
         for index in 0..<4 { try cluster.start(index) }

@@ -23,12 +23,13 @@ extension Script {
             world in
             world.declareCollections()
             world.found(0..<6)
-            for index in 4..<6 { world.kill(index) }
-            for index in 0..<4 { world.discardDatabase(of: index, for: nil) }
-            for index in 0..<4 { world.start(index) }
-            guard world.keepsClosed(0..<4) else { return false }
-            world.start(4)
-            return world.opensWithTodo(0..<4)
+            // The first three nodes are the seeds.
+            for index in 0..<2 { world.kill(index) }
+            for index in 2..<6 { world.discardDatabase(of: index, for: nil) }
+            for index in 2..<6 { world.start(index) }
+            guard world.keepsClosed(2..<6) else { return false }
+            world.start(0)
+            return world.opensWithTodo(2..<6)
         },
         Script(.firstMeeting, nodes: 3, "a new cluster opens with its last node, and then each node opens alone") {
             world in

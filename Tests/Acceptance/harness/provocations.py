@@ -387,9 +387,11 @@ def role_of_the_office(sites: Sites) -> Iterator[None]:
     roles = {"cashier": {"token": "the-token-of-the-cashier"}}
     sites.office.settings["node"]["http"] |= {"token": None, "roles": roles}
     restart(sites.office)
+    sites.till.settings["node"]["http"]["token"] = None
+    restart(sites.till)
     sites.settle()
     answer = apply(sites.office, COLLECTIONS | {"sales": {"fields": {}, "access": {"write": ["cashier"]}}})
     assert "Warning: The node till has no token for a role" in answer, answer
     yield
-    sites.till.settings["node"]["http"] |= {"token": None, "roles": roles}
+    sites.till.settings["node"]["http"]["roles"] = roles
     reload(sites.till)

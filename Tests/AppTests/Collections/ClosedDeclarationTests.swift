@@ -1,5 +1,4 @@
 import ACSAPIValues
-
 import Testing
 
 @testable import ACSNodeConfiguration
@@ -7,8 +6,8 @@ import Testing
 @Suite("Shared declarations that only seem to confine users")
 struct ClosedDeclarationTests {
     private func closed(_ yaml: String, http: String = "token: null") throws -> CollectionsFile {
-        try readSettings("node: {http: {\(http), jwt: {secret_file: secret, roles_claim: roles}}}").settings
-            .closing(CollectionsFile(text: yaml))
+        try readSettings("node: {http: {\(http), jwt: {secret_file: secret, roles_claim: roles}}}")
+            .finished(hostName: "a").closing(CollectionsFile(text: yaml))
     }
 
     @Test("Without access, an owner or a team admits only the node's own tokens")
