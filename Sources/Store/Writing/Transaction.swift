@@ -49,16 +49,16 @@ struct Transaction {
         // A large transaction writes pages before its commit, which would make a truncated log long again.
         try database.checkLogLength()
         // The time starts only now, since BEGIN waits for other programs that have locked the database.
-        start = Start(
-            time: .now, dataVersion: try database.dataVersion.current(), logBytes: database.vitals.logBytes.value)
-        room = try database.room()
+        let time: ContinuousClock.Instant = .now
+        let dataVersion: Int64 = try database.dataVersion.current()
+        let room: DiskRoom? = try database.room()
+        try database.overwriteFreedPages(room?.admitsWrites != false && !options.savesRoom)
+        start = Start(time: time, dataVersion: dataVersion, logBytes: database.vitals.logBytes.value)
+        self.room = room
         state = committed
         self.database = database
         self.context = context
         self.options = options
-        let hasRoom: Bool = room?.admitsWrites != false
-        try database.overwriteFreedPages(hasRoom && !options.savesRoom)
-        try giveUpBuildsWithoutRoom()
     }
 
     var path: String { database.files.path }

@@ -45,6 +45,7 @@ final class WriterCore {
             let committed: WriterState = state
             var transaction = try Transaction(on: database, from: committed, context, options)
             defer { room = transaction.room }
+            try transaction.giveUpBuildsWithoutRoom()
             isUnreadable = transaction.followsOutsideWrite
             if isUnreadable { database.vitals.outsideCommits.add() }
             try transaction.rebuildDerivedData()
@@ -58,7 +59,8 @@ final class WriterCore {
             try transaction.finishDerivedData(news.shared)
             try transaction.restoreForeignIndexes()
             let item: CommitNews.Item = try transaction.commit(over: committed, news.shared)
-            state = transaction.state
+            // An assignment would copy the state once more.
+            swap(&state, &transaction.state)
             news.publish(item)
             database.checkpointAfterCommit()
             return value
