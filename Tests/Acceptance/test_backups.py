@@ -113,7 +113,7 @@ def test_a_restored_database_gets_a_backup_at_once() -> None:
 
 def test_a_standalone_node_backs_up_once_it_has_data() -> None:
     with scheduled(1, keep=2, interval="1h") as ([node], directory):
-        del node.settings["cluster"]
+        del node.settings["cluster"], node.settings["node"]["transport"]
         node.start_ready()
         # The schedule looks once a second after the start.
         time.sleep(2.5)

@@ -99,6 +99,7 @@ struct AddressTests {
         }
         for index in 0..<3 { try network.setAddress(of: index, to: hosts[index]) }
         try await areMembers(cluster)
+        for index in 0..<3 { try await cluster.ready(index) }
         for index in 0..<3 { try await cluster.write("of \(index)", on: index) }
         try await cluster.converged(count: 3)
     }

@@ -80,10 +80,10 @@ extension TestCluster {
         return load
     }
 
-    /// Creates a todo on a node, and makes one write of the record load there.
+    /// Creates a todo on a node, and makes one write of the record load there, if there is one.
     func write(_ externID: String, _ text: String = "x", on index: Int) async throws {
         try await self[index].create(externID, text)
-        try await writeRecord(on: index)
+        if recordLoad != nil { try await writeRecord(on: index) }
     }
 
     func checkRecordLoad() async throws {

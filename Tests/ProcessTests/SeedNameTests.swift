@@ -35,6 +35,8 @@ struct SeedNameTests {
         let network = try TestNetwork(3)
         let cluster = try TestCluster(3, transport: transport, seedName: "cluster.test", network: network)
         try cluster.addRecordLoad()
+        // A new database with collections would wait for all three.
+        try cluster.configure(0, replacing: "bootstrap: false", with: "bootstrap: true")
         for index in [0, 2] {
             try cluster.start(index)
             if index == 0 { try await cluster.ready(0) }
