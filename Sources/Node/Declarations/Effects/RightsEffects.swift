@@ -136,13 +136,13 @@ struct RightsEffects {
             }
     }
 
-    /// Under any `limits`, a caller's `?ttl` can only shorten the declared one.
+    /// Under declared `limits`, a caller's `?ttl` can only shorten the declared one.
     private var ofLongestLife: [PossibleEffect] {
         guard old.timeToLive != nil, new.timeToLive != nil else { return [] }
         let had: Int64 = old.lifeMilliseconds ?? .max
         let has: Int64 = new.lifeMilliseconds ?? .max
-        let bound: [Audience.Member] = writers { $1 != nil && has < ($0 == nil ? .max : had) }
-        let freed: [Audience.Member] = writers { $0 != nil && $1 == nil && had < .max }
+        let bound: [Audience.Member] = writers(isDeclared: true) { $1 != nil && has < ($0 == nil ? .max : had) }
+        let freed: [Audience.Member] = writers(isDeclared: true) { $0 != nil && $1 == nil && had < .max }
         let all: [(DeclarationEffect.Kind, String, [Audience.Member])] = [
             (.refuses, "Writes within limits will be refused if their ?ttl exceeds the declared one", bound),
             (.widens, "More callers may give a record a longer life than the declared ttl", freed),
@@ -172,11 +172,40 @@ struct RightsEffects {
         let all: [(DeclarationEffect.Kind, String, [Audience.Member])] = [
             (.widens, "More callers may change a field", gains),
             (.refuses, "Writes of a field will be refused, since callers lose a right", losses),
+            (
+                .widens, "More callers may delete a record in which a field is set",
+                deleters(moreBarredBy: (before, old), than: (after, new)).filter { !gains.contains($0) }
+            ),
+            (
+                .refuses, "Deletes will be refused while a field is set",
+                deleters(moreBarredBy: (after, new), than: (before, old)).filter { !losses.contains($0) }
+            ),
         ]
         return all.filter { !$0.2.isEmpty }.map { kind, message, members in
             new.effect(
                 kind, field: after.name, message, advice: "Check that this is meant for \(audience.names(members))",
                 counted: "stored records", tally: .allRecords(of: new.name))
+        }
+    }
+
+    /// A value bars the deletes of those who may not write it. One that users may write stops no named role.
+    private func deleters(
+        moreBarredBy first: (FieldDeclaration, CollectionDeclaration),
+        than second: (FieldDeclaration, CollectionDeclaration)
+    ) -> [Audience.Member] {
+        guard first.0.writers != second.0.writers else { return [] }
+        return audience.members.filter { member in
+            func unbarred(_ field: FieldDeclaration, _ declaration: CollectionDeclaration) -> Audience.Reach {
+                let isNamed: Bool = member != .user && !declaration.access(to: .delete).isPublic
+                guard let writers = field.writers,
+                    !isNamed || !writers.roles.contains(where: declaration.isRoleOfStrangers)
+                else { return Audience.Reach(isAll: true) }
+                return audience.reach(of: member, by: writers, in: declaration)
+            }
+            let mayDelete: Bool = [old, new].allSatisfy { !audience.reach(of: member, to: .delete, in: $0).isEmpty }
+            let left: Audience.Reach = unbarred(first.0, first.1)
+            return mayDelete && !left.includes(unbarred(second.0, second.1))
+                && !left.includes(audience.reach(of: member, to: .delete, in: first.1))
         }
     }
 
@@ -282,11 +311,15 @@ struct RightsEffects {
     }
 
     /// Those who keep a right to write, and whose limits for it before and after meet the condition.
-    private func writers(where condition: (UserLimits?, UserLimits?) -> Bool) -> [Audience.Member] {
+    private func writers(isDeclared: Bool = false, where condition: (UserLimits?, UserLimits?) -> Bool) -> [Audience
+        .Member]
+    {
         audience.members.filter { member in
             Verb.writes.contains { verb in
                 func limits(in declaration: CollectionDeclaration) -> UserLimits? {
-                    guard !declaration.readers.followsServer else { return nil }
+                    guard !declaration.readers.followsServer, !isDeclared || declaration.limits != nil else {
+                        return nil
+                    }
                     var access: Access = declaration.access(to: verb)
                     if case .role(let name) = member, access.roles.contains(name) { return nil }
                     access.isPublic = false
