@@ -43,6 +43,14 @@ def changes(desk: Desk, command: str) -> tuple[list[str], str]:
     return sorted(line.split()[1] for line in set(desk.type(LISTING).splitlines()) - before), output
 
 
+def test_a_file_beside_the_directory_is_not_taken_for_that_of_a_host(tmp_path: pathlib.Path) -> None:
+    desk = Desk(tmp_path)
+    (desk.folder / "collections.yaml").write_text("collections: {sales: {fields: {total: integer}}}")
+    desk.type(f"{NAME} init firm --hosts a,b --from collections.yaml")
+    desk.type(f"sed -i s/total/sum/ collections.yaml; {NAME} init firm --hosts c")
+    desk.type("cmp firm/a/collections.yaml firm/c/collections.yaml")
+
+
 def test_each_host_gets_a_certificate_for_its_own_names_and_none_the_authoritys_key(tmp_path: pathlib.Path) -> None:
     desk = Desk(tmp_path)
     long = "Till_1." + "x" * 63 + ".example."

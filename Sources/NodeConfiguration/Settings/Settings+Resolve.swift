@@ -9,9 +9,10 @@ extension Settings {
     ///   - hostName: the node's name if neither the flags nor the file have one.
     ///   - isReload: leaves out the cluster key, which may have come through a pipe. An empty file is a fault then, since an
     ///     editor may be writing it.
+    ///   - workingDirectory: that of the node, if the node is another process.
     package static func resolve(
         _ flags: [String: String], given: GivenSettings = GivenSettings(), transports: TransportRegistry,
-        hostName: String = ConfigurationFile.hostName(), isReload: Bool = false
+        hostName: String = ConfigurationFile.hostName(), isReload: Bool = false, workingDirectory: String? = nil
     ) throws(ConfigurationError) -> Self {
         let path = flags["config"]
         var (text, isReadableByAll) = (given.yaml, false)
@@ -24,6 +25,7 @@ extension Settings {
             draft = try SettingsDraft(yaml: text, flags: flags, given: given, transports: transports)
         } catch { faults += error.faults }
         guard faults.isEmpty else { throw ConfigurationError(path: path, faults: faults) }
+        draft.settings.locator = FileLocator(configuration: path, workingDirectory: workingDirectory)
         var exposedKeyFile: String?
         do throws(ConfigurationFault) {
             exposedKeyFile = isReload ? nil : try draft.readKeyFile()

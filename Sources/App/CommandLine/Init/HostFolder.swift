@@ -34,9 +34,9 @@ struct HostFolder {
         }
     }
 
-    /// Reads the configuration as a node would.
+    /// Reads the configuration as a node in this folder would.
     func settings() throws -> Settings {
-        try Settings.resolve(["config": path + Self.configuration], transports: .current)
+        try Settings.resolve(["config": path + Self.configuration], transports: .current, workingDirectory: path)
     }
 
     /// The content of `first.db`. SQLite makes it in this folder.
