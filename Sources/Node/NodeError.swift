@@ -46,7 +46,7 @@ public struct NodeError: LocalizedError, Sendable, CustomStringConvertible {
         public static let unusableToken: Code = Code("unusableToken")
         /// The disk is full or has failed. A write may still appear later.
         public static let storage: Code = Code("storage")
-        /// The cluster refuses an eviction, a leave or a change of keys in its present state. Nothing has changed.
+        /// The command would lose data, or the cluster cannot follow it in its present state. Nothing has changed.
         public static let refused: Code = Code("refused")
         /// A set or a counter of the record has no room for the write. The description names the remedy.
         public static let full: Code = Code("full")
@@ -77,6 +77,8 @@ public struct NodeError: LocalizedError, Sendable, CustomStringConvertible {
     package private(set) var requestFaults: [RequestFault] = []
     /// The cause, if it is one of the store.
     package private(set) var storeError: StoreError?
+    /// What a refused command would lose.
+    package private(set) var losses: [Loss] = []
 
     /// The description.
     public var errorDescription: String? { description }
@@ -97,6 +99,12 @@ public struct NodeError: LocalizedError, Sendable, CustomStringConvertible {
         requestFaults = list
         description = faults.map { $0.field.isEmpty ? $0.message : "\($0.field): \($0.message)" }.joined(
             separator: "; ")
+    }
+
+    /// `losses` is not empty.
+    init(losses: [Loss]) {
+        self.init(.refused, losses.map(\.message).joined(separator: "; "))
+        self.losses = losses
     }
 
     init(_ error: StoreError) {

@@ -47,6 +47,8 @@ extension Problem {
             self = problem
         } else if !error.requestFaults.isEmpty {
             self = .invalid(RequestFaults(list: error.requestFaults))
+        } else if let losses = JSONValue.losses(error.losses) {
+            self = Problem(status: .conflict, detail: detail, members: JSONObject([("losses", losses)]))
         } else {
             self =
                 switch error.code {

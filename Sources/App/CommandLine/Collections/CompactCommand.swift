@@ -33,7 +33,7 @@ struct CompactCommand: AsyncParsableCommand {
             _ = try await client.declaration(of: collection)
             if !isDryRun { try await absent.find { try await page(after: nil, isDryRun: true, client) } }
             absent.warn(Self.loss)
-            if !absent.isEmpty, !isConfirmed, Consent.canBeAsked { try Consent.demand() }
+            if !absent.isEmpty, !isConfirmed, Question.canBeAsked { try Question.demand() }
             repeat {
                 let answer: JSONObject = try await page(after: after, isDryRun: isDryRun, client)
                 absent.note(answer)

@@ -203,7 +203,7 @@ struct ImportCommand: AsyncParsableCommand {
     private func announceDeletes(
         of source: RecordSource, _ declaration: CollectionDeclaration, _ found: AbsentReplicas, _ client: NodeClient
     ) async throws -> AbsentReplicas {
-        let asks: Bool = !isDryRun && !isConfirmed && file != "-" && Consent.canBeAsked
+        let asks: Bool = !isDryRun && !isConfirmed && file != "-" && Question.canBeAsked
         guard replaces, asks || !found.isEmpty else { return found }
         let (lackingCount, count): (Int, Int) = try await countLacking(in: source, declaration, client)
         guard lackingCount > 0 else { return found }
@@ -211,7 +211,7 @@ struct ImportCommand: AsyncParsableCommand {
             "--replace will delete \(lackingCount) of the \(count.counted("record")) in \(declaration.name)."
         var absent: AbsentReplicas = found
         absent.warn("\(deletes) Their changes to these records are then lost, and no undo brings those back.")
-        if asks, !absent.isEmpty || 2 * lackingCount > count { try Consent.demand(absent.isEmpty ? deletes : nil) }
+        if asks, !absent.isEmpty || 2 * lackingCount > count { try Question.demand(absent.isEmpty ? deletes : nil) }
         return absent
     }
 

@@ -189,7 +189,8 @@ struct NodeClient: ImportDestination {
                 if case .object(let object)? = await Self.value(in: &response) { object } else { JSONObject() }
             let problem: (detail: String, fault: RequestFault?)? = Self.problem(in: body)
             let detail: String = problem?.detail ?? response.head.status.reasonPhrase
-            let hint = status == 401 ? "; see --token-file" + advice : ""
+            let force: String = body.objects("losses").isEmpty ? "" : ". " + ForceOption.advice
+            let hint = status == 401 ? "; see --token-file" + advice : force
             let refusal = NodeRefusal(
                 status: status, description: "\(url) answered \(status): \(detail)\(hint)", fault: problem?.fault,
                 faultyRecords: body.objects(Operation.faultyRecordsMember))

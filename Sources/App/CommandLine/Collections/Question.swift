@@ -4,7 +4,7 @@ internal import Glibc
 internal import NIOCore
 
 /// The question before a write that loses data. A script is not asked.
-enum Consent {
+enum Question {
     /// Whether a person can read the question and answer it.
     static var canBeAsked: Bool { isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1 }
 
