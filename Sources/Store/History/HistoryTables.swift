@@ -14,6 +14,12 @@ package struct HistoryLimits: Hashable, Sendable {
     package init(milliseconds: Int64, bytes: Int64 = defaultBytes) {
         (self.milliseconds, self.bytes) = (milliseconds, bytes)
     }
+
+    /// About what a history grows by when `count` records are replaced or deleted, whose encodings have `bytes`.
+    package static func bytes(forReplacing bytes: Int64, records count: Int) -> Int64 {
+        // An entry has the id twice, and that of a delete also a tombstone. Both are smaller than the record.
+        bytes + Int64(count) * Int64(HistoryTables.rowOverheadBytes) + min(2 * bytes, Int64(count) * 128)
+    }
 }
 
 /// Keeps the replaced versions of records, in a table for each collection with history. For the writer's thread, within
