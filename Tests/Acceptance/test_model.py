@@ -13,6 +13,7 @@ from harness.nodes import ROOT, Node
 from model import differences, surface
 from model.hosts import DECLARATIONS, RETENTIONS, make_network, protect
 from model.invariants import Caveat
+from model.loss_scripts import LOSSES
 from model.machine import Run
 from model.repeat_scripts import REPEATS
 from model.scenes import scene
@@ -31,6 +32,25 @@ def prepare_network() -> None:
 def test_a_cluster_equals_one_ideal_node(transport: str, retention: str, pytestconfig: pytest.Config) -> None:
     prepare_network()
     Run(transport, retention, pytestconfig.option.seed, pytestconfig.option.model_minutes).finish()
+
+
+@pytest.mark.exhaustive
+@pytest.mark.isolated("net")
+@pytest.mark.parametrize("retention", RETENTIONS)
+def test_clients_alone_lose_no_value(transport: str, retention: str, pytestconfig: pytest.Config) -> None:
+    """The ledger judges the run above too. This one has only default declarations, and many more merges a minute."""
+    prepare_network()
+    steps = ["write_product", "back_up_products"]
+    Run(transport, retention, pytestconfig.option.seed, pytestconfig.option.model_minutes, steps).finish()
+
+
+@pytest.mark.isolated("net")
+@pytest.mark.parametrize("name", LOSSES)
+def test_a_lost_value_leaves_a_trace_when(name: str) -> None:
+    prepare_network()
+    with scene() as played:
+        LOSSES[name](played, *played.world.hosts)
+        assert played.world.tally.fates, "no value has lost"
 
 
 @pytest.mark.isolated("net")

@@ -9,6 +9,7 @@ import signal
 from harness.clients import Record, same
 from harness.nodes import eventually, executable, require, run
 
+from .consent import consent_to, require_consent, require_named
 from .ideal import Change, Ideal
 from .records import KEYS, Key, by_key, fields, keys_of
 from .steps import Refused, Skipped, Turn, step
@@ -50,7 +51,9 @@ def import_export(turn: Turn) -> None:
     turn.aim_at_collection()
     options = turn.pick([[], [], ["--update"], ["--replace"], ["--replace", "--dry-run"]])
     turn.world.tell(f"-- the next input is the export of {made}")
-    turn.command("import", "--collection", collection, *options, text=text, refusal="could count twice")
+    # With `--force`, an exported counter could count twice.
+    result = consent_to(turn, collection, "import", *options, text=text, refusal="could count twice")
+    require_consent(turn, result, bool(result.deleted), replaces=True)
     for key in [] if "--dry-run" in options else keys_of(collection):
         line, present = source.record(key), turn.ideal.record(key)
         if line and (not present or options):
@@ -89,13 +92,6 @@ def backup(turn: Turn) -> None:
     turn.world.outputs["backups"].append(Backup(path, ideal))
 
 
-def require_named(turn: Turn, output: str) -> None:
-    """A member must name the members that it could not ask."""
-    absent = [host for host in turn.world.hosts if host not in turn.world.side(turn.host) and not host.is_outside]
-    for host in [] if turn.host.is_outside else absent:
-        require(host.name in json.loads(output).get("not_asked", []), f"{host.name} is not named in {output}")
-
-
 @step("compact", "POST /admin/collections/{collection}/compact")
 def compact(turn: Turn) -> None:
     turn.aim_at(turn.ideal.record)
@@ -106,9 +102,11 @@ def compact(turn: Turn) -> None:
 def compact_this(turn: Turn) -> None:
     if not turn.record:
         raise Skipped
-    output = turn.command("compact", "--collection", turn.collection, "--id", turn.id, "--json")
+    result = consent_to(turn, turn.collection, "compact", "--id", turn.id, "--json")
+    turn.world.note_compaction(turn.key)
     turn.wrote(Change(by="compact"))
-    require_named(turn, output)
+    require_consent(turn, result, ends_records=True)
+    require_named(turn, result.output)
 
 
 @step("drop", "POST /admin/collections/{collection}/drop")
@@ -117,10 +115,12 @@ def drop(turn: Turn) -> None:
     if any(write.change.by == "drop" for key in KEYS for write in turn.ideal.log(key)[-4:]):
         raise Skipped
     turn.aim_at_collection()
-    output = turn.command("drop", "--collection", turn.collection, "--yes", "--json")
+    result = consent_to(turn, turn.collection, "drop", "--yes", "--json")
+    turn.world.note_drop(turn.collection)
     for key in turn.reach:
         turn.wrote(Change(deletes=True, by="drop"), key)
-    require_named(turn, output)
+    require_consent(turn, result, bool(result.deleted))
+    require_named(turn, result.output)
 
 
 @step()

@@ -15,6 +15,7 @@ from .writes import run_sql
 
 def note_entry(turn: Turn, key: Key, entry: Record) -> None:
     turn.has_written = True
+    turn.world.acknowledge(turn.host, turn.caller, key, turn.ideal.entries.get(key), entry)
     turn.ideal.entries[key] = entry
     turn.world.tell(f"    {key} = {entry}")
     for host in turn.world.side(turn.host):

@@ -5,6 +5,7 @@ import itertools
 from harness.clients import Record, same
 from harness.nodes import Failure, await_equal, require
 
+from .consent import consent_to, require_consent
 from .differences import Row
 from .hosts import Host
 from .ideal import Change, Write
@@ -198,7 +199,8 @@ def undo_to_version(turn: Turn) -> None:
 def undo_collection(turn: Turn) -> None:
     turn.aim_at_collection()
     to, is_dry = some_time(turn), turn.one_in(5)
-    turn.command("undo", "--collection", turn.collection, "--to", to, *["--yes"] * (not is_dry), refusal="history")
+    result = consent_to(turn, turn.collection, "undo", "--to", to, *["--yes"] * (not is_dry), refusal="history")
+    require_consent(turn, result, bool(result.deleted))
     found = shown(turn.host, turn.collection)
     for key in [] if is_dry else keys_of(turn.collection):
         judge_undo(turn, key, to, found.get(key))
@@ -214,7 +216,7 @@ def undo_fields(turn: Turn) -> None:
 def undo_fields_to(turn: Turn, to: str, names: list[str]) -> None:
     turn.aim_at_collection()
     options = [word for name in names for word in ["--field", name]]
-    turn.command("undo", "--collection", turn.collection, "--to", to, *options, "--yes", refusal="history")
+    consent_to(turn, turn.collection, "undo", "--to", to, *options, "--yes", refusal="history")
     found = shown(turn.host, turn.collection)
     for key in keys_of(turn.collection):
         judge_undo(turn, key, to, found.get(key), names)

@@ -2,6 +2,7 @@
 
 import collections
 import copy
+import functools
 import json
 import pathlib
 import shlex
@@ -27,6 +28,7 @@ TOKENS |= {
 }
 TRANSFERS = "transfers"
 PARTS = "parts"
+PRODUCTS = "products"
 # The collection that the field `link` refers to.
 TARGETS = {"notes": "cards", "sessions": "notes", "cards": "sessions"}
 FIELDS = {"author": "string", "title": "string", "text": "string", "hits": "counter", "tags": "set"}
@@ -53,6 +55,7 @@ DECLARATIONS = {
         "notes": declaration("notes") | {"search": True},
         "sessions": declaration("sessions") | {"ttl": "never"},
         "cards": declaration("cards", board="string", paid=PAID, changed_by=CHANGED_BY) | TEAM,
+        PRODUCTS: {"fields": {name: FIELDS[name] for name in ["title", "text", "hits", "tags"]}},
         **ENTRIES,
     },
     "views": {"scores": {
@@ -111,6 +114,14 @@ def protect(node: Node) -> None:
     }
 
 
+@functools.cache
+def is_closed_by_default() -> bool:
+    """Release 0.8.0 is not. The tests of the ledger run with it too, which shows that they can fail."""
+    path = WORK / "closed.yaml"
+    path.write_text(json.dumps({"node": {"http": {"allow_open": True}}}))
+    return subprocess.run([executable(), "check-config", path], capture_output=True).returncode == 0
+
+
 class Host(Node):
     def __init__(self, folder: pathlib.Path, number: int, transport: str, retention: str) -> None:
         super().__init__(folder, f"n{number}", transport)
@@ -118,7 +129,12 @@ class Host(Node):
         self.url, self.address = f"http://{self.host}:{self.port}", f"{self.host}:7946"
         self.settings |= copy.deepcopy(DECLARATIONS)
         self.settings["collections"] |= unequal_declarations(number)
-        self.settings["node"]["http"] |= {"host": self.host, "allow_open": True, "allow_clear": True}
+        self.settings["node"]["http"] |= {"host": self.host}
+        if is_closed_by_default():
+            self.settings["node"]["http"] |= {"allow_open": True, "allow_clear": True}
+        else:
+            for declared in self.settings["collections"].values():
+                declared["fields"].pop("changed_by", None)
         self.settings["node"]["transport"]["bind_addr"] = self.address
         self.settings["node"]["database"] |= {"collection_interval": 0.3, "tombstone_retention": RETENTIONS[retention]}
         self.settings["cluster"] = {"allow_clear": True, "seeds": [f"192.0.2.{other}:7946" for other in NUMBERS]}

@@ -1,11 +1,12 @@
 """One node as the manual describes it, which also remembers its writes."""
 
+import collections
 import dataclasses
 
 from harness.clients import Record
 
 from .invariants import Request
-from .records import EMPTY, KEYS, TRANSFER_KEYS, UNEQUAL_KEYS, Key, keys_of, texts, unexpired
+from .records import EMPTY, KEYS, Key, keys_of, texts, unexpired
 from .rights import reaches
 
 # A caller and an `Idempotency-Key`.
@@ -83,11 +84,10 @@ class Ideal:
             key: max(sources, key=lambda source: len(source.writes[key])).stored[key] if sources else None
             for key in KEYS
         }
-        # For the invariants: the requests that have reached the node, and what it has last shown of UNEQUAL_KEYS.
-        self.requests: dict[Key, frozenset[Request]] = {
-            key: frozenset().union(*(source.requests[key] for source in sources))
-            for key in KEYS + UNEQUAL_KEYS + TRANSFER_KEYS
-        }
+        # For the invariants: the requests that have reached the node, and what it has last shown of other keys.
+        self.requests: dict[Key, frozenset[Request]] = collections.defaultdict(frozenset)
+        for key, requests in [item for source in sources for item in source.requests.items()]:
+            self.requests[key] |= requests
         self.observed: dict[Key, Record | None] = dict(sources[0].observed) if sources else {}
         # The key, field, time and origin of each dismissed conflict.
         self.dismissed: set[tuple[str, ...]] = set().union(*(source.dismissed for source in sources))

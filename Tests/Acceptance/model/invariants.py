@@ -16,7 +16,7 @@ from .rights import GUARDED, MANAGERS, OWNERSHIP, PROTECTED, USERS, bars_delete,
 
 
 class Breach(Exception):
-    """A user has exceeded their rights. This is no `Failure`, which a patient check would repeat."""
+    """An invariant is broken. This is no `Failure`, which a patient check would repeat."""
 
 
 class Caveat(enum.Enum):
@@ -47,6 +47,8 @@ class Request:
     receipt: tuple[str, str] | None = None
     # The fields that its node declares.
     declared: frozenset[str] = dataclasses.field(default=frozenset(PROTECTED), repr=False)
+    # Its increment of the counter.
+    add: int = 0
 
     @property
     def is_of_user(self) -> bool:

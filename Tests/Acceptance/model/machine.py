@@ -15,6 +15,7 @@ from . import (  # noqa: F401 (they add steps)
     entries,
     history,
     migrations,
+    products,
     reads,
     repeats,
     transfers,
@@ -24,8 +25,9 @@ from . import (  # noqa: F401 (they add steps)
 from .differences import Row
 from .hosts import Host
 from .invariants import Caveat
+from .ledger import Fate
 from .pasts import PASTS
-from .records import KEYS, UNEQUAL_KEYS, Key
+from .records import KEYS, PRODUCT_KEYS, UNEQUAL_KEYS, Key
 from .steps import STEPS, Cue, Refused, Skipped, Turn, Unknown
 from .world import COLLECTIONS, Tally, World
 
@@ -41,7 +43,9 @@ BETWEEN = [None] * 5 + ["patch", "set_counter", "set_counter", "delete", "undo_t
 
 
 class Run:
-    def __init__(self, transport: str, retention: str, seed: int, minutes: float) -> None:
+    def __init__(self, transport: str, retention: str, seed: int, minutes: float, only: list[str] | None = None) -> None:
+        """`only` names the steps of a run that does not take all."""
+        self.steps = {name: STEPS[name] for name in only or STEPS}
         self.retention = retention
         self.transport, self.seed, self.deadline = transport, seed, time.monotonic() + minutes * 60
         self.results: collections.Counter[tuple[str, str]] = collections.Counter()
@@ -74,12 +78,14 @@ class Run:
     def draw(self) -> str:
         """A deck keeps the steps to their weights."""
         if not self.deck:
-            self.deck = [name for name, step in STEPS.items() for _ in range(step.weight)]
+            self.deck = [name for name, step in self.steps.items() for _ in range(step.weight)]
             self.chance.shuffle(self.deck)
         return self.deck.pop()
 
     def take(self, cue: Cue) -> None:
         name, host = cue.step or self.draw(), cue.host
+        if name not in self.steps:
+            return
         turn, result = Turn(self.world, host, random.Random(self.chance.getrandbits(64))), "done"
         if cue.key:
             turn.aim(cue.key)
@@ -99,7 +105,7 @@ class Run:
             turn.conclude()
 
     def unproved(self) -> list[str]:
-        names = [name for name in [*STEPS, *PASTS] if name != "decide_on_rescued" or self.retention == "short"]
+        names = [name for name in [*self.steps, *PASTS] if name != "decide_on_rescued" or self.retention == "short"]
         return [name for name in names if not self.results[name, "done"]]
 
     def schedule(self) -> Iterator[Cue]:
@@ -146,6 +152,8 @@ class Run:
             for host in pair * RIVAL_ATTEMPTS:
                 if self.world.only_follows(host, key):
                     yield Cue(host, self.chance.choice(RIVALS), key) if key in KEYS else Cue(host, "try_rights")
+        for host in self.chance.choices([special, *self.world.running], k=2 * len(PRODUCT_KEYS)):
+            yield Cue(host, "write_product")
 
     def repeat_apart(self, key: Key, first: Host, second: Host) -> Iterator[Cue]:
         """Both sides execute one request, and either may write the record again before the repeat and after it."""
@@ -156,13 +164,15 @@ class Run:
 
     def summary(self) -> str:
         kinds = ["done", "refused", "unknown", "skipped"]
-        lines = [f"\n{self.transport:22}" + "".join(f"{kind:>9}" for kind in kinds)]
-        lines += [f"{name:22}" + "".join(f"{self.results[name, kind]:9}" for kind in kinds) for name in STEPS | PASTS]
+        names = [*self.steps, *PASTS]
+        lines = [f"\n{self.transport:28}" + "".join(f"{kind:>9}" for kind in kinds)]
+        lines += [f"{name:28}" + "".join(f"{self.results[name, kind]:9}" for kind in kinds) for name in names]
         tally = self.tally
         return "\n".join([
             *lines, f"merges: {tally.merges}, with concurrent writes: {tally.concurrent_merges}",
             f"keyed requests that two nodes have executed: {tally.twins}",
             f"pages of changes: {tally.pages}, lost cursors: {tally.lost_cursors}",
             "excused: " + ", ".join(f"{row.value} {tally.excused[row]}" for row in Row),
+            "values that have lost: " + ", ".join(f"{fate.value} {tally.fates[fate]}" for fate in Fate),
             "caveats: " + ", ".join(f"{caveat.name.lower()} {tally.caveats[caveat]}" for caveat in Caveat),
         ])

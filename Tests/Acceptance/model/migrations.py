@@ -5,7 +5,7 @@ import json
 from harness.clients import same
 from harness.nodes import await_equal
 
-from .admin import require_named
+from .consent import require_named
 from .hosts import PARTS, Host
 from .ideal import Change
 from .steps import Turn, step

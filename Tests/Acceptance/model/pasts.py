@@ -267,5 +267,6 @@ def joined_from_outside(world: World, host: Host, chance: random.Random) -> Iter
     stop(world, host)
     run(executable(), "detach", host.database)
     host.identity += 1
+    world.has_detached = True
     host.settings["cluster"] = settings
     rejoin(world, host)

@@ -6,7 +6,7 @@ import json
 from harness.clients import Record, Stream, same
 from harness.nodes import require
 
-from .hosts import ENTRIES, PARTS, TARGETS, TRANSFERS, Host
+from .hosts import ENTRIES, PARTS, PRODUCTS, TARGETS, TRANSFERS, Host
 from .records import TEXTS, Key, by_key, collection_of, fields, texts
 from .rights import reaches
 from .steps import Turn, step
@@ -128,6 +128,7 @@ def totals(turn: Turn) -> None:
         readable[name] = sum(reaches(turn.caller, "read", name, record) for record in records)
     transfers = read(turn.host, f"/api/{TRANSFERS}").json
     readable[TRANSFERS] = sum(reaches(turn.caller, "read", TRANSFERS, record) for record in transfers)
+    readable[PRODUCTS] = len(read(turn.host, f"/api/{PRODUCTS}").json)
     same(counts, readable | ({} if turn.owner else {PARTS: 0}), "the counts")
     expected = scores(turn, "sessions")
     same({row["id"]: row["hits"] for row in turn.send("GET /api/scores").json}, expected, "the view")

@@ -14,6 +14,8 @@ KEYS += ["cards/ann:red:1", "cards/ben:red:1", "cards/ben:blue:1"]
 UNEQUAL_KEYS: list[Key] = ["orders/ann:1", "posts/ann:red:1", "posts/ann:red:2"]
 # The records of transfers.py.
 TRANSFER_KEYS: list[Key] = ["transfers/ann:red:1", "transfers/ben:blue:1", "transfers/tea"]
+# The records of products.py.
+PRODUCT_KEYS: list[Key] = ["products/tea", "products/mate", "products/chai", "products/sencha"]
 EMPTY: Record = {"author": None, "title": None, "text": None, "hits": 0, "tags": [], "link": None, "expires_at": None}
 # Only cards declare these.
 EMPTY |= {"board": None, "paid": False}

@@ -33,7 +33,7 @@ class Scene:
 
     def take(self, host: Host, step: Callable[..., Any], *arguments: object, caller: str = "office") -> Any:
         """Takes a step for `KEY`."""
-        turn = Turn(self.world, host, self.chance)
+        turn = Turn(self.world, host, self.chance, is_scripted=True)
         turn.aim(KEY)
         turn.caller = caller
         result = step(turn, *arguments)

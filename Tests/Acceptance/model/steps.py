@@ -59,7 +59,8 @@ def step(*covers: str, weight: int = 1) -> Callable[[Any], Any]:
 
 
 class Turn:
-    def __init__(self, world: World, host: Host, chance: random.Random) -> None:
+    def __init__(self, world: World, host: Host, chance: random.Random, is_scripted: bool = False) -> None:
+        self.is_scripted = is_scripted
         self.world, self.host, self.ideal, self.chance = world, host, host.ideal, chance
         self.start = now()
         self.token: str | None = None
@@ -113,6 +114,10 @@ class Turn:
     def one_in(self, count: int) -> bool:
         return self.chance.randrange(count) == 0
 
+    def gives_up(self) -> bool:
+        """Whether the operator does without `--force` after a refusal."""
+        return not self.is_scripted and self.one_in(4)
+
     def text(self) -> str:
         return f"t{next(self.world.numbers)}"
 
@@ -143,15 +148,18 @@ class Turn:
             self.keyed = request, body, answer
         return answer
 
-    def command(self, *words: object, caller: str = "admin", text: str = "", refusal: str | None = None) -> str:
-        """The output of a success. Raises `Refused` for a failure whose message has the words of `refusal`."""
+    def command(
+        self, *words: object, caller: str = "admin", text: str = "", refusal: str | list[str | None] | None = None
+    ) -> str:
+        """The output of a success. Raises `Refused` for a failure whose message has the words of a `refusal`."""
         self.world.tell(f"{self.host.name} {caller} $ {' '.join(map(str, words))}")
         self.caller = caller
         result = self.host.command(*words, caller=caller, text=text)
         self.world.story[-1] += f" -> {result.returncode} {' '.join(result.stderr.split()):.300}"
         self.world.audit.judge_answer(caller, result.stdout + result.stderr, words)
-        if result.returncode == 1 and refusal is not None and refusal in result.stderr:
-            raise Refused
+        refusals = refusal if isinstance(refusal, list) else [refusal]
+        if result.returncode == 1 and any(one is not None and one in result.stderr for one in refusals):
+            raise Refused(result.stderr)
         if result.returncode == 1 and any(word in result.stderr for word in ["503", "not ready", "no answer"]):
             raise Unknown
         require(result.returncode in [0, 3], f"{words[0]} ended with {result.returncode}: {result.stderr}")

@@ -10,7 +10,7 @@ from harness.nodes import await_equal
 
 from .admin import redeclare
 from .hosts import TRANSFERS, Host
-from .invariants import Request, forbid, judge_reach
+from .invariants import forbid, judge_reach
 from .records import TRANSFER_KEYS, Key
 from .rights import MANAGERS, OWNERS, TEAMS
 from .steps import Refused, Turn, step
@@ -51,9 +51,8 @@ def attempt(turn: Turn, caller: str, request: str, body: Record | None = None) -
 
 def note(turn: Turn, key: Key, before: Record | None, after: Record | None) -> None:
     """For the next merge."""
-    requests = turn.host.ideal.requests
-    requests[key] |= {Request(next(turn.world.numbers), turn.caller, key, before, after, set(), False, requests[key])}
-    turn.world.audit.transfers[requests[key]] = after
+    turn.world.acknowledge(turn.host, turn.caller, key, before, after)
+    turn.world.audit.transfers[turn.host.ideal.requests[key]] = after
 
 
 def attempt_any(turn: Turn) -> bool:

@@ -15,11 +15,12 @@ from harness.clients import Answer, Record, same
 from harness.nodes import PATIENCE_SECONDS, Failure, await_equal, await_settled, require
 
 from .differences import Row
-from .hosts import ENTRIES, ENTRY, NUMBERS, TRANSFERS, WORK, Host
+from .hosts import ENTRIES, ENTRY, NUMBERS, PRODUCTS, TRANSFERS, WORK, Host
 from .ideal import Change, Ideal, Receipt, Write
 from .invariants import Audit, Caveat, Request
+from .ledger import Fate, Ledger
 from .merging import Outcome, outcomes
-from .records import KEYS, TRANSFER_KEYS, UNEQUAL_KEYS, Key, by_key, collection_of, now, unexpired
+from .records import KEYS, PRODUCT_KEYS, TRANSFER_KEYS, UNEQUAL_KEYS, Key, by_key, collection_of, now, unexpired
 from .rights import reaches
 
 COLLECTIONS = list(dict.fromkeys(map(collection_of, KEYS)))
@@ -57,9 +58,13 @@ def shown_entries(host: Host) -> dict[Key, Record]:
     }
 
 
-def rescued(host: Host) -> dict[Key, Record]:
+def rescued_copies(host: Host) -> list[tuple[Key, Record]]:
     lines = map(json.loads, read(host, "/admin/rescued", "admin").text.splitlines())
-    return {f"{line['_collection']}/{line['id']}": line for line in lines}
+    return [(f"{line['_collection']}/{line['id']}", line) for line in lines]
+
+
+def rescued(host: Host) -> dict[Key, Record]:
+    return dict(rescued_copies(host))
 
 
 @dataclasses.dataclass
@@ -68,6 +73,7 @@ class Tally:
 
     excused: collections.Counter[Row] = dataclasses.field(default_factory=collections.Counter)
     caveats: collections.Counter[Caveat] = dataclasses.field(default_factory=collections.Counter)
+    fates: collections.Counter[Fate] = dataclasses.field(default_factory=collections.Counter)
     # A merge is one record on nodes that meet with different writes. In a concurrent one, no node has all of them.
     merges: int = 0
     concurrent_merges: int = 0
@@ -89,7 +95,11 @@ class World:
         self.hosts = [Host(self.folder, number, transport, retention) for number in NUMBERS]
         self.tally = tally
         self.audit = Audit(tally.caveats)
+        self.ledger = Ledger(tally.fates)
+        # The collections and keys whose last drop or compaction may have missed a replica, with its time.
+        self.ended: dict[str, str] = {}
         self.counted: set[tuple[Row, object]] = set()
+        self.has_detached = False
         self.story: list[str] = []
         self.numbers = itertools.count(1)
         self.outputs: dict[object, list[Any]] = collections.defaultdict(list)
@@ -142,7 +152,7 @@ class World:
         if write.before or write.after or reaches(caller, "delete", collection_of(key), write.stored):
             named = {name for name in change.values if name != "expires_at" or change.pins}
             restores = change.by in ["undo", "compact"]
-            self.note_request(host, caller, key, write.before, write.after, named, restores, change.receipt)
+            self.note_request(host, caller, key, write.before, write.after, named, restores, change.receipt, change.add)
         for other in self.hosts:
             other.has_seen_all &= other.ideal is ideal
 
@@ -151,13 +161,26 @@ class World:
 
     def note_request(
         self, host: Host, caller: str, key: Key, before: Record | None, after: Record | None, named: set[str],
-        restores: bool, receipt: Receipt | None = None,
+        restores: bool, receipt: Receipt | None = None, add: int = 0,
     ) -> None:
         seen = host.ideal.requests[key]
         declared = frozenset(host.settings["collections"][collection_of(key)]["fields"])
-        request = Request(next(self.numbers), caller, key, before, after, named, restores, seen, receipt, declared)
+        request = Request(next(self.numbers), caller, key, before, after, named, restores, seen, receipt, declared, add)
         self.audit.judge_request(request)
         host.ideal.requests[key] |= {request}
+
+    def acknowledge(
+        self, host: Host, caller: str, key: Key, before: Record | None, after: Record | None, add: int = 0
+    ) -> None:
+        """Notes a write for the next merge, without judging its caller's rights."""
+        seen = host.ideal.requests[key]
+        host.ideal.requests[key] |= {Request(next(self.numbers), caller, key, before, after, set(), False, seen, add=add)}
+
+    def note_drop(self, collection: str) -> None:
+        self.ended[collection] = now()
+
+    def note_compaction(self, key: Key) -> None:
+        self.ended[key] = now()
 
     def observe(self, host: Host, collection: str) -> dict[Key, Record]:
         """The records on this node's side, with all fields that its nodes declare."""
@@ -178,9 +201,10 @@ class World:
             same(found.get(key), expected.get(key), f"{key} on {host.name}")
 
     def may_rescue(self, key: Key) -> bool:
-        """Within the retention, only `detach` and a renewal can cause that."""
+        """Within the retention, and without a drop or a compaction, only `detach` and a renewal can cause that."""
         can_expire = "ttl" in self.hosts[0].settings["collections"][collection_of(key)]
         is_detached = any(write.is_beyond for host in self.hosts for write in host.ideal.writes.get(key, []))
+        is_detached |= key in PRODUCT_KEYS and self.has_detached
         return self.forgets or can_expire or is_detached
 
     def excuse_rescued_entries(self, host: Host, merged: Ideal) -> None:
@@ -211,9 +235,22 @@ class World:
             before = host.ideal.record(key) if key in KEYS else host.ideal.observed.get(key)
             self.audit.judge_arrivals(key, before, found, known, requests - known, self.rescued_until[key])
         self.audit.judge_readers(key, found)
-        is_complete = [host.ideal.requests[key] == requests for host in hosts]
+        self.count_merge(key, hosts, merged)
+
+    def count_merge(self, key: Key, hosts: list[Host], merged: Ideal) -> None:
+        is_complete = [host.ideal.requests[key] == merged.requests[key] for host in hosts]
         self.tally.merges += not all(is_complete)
         self.tally.concurrent_merges += not any(is_complete)
+
+    def audit_losses(self, hosts: list[Host], merged: Ideal, found: dict[Key, Record | None]) -> None:
+        number = next(self.numbers)
+        for host in hosts:
+            for conflict in read(host, "/api/_conflicts").json:
+                self.ledger.note_conflict(number, conflict)
+            for key, record in rescued_copies(host):
+                self.ledger.note_rescued(number, key, record)
+        for key, requests in merged.requests.items():
+            self.ledger.judge(key, requests, found.get(key))
 
     def settle(self) -> None:
         """Waits until the nodes that are not cut off agree, and judges what they agree on."""
@@ -228,20 +265,27 @@ class World:
             for key, line in rescued(host).items():
                 if line not in self.outputs["rescued"]:
                     self.tell(f"    {host.name} has rescued {key}: {line}")
-                    require(self.may_rescue(key), f"{host.name} has rescued {key} within the retention")
                     self.outputs["rescued"].append(line)
-                    self.rescued_until[key] = next(self.numbers)
+                    if self.may_rescue(key):
+                        self.rescued_until[key] = next(self.numbers)
+                    else:
+                        is_ended = key in self.ended or collection_of(key) in self.ended
+                        require(is_ended, f"{host.name} has rescued {key} within the retention")
             for write in [write for key in KEYS for write in host.ideal.log(key)[-1:] if has_outsider]:
                 if write.after and not unexpired(write.after, now(-SWEEP_SECONDS)):
                     write.may_be_swept = True
         merged = Ideal(*(host.ideal for host in hosts))
         found = {key: record for name in COLLECTIONS for key, record in shown(hosts[0], name).items()}
         merged.observed = dict(item for name in UNEQUAL_COLLECTIONS for item in self.observe(hosts[0], name).items())
-        for key in UNEQUAL_KEYS:
+        merged.observed |= shown(hosts[0], PRODUCTS)
+        for key in UNEQUAL_KEYS + PRODUCT_KEYS:
             self.note(key, merged.observed.get(key))
         for key in KEYS + UNEQUAL_KEYS:
             self.audit_merge(key, hosts, merged, (found | merged.observed).get(key))
+        for key in PRODUCT_KEYS:
+            self.count_merge(key, hosts, merged)
         transfers = shown(hosts[0], TRANSFERS)
+        self.audit_losses(hosts, merged, found | merged.observed | transfers | shown_entries(hosts[0]))
         for key in TRANSFER_KEYS:
             sides = [host.ideal.requests[key] for host in hosts]
             self.audit.judge_transfer(key, transfers.get(key), sides, bool(self.rescued_until[key]))

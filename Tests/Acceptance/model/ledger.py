@@ -1,0 +1,184 @@
+"""No acknowledged value goes without a trace.
+
+Each one is shown, or was replaced by a write that had seen it, or is listed as a conflict or as rescued, or has expired.
+The ledger knows only what clients were told, and which requests had reached each node. A write on a lost disk reaches
+none. `--force` excuses nothing here, since even a forced command leaves conflicts or rescued records.
+
+Like invariants.py, this must import neither the ideal node nor its merge.
+"""
+
+import collections
+import dataclasses
+import enum
+from collections.abc import Iterator
+
+from harness.clients import Record
+
+from .invariants import Breach, Request
+from .records import EMPTY, Key, unexpired
+from .rights import GUARDED
+
+COUNTER, SET = "hits", "tags"
+# The node chooses these.
+AUTOMATIC = ["id", "created_at", "expires_at", "changed_by"]
+
+
+class Fate(enum.Enum):
+    """How a value has gone that no write had seen."""
+
+    CONFLICT = "conflict"
+    RESCUED = "rescued"
+    EXPIRED = "expired"
+
+
+@dataclasses.dataclass(frozen=True)
+class Value:
+    """What a request has changed in a field, or in one element of the set."""
+
+    request: Request
+    field: str
+    # For an element, whether it is in the set.
+    content: object
+    element: str | None = None
+    is_increment: bool = False
+
+    def __str__(self) -> str:
+        verb = "+=" if self.is_increment else "=" if self.element is None else f"has {self.element}:"
+        return f"{self.field} {verb} {self.content!s:.20} (request {self.request.number} of {self.request.caller})"
+
+    def is_in(self, content: object) -> bool:
+        return content == self.content if self.element is None else (self.element in (content or [])) == self.content
+
+
+@dataclasses.dataclass
+class Trace:
+    """A field's value that a node has listed, after the request with this number."""
+
+    number: int
+    fate: Fate
+    field: str
+    content: object
+
+
+def values_of(request: Request) -> Iterator[Value]:
+    """A write that repeats what its node shows adds no value, and neither does a default."""
+    before = request.before or EMPTY | {"banned": False}
+    for field, content in (request.after or {}).items():
+        if field in AUTOMATIC or (field in GUARDED and request.is_of_user):
+            continue
+        if field == SET:
+            yield from (Value(request, SET, tag in content, tag) for tag in sorted({*content} ^ {*before[SET]}))
+        elif field == COUNTER:
+            if content - request.add != before[COUNTER]:
+                yield Value(request, COUNTER, content - request.add)
+            if request.add:
+                yield Value(request, COUNTER, request.add, is_increment=True)
+        elif content != before.get(field):
+            yield Value(request, field, content)
+
+
+def standing(requests: frozenset[Request]) -> list[Value]:
+    """The values that no write has replaced after it had seen them, or another execution of their request."""
+    values = [value for request in sorted(requests, key=lambda one: one.number) for value in values_of(request)]
+    ended = {old for one in requests if not one.before or not one.after for old in one.seen}
+    replaced: dict[tuple[str, str | None], set[Request]] = collections.defaultdict(set)
+    for value in values:
+        if not value.is_increment:
+            replaced[value.field, value.element] |= value.request.seen
+
+    def is_replaced(value: Value) -> bool:
+        executions = executions_of(value.request, requests)
+        return not ended.isdisjoint(executions) or not replaced[value.field, value.element].isdisjoint(executions)
+
+    return [value for value in values if not is_replaced(value)]
+
+
+def executions_of(request: Request, requests: frozenset[Request]) -> set[Request]:
+    return {one for one in requests if one.receipt == request.receipt} if request.receipt else {request}
+
+
+def is_total_of(total: int, base: Request | None, values: list[Value], requests: frozenset[Request]) -> bool:
+    """Whether the total shows these values, as what `base` has left plus increments that it had not seen."""
+    past = {base, *base.seen} if base else set()
+    # The executions of one request count once.
+    increments = {one.receipt or one: one for one in requests - past if one.add}
+    needed = [
+        increments.pop(name) for name in {one.request.receipt or one.request for one in values if one.is_increment}
+        if name in increments and past.isdisjoint(executions_of(increments[name], requests))
+    ]
+    for value in [value for value in values if not value.is_increment]:
+        if value.request not in past or sum(one.add for one in needed if value.request not in one.seen):
+            return False
+    totals = {(base.after[COUNTER] if base else 0) + sum(one.add for one in needed)}
+    for request in increments.values():
+        totals |= {other + request.add for other in totals}
+    return total in totals
+
+
+class Ledger:
+    def __init__(self, fates: collections.Counter[Fate]) -> None:
+        self.fates = fates
+        self.traces: dict[Key, dict[str, Trace]] = collections.defaultdict(dict)
+        # What nodes with these requests have shown after they met.
+        self.merges: dict[Key, list[tuple[frozenset[Request], Record]]] = collections.defaultdict(list)
+        self.gone: set[Value] = set()
+
+    def note_conflict(self, number: int, conflict: Record) -> None:
+        key, field, lost = f"{conflict['collection']}/{conflict['id']}", conflict["field"], conflict["lost"]
+        self.traces[key].setdefault(f"{field} {conflict['at']} {lost}", Trace(number, Fate.CONFLICT, field, lost))
+
+    def note_rescued(self, number: int, key: Key, record: Record) -> None:
+        for field, content in record.items():
+            self.traces[key].setdefault(f"{field} {record}", Trace(number, Fate.RESCUED, field, content))
+
+    def judge(self, key: Key, requests: frozenset[Request], found: Record | None) -> None:
+        """Nodes with these requests have met, and show `found`."""
+        values = [value for value in standing(requests) if value not in self.gone]
+        counted = [value for value in values if value.field == COUNTER]
+        missing = [value for value in values if value not in counted and not is_shown(value, found)]
+        if not shows_count(counted, requests, found):
+            missing += counted
+        fates = {value: self.fate_of(value, requests) for value in missing}
+        lost = [value for value in missing if not fates[value] and value not in counted]
+        untraced = [value for value in missing if not fates[value] and value in counted]
+        if not shows_count(untraced, requests, found):
+            lost += untraced
+        if lost:
+            listed = [(one.fate.value, one.field, f"{one.content!s:.20}") for one in self.traces[key].values()]
+            raise Breach(
+                f"acknowledged values of {key} are nowhere: {', '.join(map(str, lost))}. "
+                f"The nodes show {found}, and list {listed[-12:]}"
+            )
+        self.gone |= {value for value in missing if fates[value]}
+        self.fates.update(filter(None, fates.values()))
+        if found:
+            self.merges[key].append((requests, found))
+
+    def fate_of(self, value: Value, requests: frozenset[Request]) -> Fate | None:
+        executions = executions_of(value.request, requests)
+        first = min(one.number for one in executions)
+        totals = self.totals_with(executions, requests) if value.field == COUNTER else set()
+        for trace in self.traces[value.request.key].values():
+            if trace.field == value.field and trace.number > first:
+                if (not value.is_increment and value.is_in(trace.content)) or (totals and trace.content in totals):
+                    return trace.fate
+        has_expired = any(one.after and not unexpired(one.after) for one in requests - value.request.seen)
+        return Fate.EXPIRED if has_expired else None
+
+    def totals_with(self, executions: set[Request], requests: frozenset[Request]) -> set[int]:
+        """A trace has a counter's total. These are the ones that nodes have shown which had the request."""
+        shown = [({one, *one.seen}, one.after) for one in requests if one.after]
+        shown += self.merges[next(iter(executions)).key]
+        return {record[COUNTER] for known, record in shown if not executions.isdisjoint(known)}
+
+
+def is_shown(value: Value, found: Record | None) -> bool:
+    """A node need not declare each field."""
+    return bool(found and value.field not in found) or value.is_in((found or {}).get(value.field))
+
+
+def shows_count(values: list[Value], requests: frozenset[Request], found: Record | None) -> bool:
+    if not values or not found:
+        return not values
+    bases = sorted((one for one in requests if one.after), key=lambda one: -one.number)
+    return any(is_total_of(found[COUNTER], base, values, requests) for base in [*bases, None])
