@@ -1,6 +1,7 @@
 """Steps of an operator."""
 
 import concurrent.futures
+import contextlib
 import dataclasses
 import json
 import pathlib
@@ -10,6 +11,7 @@ from harness.clients import Record, same
 from harness.nodes import eventually, executable, require, run
 
 from .consent import consent_to, require_consent, require_named
+from .hosts import Host
 from .ideal import Change, Ideal
 from .records import KEYS, Key, by_key, fields, keys_of
 from .steps import Refused, Skipped, Turn, step
@@ -132,12 +134,16 @@ def reload(turn: Turn) -> None:
     redeclare(turn, f"{turn.collection} with search: {declaration['search']}")
 
 
-def redeclare(turn: Turn, what: str) -> None:
-    """Makes the node follow its changed settings."""
+def follows_cluster(host: Host) -> bool:
+    return host.settings["cluster"].get("declarations") == "shared"
+
+
+def redeclare(turn: Turn, what: str, *options: str, refusal: str | None = None) -> None:
+    """Makes the node follow its changed settings. `options` are those of `apply`."""
     host = turn.host
-    if host.settings["cluster"].get("declarations") == "shared":
+    if follows_cluster(host):
         turn.world.tell(f"-- the next input is {what}")
-        turn.command("apply", "-", "--yes", text=host.declarations)
+        turn.command("apply", "-", "--yes", *options, text=host.declarations, refusal=refusal)
         return
     count = host.log.read_text().count(RELOADED)
     turn.world.tell(f"{host.name} reloads {what}")
@@ -157,9 +163,11 @@ def decide_on_rescued(turn: Turn) -> None:
     require(turn.id in turn.command("rescued", "list"), f"the command does not list {turn.key}")
     verb = turn.pick(["restore", "drop", "drop" if turn.record else "restore"])
     is_blocked = verb == "restore" and turn.record
-    turn.command("rescued", verb, turn.id, "--collection", turn.collection, refusal="" if is_blocked else None)
+    with contextlib.suppress(Refused):
+        turn.command("rescued", verb, turn.id, "--collection", turn.collection, refusal="" if is_blocked else None)
     same(turn.key in rescued(turn.host), bool(is_blocked), f"whether {turn.key} is still rescued")
     if is_blocked:
         raise Refused
+    turn.host.rescued_copies = [copy for copy in turn.host.rescued_copies if copy[0] != turn.key]
     if verb == "restore":
         turn.wrote(Change(fields(lines[turn.key]), by="import"))

@@ -18,6 +18,11 @@ from .world import COLLECTIONS, World, read, shown
 from .writes import check_writer
 
 
+def is_name(world: World, origin: str) -> bool:
+    """A node keeps its name after it was replaced or has left."""
+    return origin in [host.name for host in world.hosts]
+
+
 def admitted(turn: Turn) -> list[int]:
     """The statuses of a request for the past of a record."""
     return [200] if turn.visible else [404] if turn.record else [200, 404]
@@ -40,6 +45,7 @@ def history(turn: Turn) -> None:
     found = [fields(entry["record"]) for entry in entries]
     for record in found:
         judge_version(turn, record)
+    require(all(is_name(turn.world, entry["origin"]) for entry in entries), f"a version names no node: {entries}")
     same(unexpired(found[0]) if found else None, turn.record, f"the newest version of {turn.key}")
     turn.world.outputs["versions"] += [(turn.key, entry) for entry in turn.chance.sample(entries, min(3, len(entries)))]
     kept = turn.ideal.kept(turn.key)
@@ -200,8 +206,8 @@ def undo_collection(turn: Turn) -> None:
     turn.aim_at_collection()
     to, is_dry = some_time(turn), turn.one_in(5)
     result = consent_to(turn, turn.collection, "undo", "--to", to, *["--yes"] * (not is_dry), refusal="history")
-    require_consent(turn, result, bool(result.deleted))
     found = shown(turn.host, turn.collection)
+    require_consent(turn, result, ends_records=found.keys() != turn.ideal.records(turn.collection).keys())
     for key in [] if is_dry else keys_of(turn.collection):
         judge_undo(turn, key, to, found.get(key))
         if found.get(key) or turn.ideal.record(key):
@@ -237,6 +243,7 @@ def judge_conflicts(world: World, host: Host, caller: str) -> None:
         is_dropped = conflict["field"] in TEXTS and conflict["lost"] not in {None, *host.ideal.kept_texts(key)}
         require(not is_dropped, complaint % "was dropped")
         require(host.ideal.concurrent(key), complaint % "has no rival")
+        require(is_name(world, conflict["origin"]), complaint % "names no node")
 
 
 def require_conflicts(host: Host) -> None:

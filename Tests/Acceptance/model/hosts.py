@@ -146,6 +146,10 @@ class Host(Node):
         # Nodes that reach each other share one.
         self.ideal = Ideal()
         self.is_cut = False
+        # It has sent `Sync-Missing` during this cut.
+        self.knows_of_cut = False
+        # Those that it has listed, and that nobody has restored or dropped.
+        self.rescued_copies: list[tuple[str, Record]] = []
         # From this monotonic time on, a start finds no timestamp of the future in its file.
         self.clock_is_right = 0.0
         # It is evicted, or has not joined.
@@ -174,6 +178,7 @@ class Host(Node):
             pairs = [pair for other in others for pair in [(self.host, other), (other, self.host)]]
             rules = [f"rule {'add' if is_cut else 'del'} from {one} to {other} prohibit\n" for one, other in pairs]
             run("ip", "-batch", "-", text="".join(rules))
+            self.knows_of_cut = False
         self.is_cut = is_cut
 
     @property
@@ -193,6 +198,7 @@ class Host(Node):
             path.unlink()
         self.identity += 1
         self.has_joined = False
+        self.rescued_copies = []
         self.ideal, self.is_outside, self.has_seen_all = Ideal(), True, False
 
     def client(self, caller: str = "office") -> Client:

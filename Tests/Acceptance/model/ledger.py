@@ -131,6 +131,10 @@ class Ledger:
         for field, content in record.items():
             self.traces[key].setdefault(f"{field} {record}", Trace(number, Fate.RESCUED, field, content))
 
+    def judge_withdrawn(self, key: Key, record: Record, successor: Record | None) -> None:
+        """A node no longer lists a rescued record, which nobody has restored or dropped."""
+        raise Breach(f"the rescued copy of {key} is gone: {record}. The node has {successor}")
+
     def judge(self, key: Key, requests: frozenset[Request], found: Record | None) -> None:
         """Nodes with these requests have met, and show `found`."""
         values = [value for value in standing(requests) if value not in self.gone]

@@ -12,6 +12,7 @@ import pytest
 from . import (  # noqa: F401 (they add steps)
     admin,
     changes,
+    declarations,
     entries,
     history,
     migrations,

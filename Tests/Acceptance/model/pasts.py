@@ -172,6 +172,7 @@ def follows_the_cluster(world: World, host: Host, chance: random.Random) -> Iter
     patiently(require_file)
     rejoin(world, host)
     yield Cue(host, "reload_transfers")
+    yield Cue(host, "shorten_ttl")
     yield
     stop(world, host)
     host.settings["cluster"]["declarations"] = "local"
@@ -227,7 +228,7 @@ def reverted(world: World, host: Host, chance: random.Random) -> Iterator[None]:
     for path, content in files.items():
         path.touch(0o600)
         path.write_bytes(content)
-    host.ideal, host.has_seen_all = ideal, False
+    host.ideal, host.has_seen_all, host.rescued_copies = ideal, False, []
     host.break_histories()
     rejoin(world, host)
 

@@ -9,7 +9,7 @@ from harness.nodes import require
 from .hosts import ENTRIES, PARTS, PRODUCTS, TARGETS, TRANSFERS, Host
 from .records import TEXTS, Key, by_key, collection_of, fields, texts
 from .rights import reaches
-from .steps import Turn, step
+from .steps import Skipped, Turn, step
 from .world import COLLECTIONS, UNEQUAL_COLLECTIONS, patiently, read
 
 
@@ -144,6 +144,23 @@ def live_query(turn: Turn) -> None:
     with patiently(lambda: Stream(turn.host.client(turn.caller), path)) as stream:
         snapshot = stream.events[: stream.summary.index("ready")]
     same(by_key(turn.collection, [record for name, record in snapshot if name == "created"]), expected, "the snapshot")
+
+
+@step(weight=3)
+def await_sync_missing(turn: Turn) -> None:
+    """A member notices a cut, and its end. From the first to the second, `Turn.send` requires the header."""
+    host = turn.host
+    if host.is_outside or not (host.is_cut or turn.world.side(host) == turn.world.hosts):
+        raise Skipped
+    expected = {other.name for other in turn.world.hosts if host.is_cut and other is not host}
+
+    def check() -> None:
+        header = read(host, f"/api/{turn.collection}").headers["Sync-Missing"]
+        names = {*header.split(", ")} if header else set()
+        require(names >= expected if host.is_cut else not names, f"{host.name} sends Sync-Missing: {header}")
+
+    patiently(check)
+    host.knows_of_cut = host.is_cut
 
 
 @step("records get", "records list")

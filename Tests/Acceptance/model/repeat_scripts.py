@@ -27,13 +27,14 @@ def add_and_cut(scene: Scene, a: Host, c: Host) -> str:
     return before
 
 
-def meet(scene: Scene, host: Host, **values: object) -> None:
-    """The nodes meet. Each then replays the request, and shows these values without a conflict."""
+def meet(scene: Scene, host: Host, lost: tuple[object, ...] = (), **values: object) -> None:
+    """The nodes meet. Each then replays the request, shows these values, and lists only the `lost` ones."""
     rejoin(scene.world, host)
     scene.repeat(*scene.world.hosts)
     for other in scene.world.hosts:
         expect(other, **values)
-        same(other.client().get("/api/_conflicts").json, [], f"the conflicts on {other.name}")
+        found = tuple(one["lost"] for one in other.client().get("/api/_conflicts").json)
+        same(found, lost, f"the conflicts on {other.name}")
 
 
 @repeated
@@ -77,7 +78,7 @@ def an_assignment_has_seen_neither(scene: Scene, a: Host, b: Host, c: Host) -> N
     scene.write(b, hits=50)
     b.set_cut(False)
     rejoin(scene.world, a)
-    meet(scene, c, hits=55)
+    meet(scene, c, lost=(50,), hits=55)
 
 
 @repeated

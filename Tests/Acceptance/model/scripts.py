@@ -355,3 +355,22 @@ def staff_migrates_and_undoes_a_field_beside_a_cut(scene: Scene, a: Host, b: Hos
     scene.take(a, migrate)
     rejoin(scene.world, c)
     expect(c, title="t1", text="t3", hits=95)
+
+
+@breach
+def staff_undoes_a_field_after_an_outage_of_two_nodes(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    """`a` cannot tell the counter of that time, but needs only the title."""
+    scene.write(a, title="t1", hits=100)
+    cut(scene.world, a)
+    scene.write(b, add=-1)
+    before = scene.write(c, add=-2)
+    scene.write(a, title="t2")
+    scene.write(b, add=-3)
+    scene.write(c, add=-4)
+    for host in [b, c]:
+        stop(scene.world, host, kills=True)
+    a.set_cut(False)
+    rejoin(scene.world, b)
+    rejoin(scene.world, c)
+    scene.take(a, undo_fields_to, before, ["title"])
+    expect(c, title="t1", hits=90)

@@ -141,6 +141,8 @@ class Turn:
             raise Refused if request.startswith("GET") else Unknown
         statuses = expect if isinstance(expect, list) else [expect]
         require(answer.status in statuses, f"{request} got {answer.status}, not {expect}: {answer.text:.600}")
+        if self.host.knows_of_cut and (answer.status < 400 or answer.status in [404, 409, 412]):
+            require(answer.headers["Sync-Missing"], f"{self.host.name} is cut off, and does not say so to {request}")
         self.token = answer.headers.get("Sync-Token")
         if answer.status >= 400:
             raise Refused

@@ -99,6 +99,8 @@ class World:
         # The collections and keys whose last drop or compaction may have missed a replica, with its time.
         self.ended: dict[str, str] = {}
         self.counted: set[tuple[Row, object]] = set()
+        # The key, field and time of those that a node has listed.
+        self.conflicts: set[tuple[str, ...]] = set()
         self.has_detached = False
         self.story: list[str] = []
         self.numbers = itertools.count(1)
@@ -244,13 +246,34 @@ class World:
 
     def audit_losses(self, hosts: list[Host], merged: Ideal, found: dict[Key, Record | None]) -> None:
         number = next(self.numbers)
+        lists = [read(host, "/api/_conflicts").json for host in hosts]
+        for conflict in itertools.chain(*lists):
+            self.ledger.note_conflict(number, conflict)
         for host in hosts:
-            for conflict in read(host, "/api/_conflicts").json:
-                self.ledger.note_conflict(number, conflict)
-            for key, record in rescued_copies(host):
+            copies = rescued_copies(host)
+            for key, record in copies:
                 self.ledger.note_rescued(number, key, record)
+            for key, record in [copy for copy in host.rescued_copies if copy not in copies]:
+                self.ledger.judge_withdrawn(key, record, dict(copies).get(key))
+            host.rescued_copies = copies
         for key, requests in merged.requests.items():
             self.ledger.judge(key, requests, found.get(key))
+        if hosts == self.hosts:
+            self.require_kept_conflicts(lists, merged)
+
+    def require_kept_conflicts(self, lists: list[list[Record]], merged: Ideal) -> None:
+        """Each node lists a conflict until it is dismissed, or its collection is dropped. No run lasts a day."""
+        names = [
+            {
+                (f"{one['collection']}/{one['id']}", one["field"], one["at"])
+                for one in listed if one["collection"] in [*COLLECTIONS, PRODUCTS]
+            }
+            for listed in lists
+        ]
+        self.conflicts = self.conflicts.union(*names) - {name[:3] for name in merged.dismissed}
+        self.conflicts = {name for name in self.conflicts if name[2] > self.ended.get(collection_of(name[0]), "")}
+        for host, found in zip(self.hosts, names, strict=True):
+            require(self.conflicts <= found, f"{host.name} does not list the conflicts {self.conflicts - found}")
 
     def settle(self) -> None:
         """Waits until the nodes that are not cut off agree, and judges what they agree on."""
