@@ -1,6 +1,6 @@
 """Compares a cluster of real nodes with one ideal node, over all requests and commands that touch records.
 
-    pytest -s Tests/Acceptance/test_model.py --model-minutes 20 --seed 7 -k 'udp and long'
+    pytest -s Tests/Acceptance/test_model.py --model-minutes 20 --seed 7 -k 'ideal and udp and long'
 
 A seed fixes the choices, but not the timing of the nodes. model/__init__.py tells how to add a step.
 """

@@ -4,6 +4,9 @@ ideal.py is one node. Nodes that reach each other must answer exactly as the ide
 meet again, merging.py says what they may show, and names a row of differences.md for each exception.
 invariants.py says what no user can do, and knows neither of the two. It alone judges unequal.py, whose collections
 differ between the nodes.
+ledger.py says that no acknowledged value goes without a trace, and knows neither of the two. It judges all collections,
+and it alone judges the merges of products.py, whose collection has no `history`.
+consent.py runs the commands that refuse without `--force`. declarations.py changes `ttl`, `history` and fields.
 transfers.py has callers who may write more than they read. changes.py keeps copies through `GET /api/_changes`.
 repeats.py has requests with an `Idempotency-Key`, and reads with `Sync-Token: latest`.
 migrations.py has the command `migrate`.

@@ -131,10 +131,6 @@ class Ledger:
         for field, content in record.items():
             self.traces[key].setdefault(f"{field} {record}", Trace(number, Fate.RESCUED, field, content))
 
-    def judge_withdrawn(self, key: Key, record: Record, successor: Record | None) -> None:
-        """A node no longer lists a rescued record, which nobody has restored or dropped."""
-        raise Breach(f"the rescued copy of {key} is gone: {record}. The node has {successor}")
-
     def judge(self, key: Key, requests: frozenset[Request], found: Record | None) -> None:
         """Nodes with these requests have met, and show `found`."""
         values = [value for value in standing(requests) if value not in self.gone]
@@ -146,7 +142,7 @@ class Ledger:
         lost = [value for value in missing if not fates[value] and value not in counted]
         untraced = [value for value in missing if not fates[value] and value in counted]
         if not shows_count(untraced, requests, found):
-            lost += untraced
+            lost += [value for value in untraced if not shows_count([value], requests, found)] or untraced
         if lost:
             listed = [(one.fate.value, one.field, f"{one.content!s:.20}") for one in self.traces[key].values()]
             raise Breach(

@@ -44,7 +44,9 @@ BETWEEN = [None] * 5 + ["patch", "set_counter", "set_counter", "delete", "undo_t
 
 
 class Run:
-    def __init__(self, transport: str, retention: str, seed: int, minutes: float, only: list[str] | None = None) -> None:
+    def __init__(
+        self, transport: str, retention: str, seed: int, minutes: float, only: list[str] | None = None
+    ) -> None:
         """`only` names the steps of a run that does not take all."""
         self.steps = {name: STEPS[name] for name in only or STEPS}
         self.retention = retention
@@ -72,7 +74,8 @@ class Run:
     def report(self, error: Exception) -> str:
         """The cause and the last steps come first, since the summary of a run shows only the start of a failure."""
         story, trace = self.world.story, "".join(traceback.format_exception(error, limit=-4))
-        options = f"--seed {self.seed} -k '{self.transport} and {self.retention}'"
+        kind = "ideal" if self.steps == STEPS else "alone"
+        options = f"--seed {self.seed} -k '{kind} and {self.transport} and {self.retention}'"
         head = [f"{type(error).__name__}: {error}", f"{options}; the last steps:"]
         return "\n".join([*head, *story[-LAST_STEPS:], "", "All steps of this cluster:", *story, "", trace])
 

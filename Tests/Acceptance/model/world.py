@@ -176,7 +176,8 @@ class World:
     ) -> None:
         """Notes a write for the next merge, without judging its caller's rights."""
         seen = host.ideal.requests[key]
-        host.ideal.requests[key] |= {Request(next(self.numbers), caller, key, before, after, set(), False, seen, add=add)}
+        request = Request(next(self.numbers), caller, key, before, after, set(), False, seen, add=add)
+        host.ideal.requests[key] |= {request}
 
     def note_drop(self, collection: str) -> None:
         self.ended[collection] = now()
@@ -253,8 +254,8 @@ class World:
             copies = rescued_copies(host)
             for key, record in copies:
                 self.ledger.note_rescued(number, key, record)
-            for key, record in [copy for copy in host.rescued_copies if copy not in copies]:
-                self.ledger.judge_withdrawn(key, record, dict(copies).get(key))
+            gone = [copy for copy in host.rescued_copies if copy not in copies]
+            require(not gone, f"{host.name} no longer lists these rescued records: {gone}. It has {copies}")
             host.rescued_copies = copies
         for key, requests in merged.requests.items():
             self.ledger.judge(key, requests, found.get(key))
