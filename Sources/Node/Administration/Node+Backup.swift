@@ -99,7 +99,7 @@ extension Node {
     }
 
     /// See `Store.releaseRescued`.
-    package func releaseRescued(_ keys: [RowKey]?, restores: Bool) async throws(StoreError) -> Int {
-        try await (restores ? writableStore : openedStore).releaseRescued(keys, restores: restores)
+    package func releaseRescued(_ keys: [RowKey]?, restores: Bool, replaces: Bool) async throws(StoreError) -> Int {
+        try await (restores ? writableStore : openedStore).releaseRescued(keys, restores: restores, replaces: replaces)
     }
 }

@@ -38,7 +38,7 @@ struct RosterEndpoints: Sendable {
             choice.strings("extern_ids").map { RowKey(.todo, ByteString($0)) }
             + choice.strings("records").map { RowKey(.record, ByteString($0)) }
         let count: Int = try await parts.node.releaseRescued(
-            choice.boolean("all") == true ? nil : keys, restores: restores)
+            choice.boolean("all") == true ? nil : keys, restores: restores, replaces: Consent(choice).isForced)
         return .json(.ok, ["count": .integer(count), "remaining": .integer(parts.node.figures?.rescuedCount ?? 0)])
     }
 }

@@ -23,6 +23,7 @@ extension Schema {
                 array(of: string(length: 1...4_096).example("products/tea")).noted(
                     "Each is a collection, `/` and an id.")),
             .optional("all", boolean.noted("All rescued todos and records, not only the named ones.").example(false)),
+            .optional("force", boolean.noted("A restore replaces the records that exist.").example(false)),
         ])
 
     fileprivate static let rescuedResult = object(
@@ -60,8 +61,8 @@ extension Operation {
         id: "admin-list-rescued", method: .get, path: "/admin/rescued", tag: AdminEndpoints.tag.name,
         summary: "List the rescued todos and records",
         note:
-            "This node had these when it came back after an eviction or with old data, and the cluster did not. Most of them were deleted. The line of "
-            + "a record has `_collection`, `id`, `created_at`, and all its fields.",
+            "This node had these when it came back after an eviction or with old data, and the cluster did not. Most of them were deleted. "
+            + "Others have writes that a drop or a compaction had not seen. The line of a record has `_collection`, `id`, `created_at`, and all its fields.",
         answer: exportTodos.answer, errors: [.downloadRuns], isAdmin: true)
 
     /// Writes these rows anew.
@@ -69,7 +70,8 @@ extension Operation {
         id: "admin-restore-rescued", method: .post, path: "/admin/rescued/restore", tag: AdminEndpoints.tag.name,
         summary: "Restore rescued todos and records",
         note:
-            "Creates them again, for the whole cluster. One whose `extern_id` or id exists stays among the rescued ones.",
+            "Creates them again, for the whole cluster. One whose `extern_id` or id exists stays among the rescued ones. "
+            + "With `force`, a record replaces the existing one.",
         body: .rescuedChoice, answer: Answer(status: .ok, note: "They are on the disk.", schema: .rescuedResult),
         isAdmin: true)
 

@@ -241,6 +241,7 @@ extension RecordWriter {
             }
             new = whole
         }
+        if write.action == .compact { new = new.markedByCommand }
         if let rejection = write.sizeRejection(from: nil, to: new) { return (.rejected(rejection), nil) }
         let row: EncodedRow = try encoded(new)
         if write.isCopy, row.bytes.count > FieldValue.maxBytes, !terms.limits.admits(row, over: nil) {

@@ -137,13 +137,15 @@ package struct ResurrectionFilter: Sendable {
 
     /// Whether the store keeps a rescued copy of `stored`, which a merge turns into `merged`. No sweep has waited for an
     /// evicted or new node, so the tombstone may end a renewal that the sweep has not seen. And a create may end a life
-    /// that nobody has deleted. And values under the pending watermark lose to `row` without a conflict.
+    /// that nobody has deleted. And values under the pending watermark lose to `row` without a conflict. And
+    /// `drop` and `compact` end the writes that their node had not seen.
     func rescues(
         _ stored: EncodedRow, endedBy row: EncodedRow, in merged: EncodedRow, on node: NodeID, _ state: GCState,
         at wall: WallReading
     ) -> Bool {
         guard let stored = stored.record, let row = row.record, let merged = merged.record else { return false }
         if stored.mayLoseElement(in: merged, on: node) { return true }
+        if stored.losesWrite(toCommandIn: row, on: node), stored.mayBeAlive(at: wall) { return true }
         if !row.marks.isEmpty, !pendingWatermark(state).isEmpty, stored.mayBeAlive(at: wall),
             stored.losesOldValues(to: row, in: merged, isOld: { awaited.covers($0) })
         {

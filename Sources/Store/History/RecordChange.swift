@@ -98,9 +98,12 @@ struct SeenWrites {
 
     init(_ record: UserRecord?) { for stamp in record?.stamps ?? [] { latest.raise(to: stamp) } }
 
-    /// The correction of a repeated increment has the origin of no node. It replaces no write, so it hides none.
+    /// The correction of a repeated increment has the origin of no node. It replaces no write, so it hides none. Nor does
+    /// the mark of a command.
     func unseen(_ stamps: [Stamp]) -> [Stamp] {
-        stamps.filter { $0.origin != Stamp.least.origin && $0.time > latest[$0.origin] ?? .zero }
+        stamps.filter {
+            $0.origin != Stamp.least.origin && !$0.origin.isOfCommands && $0.time > latest[$0.origin] ?? .zero
+        }
     }
 
     func reaches(beyond time: Int64, _ node: NodeID) -> Bool { latest[node]?.milliseconds ?? 0 > time }

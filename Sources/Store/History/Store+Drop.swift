@@ -19,6 +19,17 @@ extension Store {
         return try result.get()
     }
 
+    /// Makes the collection's earlier deletes a part of the drop that follows. The drop erases their conflicts, so an absent
+    /// replica has to rescue what it loses to them.
+    package func markDeletes(of collection: String) async throws(StoreError) {
+        var last: String?
+        repeat {
+            last = try await write(arrival: wallMilliseconds) { [last] (transaction) throws(StoreError) in
+                try transaction.markDeletes(of: collection, after: last)
+            }
+        } while last != nil
+    }
+
     /// Deletes some records after `last`, and returns their keys; none at the end. Each call also makes every node remove
     /// the collection's history and conflicts.
     package func drop(_ collection: String, after last: RowKey?) async throws(StoreError) -> [RowKey] {

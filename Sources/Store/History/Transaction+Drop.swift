@@ -39,7 +39,7 @@ extension Transaction {
             of: .collection(collection), after: last, maxBytes: dropPageBytes
         )
         .map(\.key).filter { $0 <= end ?? $0 }
-        for key in keys { try delete(key) }
+        for key in keys { try delete(key) { $0.markedByCommand } }
         // A damaged record or key would survive in silence.
         let left = try Statement(RecordTable.anyBetween, on: database.connection)
         if try left.run(last?.text.string ?? collection + "/", keys.last?.text.string ?? collection + "0") {
@@ -50,6 +50,28 @@ extension Transaction {
         let stamp: Stamp = try creation(after: old?.encoded.header.latestStamp.time, atMilliseconds: nil).1
         try writeLocal(EncodedRow(UserRecord(key: marker, presence: Register(.deleted, stamp))), over: old)
         return keys
+    }
+
+    /// One page of `Store.markDeletes`. Returns its last key; `nil` at the end.
+    mutating func markDeletes(of collection: String, after last: String?) throws(StoreError) -> String? {
+        let next = try Statement(
+            "SELECT extern_id FROM acs_tombstones WHERE extern_id > ?1 AND extern_id < ?2 ORDER BY extern_id LIMIT ?3",
+            on: database.connection)
+        // The digit follows the slash.
+        try next.bind([last ?? collection + "/", collection + "0"])
+        try next.bind(Int64(max(1, dropPageBytes / 128)), at: 3)
+        var texts: [String] = []
+        while try next.step() { if let text = next.validText(0) { texts.append(text) } }
+        next.reset()
+        for key in texts.map({ RowKey(.record, ByteString($0)) }) {
+            try takeEdit(of: key)
+            // Without marks, a tombstone does not say which writes its delete had seen.
+            guard let old = try row(key), let record = old.encoded.record, record.isDeleted, !record.marks.isEmpty,
+                case let marked = record.markedByCommand, marked != record
+            else { continue }
+            try writeLocal(EncodedRow(marked), over: old)
+        }
+        return texts.last
     }
 
     /// Gives records to the next rows that other programs have written, so that the drop deletes them too. Returns the last
@@ -106,11 +128,11 @@ extension Transaction {
         }
     }
 
-    private mutating func delete(_ key: RowKey) throws(StoreError) {
+    private mutating func delete(_ key: RowKey, finish: (UserRecord) -> UserRecord = { $0 }) throws(StoreError) {
         try takeEdit(of: key)
         guard let old = try row(key), let record = old.encoded.record else { return }
         let stamp: Stamp = try stamp(after: record.latestStamp.time)
-        try writeLocal(EncodedRow(record.deleted(at: stamp, terms(for: key))), over: old)
+        try writeLocal(EncodedRow(finish(record.deleted(at: stamp, terms(for: key)))), over: old)
     }
 }
 

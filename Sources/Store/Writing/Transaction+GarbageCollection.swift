@@ -31,20 +31,20 @@ extension Transaction: CollectableRows {
     }
 
     /// See `Store.releaseRescued`.
-    mutating func releaseRescued(_ keys: [RowKey], restores: Bool) throws(StoreError) -> Int {
+    mutating func releaseRescued(_ keys: [RowKey], restores: Bool, replaces: Bool) throws(StoreError) -> Int {
         changes.hasRescuedChanged = true
         return try keys.count { (key) throws(StoreError) in
             guard let item = try database.connection.rescued(key.kind, from: key.text.string, maxBytes: 1).first,
                 item.key == key
             else { return false }
-            if restores, try !restore(item) { return false }
+            if restores, try !restore(item, replaces: replaces) { return false }
             try Statement(RowTables.deleteRescued(of: key.kind), on: database.connection).run(key.text.string)
             return true
         }
     }
 
-    /// Returns `false` if the key exists.
-    private mutating func restore(_ item: Item) throws(StoreError) -> Bool {
+    /// Returns `false` if the key exists, unless it is that of a record and `replaces`.
+    private mutating func restore(_ item: Item, replaces: Bool) throws(StoreError) -> Bool {
         switch item {
         case .todo(let todo):
             var create = TodoWrite(.create, .externID(todo.externID), text: todo.text, isCompleted: todo.isCompleted)
@@ -52,9 +52,8 @@ extension Transaction: CollectableRows {
             if case .created = try write(create) { return true } else { return false }
         case .record(let record):
             try takeEdit(of: record.key)
-            guard try row(record.key)?.encoded.record?.isAlive(at: wallReading.milliseconds) != true else {
-                return false
-            }
+            let exists: Bool = try row(record.key)?.encoded.record?.isAlive(at: wallReading.milliseconds) == true
+            guard replaces || !exists else { return false }
             var create = RecordWrite(.restore, record.key, record.values)
             create.pinsExpiry = record.isExpiryPinned
             create.createdAtMilliseconds = record.createdAtMilliseconds

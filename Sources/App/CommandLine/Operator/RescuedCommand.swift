@@ -12,7 +12,8 @@ struct RescuedCommand: ParsableCommand {
         commandName: "rescued", abstract: "Lists, restores or drops what a returning node has set aside.",
         discussion: """
             A node that was evicted, or starts on an old file, may have todos and records that the cluster no longer has. \
-            Most of them were deleted meanwhile. The node keeps them apart until you decide. Each node has its own.
+            Most of them were deleted meanwhile. A node that was away during 'drop' or 'compact' has the records with writes \
+            that the command had not seen. The node keeps them apart until you decide. Each node has its own.
             """, subcommands: [List.self, Restore.self, Drop.self], helpNames: CommandLineNames.help)
 
     struct List: AsyncParsableCommand {
@@ -37,13 +38,17 @@ struct RescuedCommand: ParsableCommand {
     struct Restore: AsyncParsableCommand {
         static let configuration = CommandConfiguration.ofOperator(
             "restore", "Creates rescued todos and records again, for the whole cluster.",
-            "One whose extern_id or id exists stays among the rescued ones.", failure: "a chosen one was not restored")
+            "One whose extern_id or id exists stays among the rescued ones. With --force, a record replaces the existing one.",
+            failure: "a chosen one was not restored")
 
         @OptionGroup var choice: Choice
+        @OptionGroup var force: ForceOption
 
         func run() async throws {
+            let advice: String = force.isGiven ? "" : ". To replace a record that exists, add --force"
             try await choice.call(
-                .restoreRescued, "Restored", otherwise: "exist already, or are not among the rescued ones")
+                .restoreRescued, "Restored", force: force.json,
+                otherwise: "exist already, or are not among the rescued ones" + advice)
         }
     }
 
@@ -78,9 +83,11 @@ struct RescuedCommand: ParsableCommand {
         }
 
         /// `otherwise`: why chosen todos may be left out.
-        func call(_ operation: Operation, _ verb: String, otherwise: String) async throws {
+        func call(_ operation: Operation, _ verb: String, force: JSONValue? = nil, otherwise: String) async throws {
             let names = externIDs.map { id in JSONValue.string(collection.map { "\($0)/\(id)" } ?? id) }
-            let body: JSONValue = [collection == nil ? "extern_ids" : "records": .array(names), "all": .boolean(all)]
+            let body: JSONValue = .object(ifAny: [
+                collection == nil ? "extern_ids" : "records": .array(names), "all": .boolean(all), "force": force,
+            ])
             let answer = try await NodeClient.with(node) { try await $0.call(operation, body) }
             let (count, remaining) = (answer.integer("count") ?? 0, answer.integer("remaining") ?? 0)
             try result.show("\(verb): \(count). Still rescued: \(remaining).", .object(answer))
