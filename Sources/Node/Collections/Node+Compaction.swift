@@ -57,21 +57,54 @@ extension Node {
         }
     }
 
-    /// Compacts the record with this id. Returns whether there is one.
-    package func compact(_ id: String, by rules: RecordRules, isDryRun: Bool) async throws(NodeError) -> Bool {
-        guard !isDryRun else { return try await row(rules.key(id)) != nil }
-        return try await writeLocally(each: [RecordWrite(.compact, try rules.key(id))], by: rules).first?.isFailure
-            == false
+    /// What one request of a compaction has written, or would write.
+    package struct CompactedPage: Sendable {
+        package var ids: [String] = []
+        /// The id for the next request; `nil` at the end.
+        package var next: String?
+        /// See `catchUp(on:)`.
+        package var notAsked: [String] = []
+        package var losses: [Loss] = []
     }
 
-    /// Compacts the crowded ones of some records after `last`. `next` is `nil` at the end.
-    package func compact(after last: String?, by rules: RecordRules, isDryRun: Bool) async throws(NodeError) -> (
-        ids: [String], next: String?
-    ) {
-        let page: [Item] = try await records(of: rules.declaration.name, after: last, maxBytes: 4 << 20)
-        let keys: [RowKey] = page.filter { $0.record?.entryCount ?? 0 >= Self.crowdedEntryCount }.map(\.key)
-        if !isDryRun { _ = try await writeLocally(each: keys.map { RecordWrite(.compact, $0) }, by: rules) }
-        return (keys.map(\.id), page.last?.key.id)
+    /// Compacts the record with this id. The result has no id if there is no such record.
+    package func compact(_ id: String, by rules: RecordRules, _ consent: Consent) async throws(NodeError)
+        -> CompactedPage
+    {
+        let key: RowKey = try rules.key(id)
+        let notAsked: [String] = try await catchUp(on: rules.declaration.name)
+        let exists: Bool = try await row(key)?.header.isDeleted == false
+        return try await compact(exists ? [key] : [], by: rules, without: notAsked, consent)
+    }
+
+    /// Compacts the crowded ones of some records after `last`. Each page that has some asks the replicas anew, since one
+    /// may have gone away.
+    package func compact(after last: String?, by rules: RecordRules, _ consent: Consent) async throws(NodeError)
+        -> CompactedPage
+    {
+        let name: String = rules.declaration.name
+        // The writes of the replicas may bring further crowded records.
+        var notAsked: [String] = last == nil ? try await catchUp(on: name) : []
+        let items: [Item] = try await records(of: name, after: last, maxBytes: 4 << 20)
+        let keys: [RowKey] = items.filter { $0.record?.entryCount ?? 0 >= Self.crowdedEntryCount }.map(\.key)
+        if last != nil, !keys.isEmpty { notAsked = try await catchUp(on: name) }
+        var page: CompactedPage = try await compact(keys, by: rules, without: notAsked, consent)
+        page.next = items.last?.key.id
+        return page
+    }
+
+    private func compact(_ keys: [RowKey], by rules: RecordRules, without notAsked: [String], _ consent: Consent)
+        async throws(NodeError) -> CompactedPage
+    {
+        var page = CompactedPage(ids: keys.map(\.id), notAsked: notAsked)
+        guard !keys.isEmpty else { return page }
+        page.losses = Loss.ofAbsent(
+            notAsked, "their changes to the compacted records are lost, except as rescued records on those nodes")
+        try consent.check(page.losses)
+        guard !consent.isDryRun else { return page }
+        let outcomes: [RecordOutcome] = try await writeLocally(each: keys.map { RecordWrite(.compact, $0) }, by: rules)
+        page.ids = zip(keys, outcomes).filter { !$0.1.isFailure }.map { $0.0.id }
+        return page
     }
 
     /// Warns of crowded records, for each collection once in ten minutes.

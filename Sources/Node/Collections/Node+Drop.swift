@@ -4,23 +4,46 @@ internal import ACSStore
 internal import Logging
 
 extension Node {
-    /// Deletes some records of a collection after this id: see `Store.drop`. `next` is `nil` at the end. A dry run counts
-    /// all records at once. The collection needs no declaration.
-    package func drop(_ collection: String, after id: String?, isDryRun: Bool) async throws(NodeError) -> (
-        count: Int, next: String?
-    ) {
+    /// What one request of a drop has deleted, or what the whole drop would delete.
+    package struct DroppedPage: Sendable {
+        package var count: Int = 0
+        /// The id for the next request; `nil` at the end.
+        package var next: String?
+        /// See `catchUp(on:)`.
+        package var notAsked: [String] = []
+        package var losses: [Loss] = []
+    }
+
+    /// Deletes some records of a collection after this id: see `Store.drop`. A dry run counts all records at once. The
+    /// collection needs no declaration. Each page asks the replicas anew, since one may have gone away.
+    package func drop(_ collection: String, after id: String?, _ consent: Consent) async throws(NodeError)
+        -> DroppedPage
+    {
         guard RowKey.isCollectionName(collection.utf8), !CollectionLayout.isReserved(collection) else {
             throw NodeError(faults: [
                 RequestFault(message: "expected the name of a collection", location: "path.collection")
             ])
         }
         let store: Store = try servingStore
+        var page = DroppedPage()
+        if id == nil || !consent.isForced { page.notAsked = try await catchUp(on: nil) }
+        if consent.isDryRun || !page.notAsked.isEmpty {
+            do { page.count = try await store.recordCount(of: collection) } catch { throw NodeError(error) }
+        }
+        if page.count > 0 {
+            page.losses = Loss.ofAbsent(
+                page.notAsked, "their changes to the dropped records are lost, except as rescued records on those nodes")
+        }
+        try consent.check(page.losses)
+        guard !consent.isDryRun else { return page }
         do {
-            guard !isDryRun else { return (try await store.recordCount(of: collection), nil) }
+            if id == nil, !page.notAsked.isEmpty { try await store.markDeletes(of: collection) }
             let last: RowKey? = id.map { RowKey(.record, ByteString("\(collection)/\($0)")) }
             let keys: [RowKey] = try await store.drop(collection, after: last)
-            if id == nil { logger.log(.info, "An operator drops a collection", [.collection: collection]) }
-            return (keys.count, keys.last?.id)
+            page.count = keys.count
+            page.next = keys.last?.id
         } catch { throw NodeError(error) }
+        if id == nil { logger.log(.info, "An operator drops a collection", [.collection: collection]) }
+        return page
     }
 }

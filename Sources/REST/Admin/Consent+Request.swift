@@ -1,5 +1,7 @@
 package import ACSAPIValues
+internal import ACSOperations
 package import AutoClusterSyncNode
+internal import HTTPTypes
 
 extension Consent {
     /// Reads `force` and `dry_run` of a request's body.
@@ -26,4 +28,10 @@ extension JSONValue {
         guard !losses.isEmpty else { return nil }
         return .array(losses.map { ["cause": .string($0.cause.rawValue), "message": .string($0.message)] })
     }
+}
+
+extension Problem {
+    /// For the description of a command that can lose data.
+    static let lacksConsent = Problem(
+        status: .conflict, detail: "the command would lose the data that `losses` names, and needs `force`")
 }

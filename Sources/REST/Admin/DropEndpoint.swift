@@ -13,16 +13,15 @@ struct DropEndpoint: Sendable {
 
     private func drop(_ arguments: Arguments) async throws -> Response {
         let name: String = arguments.text("collection") ?? ""
-        let notAsked: [String] = arguments.body.string("after") == nil ? try await node.catchUp(on: nil) : []
-        let (count, next): (Int, String?) = try await node.drop(
-            name, after: arguments.body.string("after"), isDryRun: arguments.body.boolean("dry_run") == true)
+        let consent = Consent(arguments.body)
+        let page: Node.DroppedPage = try await node.drop(name, after: arguments.body.string("after"), consent)
         let doubt: String? = await node.doubt
-        let users: [String] = arguments.body.boolean("dry_run") == true ? await node.possibleUsers(of: name) : []
+        let users: [String] = consent.isDryRun ? await node.possibleUsers(of: name) : []
         return .json(
             .ok,
             .object(ifAny: [
-                "records": .integer(count), "after": next.map(JSONValue.string), "doubt": doubt.map(JSONValue.string),
-                "not_asked": JSONValue.notAsked(notAsked),
+                "records": .integer(page.count), "after": page.next.map(JSONValue.string), "doubt": doubt.map(JSONValue.string),
+                "not_asked": JSONValue.notAsked(page.notAsked), "losses": JSONValue.losses(page.losses),
                 "may_use": users.isEmpty ? nil : .array(users.map(JSONValue.string)),
             ]))
     }
@@ -36,9 +35,10 @@ extension Operation {
             tag: AdminEndpoints.tag.name,
             summary: "Remove a collection's records, history and conflicts from all nodes",
             note: "Each request deletes some records. Repeat it with the `after` of its answer. No undo takes it back. "
-                + "With `dry_run`, one request counts all records.",
+                + "With `dry_run`, one request counts all records. While the node cannot ask a replica, each request "
+                + "needs `force`, unless no record is left. That replica then keeps the records that it has changed as rescued.",
             parameters: [.init("collection", in: .path, .string(), "A collection, declared or not.")],
-            body: .closedObject(named: "Drop", [.optional("dry_run", .boolean), .optional("after", .string())]),
+            body: .closedObject(named: "Drop", [.optional("dry_run", .boolean), .optional("after", .string()), .force]),
             answer: Answer(
                 status: .ok, note: "What was deleted, or would be. `after` is missing at the end.",
                 schema: .object(
@@ -46,12 +46,12 @@ extension Operation {
                     [
                         .required("records", .integer(0...Int64.max)), .optional("after", .string()),
                         .optional("doubt", .string().noted("Why the node may lack records, which then stay.")),
-                        .notAsked,
+                        .notAsked, .losses,
                         .optional(
                             "may_use",
                             Schema.array(of: .string()).noted(
                                 "After a dry run: the replicas that declare the collection, or may.")),
-                    ])), isAdmin: true
+                    ])), errors: [.lacksConsent], isAdmin: true
         ).onRecords()
     }
 }

@@ -328,18 +328,18 @@ struct HistoryEndpoints: Sendable {
     private func compact(_ arguments: Arguments) async throws -> Response {
         let rules: RecordRules = try resource(named: arguments.text("collection"), for: arguments.caller).rules
         let (id, after): (String?, String?) = (arguments.body.string("id"), arguments.body.string("after"))
-        let isDryRun: Bool = arguments.body.boolean("dry_run") == true
-        let notAsked: JSONValue? = JSONValue.notAsked(
-            id != nil || after == nil ? try await node.catchUp(on: rules.declaration.name) : [])
+        let page: Node.CompactedPage
         if let id {
-            guard try await node.compact(id, by: rules, isDryRun: isDryRun) else { throw Problem.noSuchRecord }
-            return .json(.ok, .object(ifAny: ["ids": .array([.string(id)]), "not_asked": notAsked]))
+            page = try await node.compact(id, by: rules, Consent(arguments.body))
+            guard !page.ids.isEmpty else { throw Problem.noSuchRecord }
+        } else {
+            page = try await node.compact(after: after, by: rules, Consent(arguments.body))
         }
-        let (ids, next) = try await node.compact(after: after, by: rules, isDryRun: isDryRun)
         return .json(
             .ok,
             .object(ifAny: [
-                "ids": .array(ids.map(JSONValue.string)), "after": next.map(JSONValue.string), "not_asked": notAsked,
+                "ids": .array(page.ids.map(JSONValue.string)), "after": page.next.map(JSONValue.string),
+                "not_asked": JSONValue.notAsked(page.notAsked), "losses": JSONValue.losses(page.losses),
             ]))
     }
 }

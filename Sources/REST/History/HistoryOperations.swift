@@ -207,18 +207,18 @@ extension Operation {
             id: "admin-compact", method: .post, path: "/admin/collections/\(collection)/compact",
             tag: AdminEndpoints.tag.name, summary: "Drop the old entries of counters and sets",
             note: "Without `id`, each request looks at some records. Repeat it with the `after` of its answer. "
-                + "The first request fetches the writes of all replicas. Writes to these records that are still missing "
-                + "are lost, so look at `not_asked` after a `dry_run`.",
+                + "The node first fetches the writes of all replicas. If it cannot ask one, a request that would compact "
+                + "a record needs `force`. That replica then keeps its changes to the record as rescued.",
             parameters: [.collection],
             body: .closedObject(
                 named: "Compaction",
-                [.optional("id", .recordID), .optional("after", .string()), .optional("dry_run", .boolean)]),
+                [.optional("id", .recordID), .optional("after", .string()), .optional("dry_run", .boolean), .force]),
             answer: Answer(
                 status: .ok, note: "The compacted records. `after` is missing at the end.",
                 schema: .object(
                     named: "Compacted",
-                    [.required("ids", .array(of: .string())), .optional("after", .string()), .notAsked])),
-            errors: [.noSuchCollection], isAdmin: true
+                    [.required("ids", .array(of: .string())), .optional("after", .string()), .notAsked, .losses])),
+            errors: [.noSuchCollection, .lacksConsent], isAdmin: true
         ).onRecords()
     }
 }

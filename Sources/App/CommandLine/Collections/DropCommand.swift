@@ -13,14 +13,14 @@ struct DropCommand: AsyncParsableCommand {
         """
         They leave every node, whether it declares the collection or not, and no undo brings them back. Without --yes the \
         command only prints the number of records, and the nodes that may use them. The node first fetches the writes of all \
-        members. A warning names those \
-        that it cannot ask, before anything is deleted: their changes to the dropped records are lost, and records that only \
-        they have stay. Declarations stay as they are.
+        replicas. If it cannot ask one, it refuses without --force. That replica then keeps the records that it has \
+        changed as rescued, and records that only it has stay. Declarations stay as they are.
         """, failure: "some records may be left")
 
     @Option(name: CommandLineNames.both("collection"), help: ArgumentHelp("The collection.", valueName: "name"))
     var collection: String
     @Flag(name: CommandLineNames.both("yes"), help: "Carry the drop out.") var isConfirmed: Bool = false
+    @OptionGroup var force: ForceOption
     @OptionGroup var node: NodeOptions
     @OptionGroup var result: ResultOptions
 
@@ -31,25 +31,22 @@ struct DropCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        var (count, after, doubt): (Int64, String?, String?) = (0, nil, nil)
-        var absent = AbsentReplicas()
+        var total = PagedAnswers()
+        var (count, doubt): (Int64, String?) = (0, nil)
         var users: [String] = []
         try await NodeClient.with(node) { client in
-            if isConfirmed { try await absent.find { try await page(after: nil, isDryRun: true, client) } }
-            absent.warn(Self.loss)
             repeat {
                 let answer: JSONObject
-                do { answer = try await page(after: after, isDryRun: !isConfirmed, client) } catch  where after != nil {
+                do { answer = try await page(after: total.after, client) } catch  where count > 0 {
                     throw CommandFailure("\(error)\nSome records are deleted. To go on, repeat the command")
                 }
-                absent.note(answer)
+                total.note(answer)
                 users = answer.strings("may_use")
-                absent.warn(Self.loss)
                 count += answer.integer("records") ?? 0
-                (after, doubt) = (answer.string("after"), answer.string("doubt") ?? doubt)
-            } while after != nil
+                doubt = answer.string("doubt") ?? doubt
+            } while total.after != nil
         }
-        let reach: String = absent.isEmpty ? " from all nodes" : ""
+        let reach: String = total.notAsked.isEmpty ? " from all nodes" : ""
         var lines: [String] = [
             "\(isConfirmed ? "Dropped" : "Would drop") \(collection)\(reach): \(count.counted("record")), "
                 + "and any history and conflicts."
@@ -59,22 +56,23 @@ struct DropCommand: AsyncParsableCommand {
             let names: String = users.joined(separator: ", ")
             lines.append(Terminal.output.paint("These nodes declare it, or may still use it: \(names).", .warning))
         }
+        if !total.notAsked.isEmpty {
+            let names: String = total.notAsked.names.sorted().joined(separator: ", ")
+            lines.append("Records that only these nodes have stay, so repeat the drop when they are back: \(names).")
+        }
+        lines += force.lines(ofLossesIn: total.lossy, isDryRun: !isConfirmed)
         if !isConfirmed { lines.append("Nothing is changed yet. To do it, add --yes. No undo takes it back.") }
         try result.show(
             lines: lines,
             .object(ifAny: [
                 "records": .integer(count), "dry_run": .boolean(!isConfirmed), "doubt": doubt.map(JSONValue.string),
-                "not_asked": absent.json, "may_use": users.isEmpty ? nil : .array(users.map(JSONValue.string)),
+                "not_asked": total.notAsked.json, "losses": total.lossy["losses"], "may_use": users.isEmpty ? nil : .array(users.map(JSONValue.string)),
             ]))
     }
 
-    private static let loss: String =
-        "Their changes to the dropped records are lost. Records that only they have stay, so repeat the drop when they "
-        + "are back."
-
-    private func page(after: String?, isDryRun: Bool, _ client: NodeClient) async throws -> JSONObject {
+    private func page(after: String?, _ client: NodeClient) async throws -> JSONObject {
         try await client.call(
             .drop(of: collection),
-            .object(ifAny: ["dry_run": .boolean(isDryRun), "after": after.map(JSONValue.string)]))
+            .object(ifAny: ["dry_run": .boolean(!isConfirmed), "after": after.map(JSONValue.string), "force": force.json]))
     }
 }
