@@ -18,9 +18,9 @@ struct InstallScript {
     var text: String {
         #"""
         #!/bin/sh
-        # Runs this folder's node under systemd: install [--here] [--restore BACKUP [--new-cluster]] [PACKAGE.deb]
+        # Runs this folder's node under systemd: install [--here] [--force] [--restore BACKUP [--new-cluster]] [PACKAGE.deb]
         # It reaches the host by ssh, as root or a user whose sudo asks for no password, and a site through its hub if it can.
-        # With --here, this machine is the host.
+        # With --here, this machine is the host. With --force, data that the host's node already has becomes part of the cluster.
         # Repeat it after a change of these files. It replaces only those that it has installed itself.
         set -eu
         host='\#(host)'
@@ -68,6 +68,29 @@ struct InstallScript {
                 grep '"cluster_mode":false' | grep '"todo_count":0[,}]' | grep -qv '"record_count"\|"waiting_edits"'
         }
         \#(StartScript.firstDatabaseFunctions(cluster: cluster))
+        # For a host that this folder has never reached.
+        refuse_own_data() {
+            program=/usr/bin/$name
+            # A removed package leaves its database.
+            if [ ! -x $program ] && [ -e ../package.deb ] && dpkg-deb --extract ../package.deb ../unpacked; then
+                program=../unpacked$program
+            fi
+            report=$($program check $data/todos.db --json 2>/dev/null) || true
+            count() { echo "$report" | sed -n "s/.*\"$1_count\":\([0-9][0-9]*\).*/\1/p"; }
+            case $(count todo),$(count record),$(count foreign) in
+            0,0,0 | 0,,0) return ;;
+            ,*) found="may have data, but cannot be checked" ;;
+            *) found="has data of its own (todos: $(($(count todo) + $(count foreign))), records: $(count record))" ;;
+            esac
+            if has_first; then
+                ! $program init . --check-backup $data/todos.db 2>/dev/null || return 0
+            else
+                own=$(sed -n '/^cluster:/,$s/^  name: "\(.*\)"$/\1/p' config.yaml | head -n 1)
+                ! echo "$report" | grep -qF "\"cluster\":\"${own:-\#(cluster)}\"" || return 0
+            fi
+            fail "$data/todos.db $found. That data would become part of the cluster, so nothing is changed. \
+        To do without it, run 'systemctl stop $name' on the host, and move $data/todos.db* away. To bring it in, add --force"
+        }
         set_database_aside() {
             former=$(mktemp -d $data/former.XXXXXX)
             find $data/ -maxdepth 1 -name 'todos.db*' -exec mv -t "$former" {} +
@@ -111,7 +134,7 @@ struct InstallScript {
         # After the loss of its disk, the first host waits for a member like any other.
         forget_founder() { rm -f "$folder/founder.db" || echo "$host: remove founder.db from its folder" >&2; }
         stage_as() {
-            [ -f "$2" ] || fail "$2 is no file; expected [--here] [--restore BACKUP [--new-cluster]] [PACKAGE.deb]"
+            [ -f "$2" ] || fail "$2 is no file; expected [--here] [--force] [--restore BACKUP [--new-cluster]] [PACKAGE.deb]"
             [ -r "$2" ] || fail "cannot read $2"
             [ ! -e "$stage/$1" ] || fail "expected one ${1%.*}, found also $2"
             ln -s "$(realpath -- "$2")" "$stage/$1"
@@ -121,10 +144,12 @@ struct InstallScript {
         trap 'rm -rf "$stage"' EXIT
         trap 'exit 130' HUP INT TERM
         is_here=false
+        is_forced=false
         founds=
         while [ $# -gt 0 ]; do
             case $1 in
             --here) is_here=true ;;
+            --force) is_forced=true ;;
             --new-cluster) founds=--new-cluster ;;
             --restore) shift; stage_as backup.db "${1-}" ;;
             *'*'*) ;; # A pattern that matches no file: the host may have the package.
@@ -168,6 +193,7 @@ struct InstallScript {
             fi
             stage_as files/install "$0"
             [ -z "$founds" ] || touch "$stage/new-cluster"
+            ! $is_forced || touch "$stage/force"
             # The output waits in a file, so that a broken connection cannot end the work halfway.
             status=0
             # shellcheck disable=SC2016
@@ -175,6 +201,7 @@ struct InstallScript {
                 cd "$copy"; tar -xof -; set -- sh files/install --here
                 [ ! -e backup.db ] || set -- "$@" --restore backup.db
                 [ ! -e new-cluster ] || set -- "$@" --new-cluster
+                [ ! -e force ] || set -- "$@" --force
                 [ ! -e package.deb ] || set -- "$@" package.deb
                 [ "$(id -u)" = 0 ] || set -- sudo -n "$@"
                 status=0; "$@" </dev/null >output 2>errors || status=1
@@ -221,6 +248,8 @@ struct InstallScript {
             rm ../backup.db
         fi
         PATH=/usr/bin:$PATH:/usr/sbin
+        # A restore sets the host's database aside.
+        if ! $is_forced && [ ! -e "$record" ] && [ ! -e ../backup.db ] && has_database $data; then refuse_own_data; fi
         is_up() { [ -e "$record" ] && (cd / && $name probe "$@" >/dev/null 2>&1); }
         # Sites may be away for days, and a hub that restarts is not synced without them.
         if [ ! -e wg0.conf ] && is_up --synced; then awaited=synced; elif is_up; then awaited=${awaited:-ready}; fi

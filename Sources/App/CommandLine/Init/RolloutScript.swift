@@ -5,12 +5,17 @@
 enum RolloutScript {
     static let text: String = #"""
         #!/bin/sh
-        # Runs the install of each host, one at a time: install [PACKAGE.deb]
+        # Runs the install of each host, one at a time: install [--force] [PACKAGE.deb]
         # It stops with status 1 at a host that fails. It ends with status 3 if it could not reach some: run it again later.
         set -eu
         fail() { echo "install: $1" >&2; exit 1; }
+        force=
+        for argument; do
+            shift
+            if [ "$argument" = --force ]; then force=--force; else set -- "$@" "$argument"; fi
+        done
         [ $# -le 1 ] || fail "expected one package at most, found: $*"
-        [ $# = 0 ] || [ -f "$1" ] || fail "$1 is no file; expected [PACKAGE.deb]"
+        [ $# = 0 ] || [ -f "$1" ] || fail "$1 is no file; expected [--force] [PACKAGE.deb]"
         package=${1:+$(realpath -- "$1")}
         CDPATH='' cd -- "$(dirname -- "$0")"
         umask 077
@@ -32,7 +37,7 @@ enum RolloutScript {
         missed=
         run() {
             status=0
-            sh "./$1/install" ${package:+"$package"} || status=$?
+            sh "./$1/install" $force ${package:+"$package"} || status=$?
             missed=$(for other in $missed; do [ "$other" = "$1" ] || printf ' %s' "$other"; done)
             case $status in
             0) ;;
