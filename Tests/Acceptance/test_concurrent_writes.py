@@ -6,6 +6,7 @@ cut apart, and to its end when they have met again. All scripts of a test share 
 
 import concurrent.futures
 import contextlib
+import json
 import re
 
 import pytest
@@ -89,6 +90,11 @@ class Side(Client):
 
         eventually(f"the conflicts are {values}", lambda: lost().keys() >= values.keys())
         assert lost() == values
+
+    def has_rescued(self, **values):
+        records = map(json.loads, operate(self.node, "rescued", "list").splitlines())
+        [record] = [each for each in records if each["id"] == self.name]
+        assert {name: record[name] for name in values} == values
 
     def own_collection(self, other):
         """For a command that concerns a whole collection."""
@@ -322,8 +328,9 @@ def delete_of_unseen_create(a, b):
     a.expect(404, f"GET {a.path}")
 
 
-@script("Commands while a replica is away",
-        "`undo` | the records that are deleted or brought back. Its earlier values of the fields that are set lose too")
+@script("Commands while a replica is away", "`import --replace` | the deleted records | as conflicts",
+        "`undo` | the records that are deleted or brought back. Its earlier values of the fields that are set lose too"
+        " | as conflicts")
 def replaced_and_undone(a, b):
     a.own_collection(b)
     a.expect(201, f"PUT {a.path}", TEA)
@@ -337,25 +344,27 @@ def replaced_and_undone(a, b):
     a.has_lost(stock=95)
 
 
-@script("`import --replace`, `drop` | the deleted records")
+@script("`drop` | the deleted records | as rescued on that replica")
 def dropped(a, b):
     a.own_collection(b)
     a.expect(201, f"PUT {a.path}", TEA)
     yield
-    assert '"not_asked":["b"]' in a.command("drop", "--yes")
+    assert '"not_asked":["b"]' in a.command("drop", "--yes", "--force")
     b.patch(price=450)
     yield
     a.expect(404, f"GET {a.path}")
+    b.has_rescued(price=450)
 
 
-@script("Compacting", "`compact` | the compacted records")
+@script("Compacting", "`compact` | the compacted records | as rescued on that replica, and as conflicts")
 def compacted(a, b):
     a.own_collection(b)
     a.expect(201, f"PUT {a.path}", TEA)
     yield
     b.add(stock=-5)
-    assert '"not_asked":["b"]' in a.command("compact", "--id", a.name)
+    assert '"not_asked":["b"]' in a.command("compact", "--id", a.name, "--force")
     yield
+    b.has_rescued(stock=95)
     a.shows(stock=100)
     a.has_lost(stock=95)
 

@@ -92,7 +92,7 @@ def test_an_increment_beside_another_write(pair, side, between, expected):
             elif between == "undo":
                 client.expect(200, f"POST {TEA}/undo", {"to": then})
             elif between == "compact":
-                client.expect(200, "POST /admin/collections/products/compact", {"id": "tea"})
+                client.expect(200, "POST /admin/collections/products/compact", {"id": "tea", "force": True})
             else:
                 client.expect(204, f"DELETE {TEA}")
                 client.expect(201, f"PUT {TEA}", {"stock": 5})

@@ -6,7 +6,7 @@ import pathlib
 import re
 
 import pytest
-from harness.nodes import executable, run
+from harness.nodes import Node, executable, run
 from harness.stand_ins import NAME, make_system
 from test_init_rollout import Desk
 
@@ -14,6 +14,7 @@ pytestmark = pytest.mark.isolated("net")
 
 TUNNEL: pathlib.Path = pathlib.Path("/etc/wireguard/wg0.conf")
 CALLS: pathlib.Path = pathlib.Path("/run/calls")
+DATA: str = f"/var/lib/{NAME}"
 RESTART: str = f"restart {NAME}\n"
 # Files in /run steer them.
 STAND_INS: dict[str, str] = {
@@ -181,6 +182,46 @@ def test_only_the_first_installation_of_the_first_host_takes_founder_db(tmp_path
         desk.type(f"cmp {source} /var/lib/{NAME}/todos.db")
         assert desk.type(f"find firm /etc/{NAME} -name founder.db") == ""
         desk.type(f"rm -r {lost}; mkdir -p /etc/{NAME}")
+
+
+def leave_database(desk: Desk, cluster: str | None, has_data: bool, source: str | None = None) -> None:
+    """The host has only the database of a node that has run there. Without `cluster`, the node stood alone."""
+    desk.type(f"rm -rf /etc/{NAME} {DATA}; mkdir /etc/{NAME} {DATA}" + (f"; cp {source} {DATA}/todos.db" if source else ""))
+    node = Node(desk.folder, "a")
+    node.settings["node"]["database"]["path"] = f"{DATA}/todos.db"
+    node.settings["collections"] = {"notes": {"fields": {}}}
+    if cluster:
+        node.settings["cluster"] |= {"name": cluster, "seeds": [node.address], "bootstrap": True}
+    with node.running():
+        if has_data:
+            node.ask("PUT", "/api/notes/own", {})
+
+
+@pytest.mark.parametrize("cluster", [None, "other", "firm"])
+def test_the_data_of_a_host_enters_the_cluster_only_by_force(tmp_path: pathlib.Path, cluster: str | None) -> None:
+    desk = make_host(tmp_path, "--hosts a,b")
+    leave_database(desk, cluster, has_data=True)
+    desk.type("touch new.deb /run/lists")
+    listing = f"find /etc/{NAME} /var/cache {DATA} firm -type f ! -name '*-shm' -exec sha256sum {{}} + | sort"
+    before = desk.type(listing)
+    output = install(desk, "firm/a", "new.deb", status=1)
+    assert "records: 1" in output and "move" in output and "--force" in output
+    assert desk.type(listing) == before and CALLS.read_text() == ""
+    install(desk, "firm/a", "--force")
+    assert '"record_count":1' in desk.type(f"{NAME} check {DATA}/todos.db --json")
+    install(desk, "firm/a")
+
+
+def test_an_empty_host_and_a_member_need_no_force(tmp_path: pathlib.Path) -> None:
+    desk = make_host(tmp_path, "--hosts a,b")
+    leave_database(desk, None, has_data=False)
+    install(desk, "firm/b")
+    leave_database(desk, "firm", has_data=True, source="firm/a/founder.db")
+    install(desk, "firm/a")
+    desk.type(f"rm -r /etc/{NAME}/.installed-* firm/*/first.db")
+    install(desk, "firm/a")
+    desk.type(f"rm -r /etc/{NAME}/.installed-* {DATA}/*; echo unknown >{DATA}/todos.db")
+    assert "cannot be checked" in install(desk, "firm/a", status=1)
 
 
 def test_a_restore_founds_a_cluster_only_on_request(tmp_path: pathlib.Path) -> None:

@@ -93,6 +93,12 @@ def test_it_names_the_hosts_that_are_off_and_stops_at_one_that_fails(desk: Desk)
         assert calls == [] and cause in output
 
 
+def test_it_passes_force_on(desk: Desk) -> None:
+    desk.type("touch new.deb")
+    for arguments in ["--force new.deb", "new.deb --force"]:
+        assert desk.roll_out(arguments)[0] == [f"{host} --force {desk.folder}/new.deb" for host in HOSTS]
+
+
 def test_a_cluster_without_a_hub_has_it_too(tmp_path: pathlib.Path) -> None:
     desk = Desk(tmp_path)
     desk.type("auto-cluster-sync init firm --hosts a,b,c; touch b.off")

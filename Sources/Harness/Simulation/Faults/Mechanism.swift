@@ -222,7 +222,7 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case conflicts
     /// A create ends no life for the collected deletes of other keys, with `StoreKind.memory`.
     case collectedKeys
-    /// A node rescues a record whose end a create only presumes, with `StoreKind.memory`.
+    /// A node rescues a record whose end a create only presumes, or that a command ends unseen, with `StoreKind.memory`.
     case presumedEnds
     /// A tombstone stays for its retention, and not only for one interval.
     case tombstoneRetention
