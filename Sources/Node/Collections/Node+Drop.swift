@@ -32,7 +32,8 @@ extension Node {
         }
         if page.count > 0 {
             page.losses = Loss.ofAbsent(
-                page.notAsked, "their changes to the dropped records are lost, except as rescued records on those nodes")
+                page.notAsked, "their changes to the dropped records are lost, except as rescued records on those nodes"
+            )
         }
         try consent.check(page.losses)
         guard !consent.isDryRun else { return page }

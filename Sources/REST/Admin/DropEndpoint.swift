@@ -20,7 +20,8 @@ struct DropEndpoint: Sendable {
         return .json(
             .ok,
             .object(ifAny: [
-                "records": .integer(page.count), "after": page.next.map(JSONValue.string), "doubt": doubt.map(JSONValue.string),
+                "records": .integer(page.count), "after": page.next.map(JSONValue.string),
+                "doubt": doubt.map(JSONValue.string),
                 "not_asked": JSONValue.notAsked(page.notAsked), "losses": JSONValue.losses(page.losses),
                 "may_use": users.isEmpty ? nil : .array(users.map(JSONValue.string)),
             ]))
@@ -38,7 +39,8 @@ extension Operation {
                 + "With `dry_run`, one request counts all records. While the node cannot ask a replica, each request "
                 + "needs `force`, unless no record is left. That replica then keeps the records that it has changed as rescued.",
             parameters: [.init("collection", in: .path, .string(), "A collection, declared or not.")],
-            body: .closedObject(named: "Drop", [.optional("dry_run", .boolean), .optional("after", .string()), .force]),
+            body: .closedObject(
+                named: "Drop", [.optional("dry_run", .boolean), .optional("after", .string()), .force]),
             answer: Answer(
                 status: .ok, note: "What was deleted, or would be. `after` is missing at the end.",
                 schema: .object(

@@ -19,7 +19,9 @@ extension Store {
     /// Takes items out of the rescued ones, and returns their number: the named ones, or all for `nil`. With `restores` each
     /// is created again, as a new write of this node; one whose key exists stays. With `replaces` a record takes the place
     /// of the existing one. After an error some may be done.
-    package func releaseRescued(_ keys: [RowKey]?, restores: Bool, replaces: Bool = false) async throws(StoreError) -> Int {
+    package func releaseRescued(_ keys: [RowKey]?, restores: Bool, replaces: Bool = false) async throws(StoreError)
+        -> Int
+    {
         let arrival: Int64 = wallMilliseconds
         func release(_ keys: [RowKey]) async throws(StoreError) -> Int {
             try await write(arrival: arrival) { (transaction) throws(StoreError) in

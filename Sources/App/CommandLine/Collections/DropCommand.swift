@@ -66,13 +66,16 @@ struct DropCommand: AsyncParsableCommand {
             lines: lines,
             .object(ifAny: [
                 "records": .integer(count), "dry_run": .boolean(!isConfirmed), "doubt": doubt.map(JSONValue.string),
-                "not_asked": total.notAsked.json, "losses": total.lossy["losses"], "may_use": users.isEmpty ? nil : .array(users.map(JSONValue.string)),
+                "not_asked": total.notAsked.json, "losses": total.lossy["losses"],
+                "may_use": users.isEmpty ? nil : .array(users.map(JSONValue.string)),
             ]))
     }
 
     private func page(after: String?, _ client: NodeClient) async throws -> JSONObject {
         try await client.call(
             .drop(of: collection),
-            .object(ifAny: ["dry_run": .boolean(!isConfirmed), "after": after.map(JSONValue.string), "force": force.json]))
+            .object(ifAny: [
+                "dry_run": .boolean(!isConfirmed), "after": after.map(JSONValue.string), "force": force.json,
+            ]))
     }
 }
