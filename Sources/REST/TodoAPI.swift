@@ -26,7 +26,7 @@ extension API {
         api.browserSettings = Settings.browserSettings
         api.problemMembers = [
             .optional("todo", .todo), .optional("record", .any), .optional("index", .integer(0...Int64.max)),
-            .losses,
+            .losses, .optional(HiddenValues.member, .array(of: .string())),
         ]
         return api
     }

@@ -57,6 +57,16 @@ struct DatabaseCatalog {
         return [note, "The rows of a virtual table stay behind. " + Self.advice(for: virtual.name)]
     }
 
+    /// The virtual tables that keep rows of their own. An index over another table does not.
+    func virtualTablesWithRows(in database: ForeignDatabase) throws -> [String] {
+        try others.filter { $0.kind == "virtual table" }.map(\.name).filter { name in
+            try others.contains { other in
+                guard other.kind == "shadow table", [name + "_content", name + "_rowid"].contains(other.name) else { return false }
+                return try !database.all("SELECT 1 FROM \(DatabaseTable.quoted(other.name)) LIMIT 1").isEmpty
+            }
+        }
+    }
+
     /// The table that `--collection` means. The only table takes any name that nothing else in the database has.
     func table(for collection: String) throws(RecordFault) -> Entry {
         func fits(_ name: String) -> Bool {

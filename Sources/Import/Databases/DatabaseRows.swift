@@ -17,6 +17,9 @@ final class DatabaseRows {
 
     private enum Oddity: CaseIterable { case unfit, otherEncoding, noJSON }
 
+    private static let limits: String =
+        "a field holds no blob, no infinity, and no text above \(FieldValue.maxBytes >> 10) KiB"
+
     let columns: [String]
     private let parsings: [Parsing]
     private let reading: FileReading
@@ -32,16 +35,24 @@ final class DatabaseRows {
     }
 
     /// What was left out so far, as sentences.
-    var notes: [String] {
-        var notes: [String] = []
-        for (column, found) in zip(columns, oddities) {
-            for kind in Oddity.allCases {
-                guard let (count, row) = found[kind] else { continue }
-                let values: String = "\(count.counted("value")) of \(RecordFault.quote(column))"
-                notes.append(sentence(on: kind, "\(values), the first in row \(row)"))
+    var notes: [String] { found.map { sentence(on: $0, $1) } }
+
+    /// See `CollectionFile.omissions`.
+    var omissions: [String] {
+        found.filter { $0.kind != .noJSON }.map { kind, values in
+            let cause: String =
+                kind == .unfit ? Self.limits : "the text is not \(reading.encoding.name) (see --encoding)"
+            return "the import would leave out \(values), since \(cause)"
+        }
+    }
+
+    /// Each kind of value in each column, with words for its count and its place.
+    private var found: [(kind: Oddity, values: String)] {
+        zip(columns, oddities).flatMap { column, counts in
+            Oddity.allCases.compactMap { kind in
+                counts[kind].map { (kind, "\($0.count.counted("value")) of \(RecordFault.quote(column)), the first in row \($0.row)") }
             }
         }
-        return notes
     }
 
     /// `nil` at the end.
@@ -91,7 +102,7 @@ final class DatabaseRows {
     private func sentence(on kind: Oddity, _ values: String) -> String {
         switch kind {
         case .unfit:
-            "Left out \(values): a field holds no blob, no infinity, and no text above \(FieldValue.maxBytes >> 10) KiB."
+            "Left out \(values): \(Self.limits)."
         case .otherEncoding where reading.encoding == .utf8:
             "Left out \(values): the text is not UTF-8. Name its encoding, such as --encoding windows-1252."
         case .otherEncoding:

@@ -43,6 +43,15 @@ package struct DatabaseSource {
         self.catalog = catalog
     }
 
+    /// The tables whose rows stay behind if only `wanted` is imported. See `CollectionFile.omissions`.
+    package func omissions(besides wanted: [RecordSource]) throws -> [String] {
+        let others: [DatabaseTable] = sources.filter { source in !wanted.contains { $0.collection == source.collection } }
+            .compactMap(\.table)
+        let names: [String] = try others.filter { try $0.hasRows }.map(\.name) + catalog.virtualTablesWithRows(in: database)
+        guard !names.isEmpty else { return [] }
+        return ["the import of this database would leave out the rows of \(RecordFault.quoteEach(names))"]
+    }
+
     /// Those of all tables, also of those that are no source.
     package func foreignKeys() throws -> [ForeignKey] {
         try catalog.tables.flatMap { try ForeignKey.all(of: $0.name, in: database) }

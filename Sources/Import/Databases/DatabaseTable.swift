@@ -30,6 +30,8 @@ package struct DatabaseTable {
     private(set) var indexes: [[String]] = []
     /// What the records lack, and where their ids come from, as sentences.
     private(set) var notes: [String] = []
+    /// The columns of blobs that have values, as clauses. See `CollectionFile.omissions`.
+    private(set) var omissions: [String] = []
     /// The rules that a declaration cannot have.
     private(set) var lostRules: [String] = []
     private let database: ForeignDatabase
@@ -68,6 +70,9 @@ package struct DatabaseTable {
                     isKey
                         ? "Read the blobs of the key \(RecordFault.quote(heading)) as hexadecimal text."
                         : "Left out \(RecordFault.quote(heading)), since no field holds a blob.")
+                if !isKey, isBlob.integer == 1 {
+                    omissions.append("the import would leave out \(RecordFault.quote(heading)), since no field holds a blob")
+                }
                 guard isKey else { continue }
             }
             let isRequired: Bool =
@@ -99,6 +104,9 @@ package struct DatabaseTable {
     package var isTooWide: Bool {
         columns.count { $0.name != idColumn && $0.name.lowercased() != "created_at" } > CollectionLayout.maxFieldCount
     }
+
+    /// Whether the table has a row.
+    var hasRows: Bool { get throws { try select("count(*)")[0].integer > 0 } }
 
     /// The number of rows whose value is not spelled like any of the other column.
     func count(of heading: String, missingIn parent: ForeignKey.End) throws -> Int64 {
@@ -188,7 +196,7 @@ package struct DatabaseTable {
         try database.all("SELECT \(terms) FROM \(Self.quoted(name)) NOT INDEXED")[0]
     }
 
-    private static func quoted(_ name: String) -> String {
+    static func quoted(_ name: String) -> String {
         "\"" + name.unicodeScalars.map { $0 == "\"" ? "\"\"" : String($0) }.joined() + "\""
     }
 

@@ -84,7 +84,8 @@ package final class InputFile {
         return piece
     }
 
-    private static func temporaryFile() throws -> Int32 {
+    /// The descriptor of a new file without a name.
+    static func temporaryFile() throws -> Int32 {
         let directory: String = Environment["TMPDIR"].flatMap { $0.isEmpty ? nil : $0 } ?? "/var/tmp"
         var name: [CChar] = Array("\(directory)/auto-cluster-sync.XXXXXX".utf8CString)
         let descriptor: Int32 = mkstemp(&name)

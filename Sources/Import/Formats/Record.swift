@@ -23,8 +23,6 @@ struct Record: Sendable, Equatable {
     var size: Int = 0
     /// The places of the cells that our own CSV has marked as texts, by quotes.
     var textColumns: [Int] = []
-    /// Whether it fits only a record that exists, so that the node has to judge it. See `PartialRow`.
-    var isPartial: Bool = false
 
     /// Where a person finds the record: `line 3`, or `line 1, record 900`.
     var place: String { (isRow ? "row \(line)" : "line \(line)") + (number.map { ", record \($0)" } ?? "") }

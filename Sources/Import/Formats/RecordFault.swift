@@ -1,4 +1,4 @@
-/// The reason why a file cannot be imported further. The records before the fault are sound.
+/// The reason why a file cannot be imported.
 package struct RecordFault: Error, Equatable, CustomStringConvertible {
     /// The place and the cause, for people.
     package let description: String

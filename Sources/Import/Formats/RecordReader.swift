@@ -75,6 +75,9 @@ struct RecordReader {
         }
     }
 
+    /// See `CollectionFile.omissions`.
+    var omissions: [String] { if case .database(let rows) = format { rows.omissions } else { [] } }
+
     /// `nil` at the end. Throws a `RecordFault`, or the error of the source; read on only after a fault with a `place`.
     mutating func next() throws -> Record? {
         let next: Record?

@@ -14,10 +14,15 @@ package struct CollectionFile {
         case replace
     }
 
+    /// The API adds these to the records in its answers.
+    private static let membersOfAnswers: [String] = ["$schema", "_expand"]
+
     /// The ids that the source has had so far, and those that it may mean.
     let ids: ScratchSet
     /// The records so far, also those of other collections.
     private(set) var count: Int = 0
+    /// The records so far that have got a new id, unless the user has asked for that.
+    private(set) var idlessCount: Int = 0
     /// `nil` unless the collection has a `key`.
     private var keys: FileKeys?
 
@@ -36,7 +41,9 @@ package struct CollectionFile {
     private var exported: ExportedLines
     /// `nil` unless the source is CSV or TSV.
     private var table: SavedTable?
-    private var hasRecordWithoutID: Bool = false
+    /// The first of the columns without a field that have had a value.
+    private var omittedColumns: [String] = []
+    private var changedNumbers = ChangedNumbers()
     private var hasExportedLines: Bool = false
     private var skippedCount: Int = 0
     /// For each field that has had one, the first text that was read as null.
@@ -92,12 +99,19 @@ package struct CollectionFile {
                 "Ignored what the collection does not declare: \(ignored.map(RecordFault.quote).joined(separator: ", "))."
             )
         }
-        if hasRecordWithoutID, !reading.makesNewIDs {
-            notes.append("Records without an id got a new one, so a second import adds them again; see --id.")
+        if idlessCount > 0 {
+            notes.append("Records without an id got a new one, so a second import cannot recognise them; see --id.")
         }
         notes += keys?.notes ?? []
         notes += table?.findings.notes ?? []
         return notes + exported.notes + reader.notes + valueNotes + reader.doubts
+    }
+
+    /// The values so far that the records lack, as clauses for a `Loss`.
+    var omissions: [String] {
+        let undeclared: String =
+            "the import would leave out \(RecordFault.quoteEach(omittedColumns)), which \(layout.name) does not declare"
+        return (omittedColumns.isEmpty ? [] : [undeclared]) + exported.omissions + reader.omissions + changedNumbers.omissions
     }
 
     /// More notes, for an import that both creates and deletes records.
@@ -116,21 +130,15 @@ package struct CollectionFile {
 
     /// The next record as JSON, and as the source has it; `nil` at the end. An array has the parts of a very large record.
     mutating func next() throws -> (json: JSONValue, source: Record)? {
-        while var record = try reader.next() {
+        while let record = try reader.next() {
             count += 1
             if isOfAnother(record) {
                 skippedCount += 1
-            } else if let json = try json(of: &record) {
+            } else if let json = try json(of: record) {
                 return (json, record)
             }
         }
         return nil
-    }
-
-    /// Reads to the end, and returns `ids`.
-    package mutating func readIDs() throws -> ScratchSet {
-        while try next() != nil {}
-        return ids
     }
 
     /// In place of `next`: throws if the source has records, but none names a field that an update could write. Reads up to
@@ -175,13 +183,24 @@ package struct CollectionFile {
             if target.isID { id = column }
             if let (name, type) = target.field {
                 fields.append(SavedTable.Cell(name: name, type: type, column: column))
+            } else if !target.isID {
+                noteOmitted(column)
             }
         }
         return (id, fields)
     }
 
+    private mutating func noteOmitted(_ column: Record.Field) {
+        guard column.value != .null, column.value != "", omittedColumns.count <= 10, !omittedColumns.contains(column.name),
+            !Self.membersOfAnswers.contains(column.name)
+        else { return }
+        // An option has put the file's own ids aside.
+        if column.name.lowercased() == "id", reading.makesNewIDs || reading.idColumn != nil { return }
+        omittedColumns.append(column.name)
+    }
+
     /// `nil` for a record that only repeats an earlier one with its key.
-    private mutating func json(of record: inout Record) throws -> JSONValue? {
+    private mutating func json(of record: Record) throws -> JSONValue? {
         let takesID: Bool = !reading.makesNewIDs && reading.idColumn ?? "id" == "id"
         if let line = exported.unchanged(record, takesID: takesID), let json = exported.restored(line, from: record) {
             hasExportedLines = true
@@ -213,8 +232,7 @@ package struct CollectionFile {
         let ownID: String? = keys != nil && lacksID ? nil : try id(in: key, of: record)
         if let ownID { members.append(("id", .string(ownID))) }
         var row = JSONObject(members)
-        record.isPartial = try isPartial(row, from: record)
-        if record.isPartial, reader.origin == .export, row.string("created_at") != nil {
+        if try isPartial(row, from: record), reader.origin == .export, row.string("created_at") != nil {
             row.append(ExportedRecord.member, PartialRow.exportMark)
         }
         if ownID != nil {
@@ -271,7 +289,9 @@ package struct CollectionFile {
         }
         let plain: Record.Field =
             type == .json ? column : Record.Field(name: column.name, value: column.value.unwrapped)
-        return try conversion.value(of: plain, as: type, in: record)
+        let value: JSONValue = try conversion.value(of: plain, as: type, in: record)
+        if type == .number { changedNumbers.note(plain, in: record) }
+        return value
     }
 
     /// Whether the record is a line of `rescued list` with a todo, or with a record of another collection.
@@ -293,7 +313,7 @@ package struct CollectionFile {
     private mutating func id(in column: Record.Field?, of record: Record) throws -> String {
         guard let column, column.value != .null else {
             guard let heading = targets.idHeading ?? reading.idColumn ?? (mode == .skip ? nil : "id") else {
-                hasRecordWithoutID = true
+                if !reading.makesNewIDs { idlessCount += 1 }
                 return RecordRules.newID(by: clock)
             }
             let advice: String = targets.idHeading == nil || mode != .skip ? "--id names its column" : idAdvice

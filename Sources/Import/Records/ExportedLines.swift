@@ -55,6 +55,15 @@ struct ExportedLines {
         return notes.filter(\.applies).map(\.text)
     }
 
+    /// See `CollectionFile.omissions`.
+    var omissions: [String] {
+        guard !omitted.isEmpty else { return [] }
+        return [
+            "the import would leave out the hidden values of lines that were edited, or are of another collection: "
+                + RecordFault.quoteEach(omitted)
+        ]
+    }
+
     /// `nil` for new input. `takesID`: the line's `id` is that of the record.
     func unchanged(_ record: Record, takesID: Bool) -> ExportedRecord? {
         guard takesID, case .object = record[ExportedRecord.member] else { return nil }

@@ -44,6 +44,12 @@ struct TodoFile {
         return notes + conversion.notes + reader.doubts
     }
 
+    /// See `CollectionFile.omissions`.
+    var omissions: [String] {
+        guard !ignored.isEmpty else { return [] }
+        return ["the import would leave out \(RecordFault.quoteEach(ignored)), which a todo does not have"]
+    }
+
     /// The next todo as JSON, and as the file has it; `nil` at the end.
     mutating func next() throws -> (json: JSONValue, source: Record)? {
         guard let record = try reader.next() else { return nil }

@@ -1,12 +1,15 @@
 internal import ACSCommands
 
-/// The rows at fault that a dry run has found: the first few, and the number of all.
+/// The rows at fault that a check has found: the first few, and the number of all.
 struct FaultyRows: Sendable {
     private static let namedCount: Int = 10
 
     private(set) var count: Int = 0
     /// In the order of the file. The node's verdict on a row may come after the command's on a later one.
     private var named: [RecordFault] = []
+
+    /// The one that comes first in the file.
+    var first: RecordFault? { named.first }
 
     /// `fault` is `nil` for a row that the node has only counted.
     mutating func add(_ fault: RecordFault?) {
@@ -24,7 +27,7 @@ struct FaultyRows: Sendable {
         if let end {
             lines += ["\(end)", "Found faults in \(count.counted("row")) before that, and did not check the rest."]
         } else if count > 1 {
-            lines.append("Found faults in \(count) rows. An import stops at the first.")
+            lines.append("Found faults in \(count) rows.")
         }
         return RecordFault(lines.joined(separator: "\n"))
     }

@@ -5,12 +5,23 @@ internal import NIOCore
 
 /// The rows of one request of an import, as JSON. A part of them can be sent alone, if a proxy refuses the whole.
 struct ImportBatch: Sendable {
+    enum Kind: UInt8 {
+        case rows
+        /// The rows are the ids of records to delete.
+        case deletes
+        /// The rows are the parts of one record that exceeds a request.
+        case parts
+    }
+
+    let kind: Kind
     /// Each row has a comma before it.
     private var text: ByteBuffer = ByteBuffer()
     /// The bytes and the JSON values before each row, and after the last one.
     private var ends: [(bytes: Int, values: Int)] = [(0, 0)]
     /// Where the file has the rows.
     private(set) var places: [Record] = []
+
+    init(_ kind: Kind = .rows) { self.kind = kind }
 
     var indices: Range<Int> { places.indices }
 
@@ -28,34 +39,70 @@ struct ImportBatch: Sendable {
         text.writeStaticString(",")
         text.writeJSON(row)
         ends.append((text.writerIndex, ends[places.count].values + row.valueCount))
-        places.append(
-            Record(
-                fields: [], line: source.line, number: source.number, isRow: source.isRow, isPartial: source.isPartial))
+        places.append(Record(fields: [], line: source.line, number: source.number, isRow: source.isRow))
     }
+
+    /// Copies a row of another batch.
+    mutating func append(_ index: Int, of other: ImportBatch) {
+        let (start, end) = (other.ends[index], other.ends[index + 1])
+        text.writeBytes(other.text.readableBytesView[start.bytes..<end.bytes])
+        ends.append((text.writerIndex, ends[places.count].values + end.values - start.values))
+        places.append(other.places[index])
+    }
+
+    /// Appends the first rows in the form that `init(decoding:)` reads. Only this process reads it.
+    func encode(first count: Int, to bytes: inout ByteBuffer) {
+        bytes.writeInteger(kind.rawValue)
+        bytes.writeInteger(count)
+        for (place, end) in zip(places.prefix(count), ends.dropFirst()) {
+            bytes.writeMultipleIntegers(UInt32(end.bytes), UInt32(end.values), place.line, place.number ?? 0, UInt8(place.isRow ? 1 : 0))
+        }
+        bytes.writeBytes(text.readableBytesView.prefix(ends[count].bytes))
+    }
+
+    /// `nil` for damaged bytes.
+    init?(decoding encoded: ByteBuffer) {
+        var bytes: ByteBuffer = encoded
+        guard let (tag, count) = bytes.readMultipleIntegers(as: (UInt8, Int).self), let kind = Kind(rawValue: tag) else {
+            return nil
+        }
+        self.kind = kind
+        for _ in 0..<count {
+            guard let (end, values, line, number, isRow) = bytes.readMultipleIntegers(as: (UInt32, UInt32, Int, Int, UInt8).self)
+            else { return nil }
+            ends.append((Int(end), Int(values)))
+            places.append(Record(fields: [], line: line, number: number == 0 ? nil : number, isRow: isRow == 1))
+        }
+        text = bytes.slice()
+        guard text.readableBytes == ends[count].bytes else { return nil }
+    }
+
+    /// Whether all rows can go together. Each part of a record has a request of its own.
+    func isWithin(_ size: ImportRequestSize) -> Bool { kind == .parts || fits(indices, size) }
 
     func fits(_ range: Range<Int>, _ size: ImportRequestSize) -> Bool {
         let (start, end) = (ends[range.lowerBound], ends[range.upperBound])
         return size.allows(rowCount: range.count, bytes: end.bytes - start.bytes, valueCount: end.values - start.values)
     }
 
-    /// The row for which the node has refused a request with the rows of `range`, if it names one.
-    func fault(in range: Range<Int>, namedBy refusal: NodeRefusal) -> (index: Int, fault: RecordFault)? {
+    /// The fault of the row for which the node has refused a request with the rows of `range`, if it names one.
+    func fault(in range: Range<Int>, namedBy refusal: NodeRefusal) -> RecordFault? {
         let prefix: String = "body.records["
         guard refusal.status == 422, var fault = refusal.fault, fault.location.hasPrefix(prefix) else { return nil }
         let rest: Substring = fault.location.dropFirst(prefix.count)
         guard let offset = Int(rest.prefix { $0 != "]" }), (0..<range.count).contains(offset) else { return nil }
         fault.location = String(rest.drop { $0 != "]" }.dropFirst())
-        return (range.lowerBound + offset, RecordFault(places[range.lowerBound + offset], fault))
+        return RecordFault(places[range.lowerBound + offset], fault)
     }
 
     /// All such rows. Only the first few have a fault to show.
-    func faults(in range: Range<Int>, listedBy refusal: NodeRefusal) -> [(index: Int, fault: RecordFault?)] {
-        refusal.faultyRecords.compactMap { (entry: JSONObject) -> (index: Int, fault: RecordFault?)? in
+    func faults(in range: Range<Int>, listedBy refusal: NodeRefusal) -> [RecordFault?] {
+        refusal.body.objects(Operation.faultyRecordsMember).compactMap { (entry: JSONObject) -> RecordFault?? in
             guard let offset = entry.integer("index"), (0..<Int64(range.count)).contains(offset) else { return nil }
             let index: Int = range.lowerBound + Int(offset)
-            guard let message = entry.string("message") else { return (index, nil) }
+            guard let message = entry.string("message") else { return .some(nil) }
             let fault = RequestFault(message: message, location: entry.string("location") ?? "", value: entry["value"])
-            return (index, RecordFault(places[index], fault))
+            return RecordFault(places[index], fault)
         }
     }
 

@@ -19,14 +19,14 @@ package struct NodeRefusal: Error, CustomStringConvertible {
     package let description: String
     /// The first fault of the request, if the problem names any.
     let fault: RequestFault?
-    /// For an import: each record at fault.
-    let faultyRecords: [JSONObject]
+    /// The whole problem.
+    package let body: JSONObject
 
     /// A refusal as a client has read it.
-    package init(status: UInt, description: String, fault: RequestFault? = nil, faultyRecords: [JSONObject] = []) {
+    package init(status: UInt, description: String, fault: RequestFault? = nil, body: JSONObject = JSONObject()) {
         self.status = status
         self.description = description
         self.fault = fault
-        self.faultyRecords = faultyRecords
+        self.body = body
     }
 }

@@ -10,13 +10,13 @@ extension Node {
         return !notAsked.isEmpty || store.gc.state.roster.hasEvictedReplicas
     }
 
-    /// Throws if the write of an import would set a counter to a total with increments that may yet arrive. Every export has
+    /// The loss if a write of an import would set a counter to a total with increments that may yet arrive. Every export has
     /// `created_at`, so a record without it is new input.
     ///
     /// A replica in `notAsked` may have increments of any record. An evicted node may never return, so it holds up only the
     /// rows that name its increments.
-    package func refuseTotals(in rows: [(RecordWrite, LastIncrements)], by rules: RecordRules, notAsked: [String])
-        async throws(NodeError)
+    package func lossOfTotals(in rows: [(RecordWrite, LastIncrements)], by rules: RecordRules, notAsked: [String])
+        async throws(NodeError) -> [Loss]
     {
         let store: Store = try servingStore
         let roster: Roster = store.gc.state.roster
@@ -39,15 +39,10 @@ extension Node {
                 do { ended = try await store.lastWrite(of: write.key) } catch { throw NodeError(error) }
                 if createdAt <= ended ?? (isOfEvicted ? .min : collectedUpTo) { continue }
             }
-            let names: String = isOfEvicted ? "an evicted node" : notAsked.prefix(10).joined(separator: ", ")
-            let remedy: String =
-                isOfEvicted
-                ? "let that node return first, or import with --force if it never will"
-                : "import when all replicas are up, or with --force"
-            throw NodeError(
-                .unavailable,
-                "the node could not ask \(names), so increments in the record \(write.key.id.debugDescription) "
-                    + "could count twice; \(remedy)")
+            let names: [String] = isOfEvicted ? ["an evicted node"] : Array(notAsked.prefix(10))
+            return Loss.ofAbsent(
+                names, "increments in the record \(write.key.id.debugDescription) could count twice once it is back")
         }
+        return []
     }
 }

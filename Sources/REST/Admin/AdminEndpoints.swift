@@ -65,11 +65,28 @@ struct AdminEndpoints: Sendable {
             doubt = (doubt.map { $0 + ", and " } ?? "") + "the node could not take over some writes by SQL yet"
         }
         let layouts: [CollectionLayout] = node.declarations.collections.map(\.layout)
+        let choice: HiddenValues.Choice? = arguments.text(ACSOperations.Operation.Parameter.hidden.name).flatMap(HiddenValues.Choice.init)
+        let unchosen: HiddenValues? =
+            choice == nil ? layouts.first { source == .collection($0.name) }.map(HiddenValues.init) : nil
+        if var hidden = unchosen {
+            var items: [Item] = []
+            repeat {
+                guard client.isThere(), !parts.isStopping else { throw Problem.notReady }
+                items = try await node.items(of: source, after: items.last?.key, maxBytes: DownloadSlot.pieceBytes)
+                hidden.add(items)
+            } while !items.isEmpty
+            try hidden.check()
+        }
         let first: [Item] = try await node.items(of: source, after: nil, maxBytes: DownloadSlot.pieceBytes)
         let body = ResponseBody { writer in
             var items: [Item] = first
             while let last = items.last?.key {
-                try await writer.write(ByteBuffer(lines: items, layouts, areRescued: source == .rescued))
+                // A peer with another declaration may have written such a value since.
+                var hidden: HiddenValues? = unchosen
+                hidden?.add(items)
+                try hidden?.check()
+                try await writer.write(
+                    ByteBuffer(lines: items, layouts, areRescued: source == .rescued, omitsHidden: choice == .omit))
                 items = try await node.items(of: source, after: last, maxBytes: DownloadSlot.pieceBytes)
             }
             lease.release()

@@ -31,7 +31,16 @@ extension Schema {
     ).noted("With `Z` or an offset. The default is the time of the import.").example("2026-01-02T03:04:05.678Z")
 
     fileprivate static let importRequest = closedObject(
-        named: "Import", [.required("todos", array(of: importedTodo)), dryRunOfImport])
+        named: "Import", [.required("todos", array(of: importedTodo)), dryRunOfImport, totalsOfImport, .force])
+    private static let total: Schema = integer(0...1 << 50)
+    fileprivate static let totalsOfImport: Property = .optional(
+        "totals",
+        closedObject(
+            named: "ImportTotals",
+            ["updated", "deleted", "replaced_bytes", "without_id"].map { .optional($0, total) } + [.losses]
+        ).noted(
+            "What the other requests of this import would do: the sums of their dry runs, the rows that the caller has "
+                + "given new ids, and the losses that it knows of. The node judges them as one import."))
     fileprivate static let dryRunOfImport: Property = .optional(
         "dry_run", boolean.noted("Write nothing, and tell what the request would do."))
     fileprivate static let examplesOfImport: [Property] = ["created_ids", "updated_ids", "deleted_ids"].map {
@@ -42,7 +51,7 @@ extension Schema {
         [
             .required("created", integer(0...Int64.max).example(1)),
             .required("skipped", integer(0...Int64.max).noted("Todos whose `extern_id` existed.")),
-            nextImportBytes, examplesOfImport[0],
+            nextImportBytes, examplesOfImport[0], .losses,
         ])
     static let nextImportBytes: Property = .required(
         "max_bytes", integer(0...Int64.max).noted("The next request should have at most this many bytes."))
@@ -88,12 +97,21 @@ extension Operation {
             id: "admin-export-records", method: .get, path: "/admin/export/\(collection)", tag: AdminEndpoints.tag.name,
             summary: "Export the records of a collection",
             note:
-                "The records are sent while they are read, ordered by `id`. Writes during the export may show or not.",
-            parameters: [.collection],
+                "The records are sent while they are read, ordered by `id`. Writes during the export may show or not. "
+                + "If records have values that the declaration hides, a request without `hidden` gets 409, with their "
+                + "names in `\(HiddenValues.member)`.",
+            parameters: [.collection, .hidden],
             answer: Answer(
                 status: .ok, note: "One line of JSON for each record.", mediaType: "application/x-ndjson",
                 headers: [doubt]), errors: [.noSuchCollection, .downloadRuns], isAdmin: true
         ).onRecords()
+    }
+
+    /// The request with a value for `hidden`.
+    package static func exportRecords(of collection: String, hidden: HiddenValues.Choice?) -> Self {
+        var operation: Operation = exportRecords(of: collection)
+        if let hidden { operation.path += "?\(Parameter.hidden.name)=\(hidden.rawValue)" }
+        return operation
     }
 
     /// `POST` of many todos.
@@ -128,23 +146,20 @@ extension Operation {
                 [
                     .optional("records", .array(of: .object(named: "ImportedRecord", []))),
                     .optional("delete", .array(of: .recordID, upTo: maximumIDCount)),
-                    .optional("update", .boolean), Schema.dryRunOfImport,
-                    .optional(
-                        "force",
-                        Schema.boolean.noted(
-                            "Set exported counters although a replica is missing, which else gets 503.")),
+                    .optional("update", .boolean), Schema.dryRunOfImport, Schema.totalsOfImport, .force,
                 ]),
             answer: Answer(
                 status: .ok, note: "The writes are on the disk.",
                 schema: .object(
                     named: "RecordImportResult",
                     ["created", "updated", "deleted"].map { .required($0, count) } + [
-                        Schema.nextImportBytes, Schema.Property.notAsked,
+                        Schema.nextImportBytes, Schema.Property.notAsked, Schema.Property.losses,
+                        .optional("replaced_bytes", count.noted("After a dry run: the size of the changed records.")),
                     ]
                         + Schema.examplesOfImport)),
             errors: [
                 .noSuchCollection,
-                Problem(status: .conflict, detail: "a row has the unique key of a record with another id"),
+                Problem(status: .conflict, detail: "the import would lose data, or a row has the unique key of another record"),
             ], isAdmin: true
         ).onRecords()
         // The request puts two levels around each record.
@@ -166,6 +181,9 @@ extension Problem {
 }
 
 extension Operation.Parameter {
+    static let hidden = Operation.Parameter(
+        "hidden", in: .query, .string(values: HiddenValues.Choice.allCases.map(\.rawValue)),
+        "`keep` puts the values that the declaration hides into `_stored`, and `omit` leaves them out.")
     static let collection = Operation.Parameter(
         "collection", in: .path, .string(), "A declared collection.")
 }

@@ -12,9 +12,6 @@ internal import HummingbirdCore
 
 /// Takes the requests of the command `import`, and tells it how large the next one may be.
 final class ImportEndpoints: Sendable {
-    /// The answer to a dry run names so many ids for each kind of change.
-    private static let exampleCount: Int = 10
-
     private let node: Node
     private let feed: EventFeed
     private let log: ImportLog
@@ -28,7 +25,10 @@ final class ImportEndpoints: Sendable {
 
     var ofTodos: Endpoint {
         Endpoint(.importTodos) { [self] arguments in
-            if arguments.body.boolean("dry_run") == true { return try await foresee(arguments.body.objects("todos")) }
+            let consent = Consent(arguments.body)
+            let losses: [Loss] = Self.givenLosses(in: arguments.body)
+            try consent.check(losses)
+            if consent.isDryRun { return try await foresee(arguments.body.objects("todos"), losses: losses) }
             let todos: [TodoWrite] = arguments.body.objects("todos").map(Self.todo)
             let (counts, size) = try await write {
                 let created: Int = try await node.writeLocally(todos)
@@ -37,10 +37,10 @@ final class ImportEndpoints: Sendable {
             log.add(counts, to: "todos", by: arguments)
             return .json(
                 .ok,
-                [
+                .object(ifAny: [
                     "created": .integer(counts.created), "skipped": .integer(counts.skipped),
-                    "max_bytes": size,
-                ])
+                    "max_bytes": size, "losses": JSONValue.losses(losses),
+                ]))
         }
     }
 
@@ -50,114 +50,117 @@ final class ImportEndpoints: Sendable {
                 throw Problem.noSuchCollection
             }
             // The other connections of this event loop must not wait for so many checks.
-            var (writes, partial): ([RecordWrite], [(index: Int, row: PartialRow)]) = try await Task.detached {
+            var (writes, partial): ([RecordWrite], [Int: PartialRow]) = try await Task.detached {
                 [body = arguments.body, writer = arguments.caller.name(in: rules.declaration)] in
                 try Self.writes(body, rules, by: writer)
             }.value
             if arguments.text(Operation.Parameter.importMode.name) != nil {
                 for index in writes.indices { writes[index].uniqueKey = nil }
             }
-            let isDryRun: Bool = arguments.body.boolean("dry_run") == true
-            var notAsked: [String] = []
-            if writes.isEmpty {
-                if isDryRun { notAsked = try await node.catchUp(on: nil) }
-            } else if !rules.declaration.layout.counters.isEmpty {
-                notAsked = try await catchUp(on: rules.declaration.name, for: arguments)
-            }
-            // A refusal comes before the first write, so that the caller's counts stay right.
-            try await checkAll(writes, partial, rules)
-            if !rules.declaration.layout.counters.isEmpty, arguments.body.boolean("force") != true,
-                try node.mayLackIncrements(notAsked: notAsked)
-            {
-                // The totals are compared with those of the record that has the key.
-                for index in writes.indices where writes[index].uniqueKey?.selectsRecord == true {
-                    if let holder = try await writes[index].foreseen(by: rules, on: node)?.record {
-                        writes[index].key = holder.key
-                    }
-                }
-                let increments: [LastIncrements] = arguments.body.objects("records").map(LastIncrements.init(line:))
-                do {
-                    try await node.refuseTotals(in: Array(zip(writes, increments)), by: rules, notAsked: notAsked)
-                } catch {
-                    caughtUp.update { $0 = nil }
-                    throw error
-                }
-            }
-            if isDryRun { return try await foresee(writes, rules, notAsked: notAsked) }
-            let (counts, size) = try await write { try await carryOut(writes, rules) }
-            log.add(counts, to: rules.declaration.name, by: arguments)
-            return .json(
-                .ok,
-                .object(ifAny: [
-                    "created": .integer(counts.created), "updated": .integer(counts.updated),
-                    "deleted": .integer(counts.deleted), "max_bytes": size, "not_asked": JSONValue.notAsked(notAsked),
-                ]))
+            return try await answer(arguments, writes, partial, rules)
         }
     }
 
-    /// Throws a 422 unless the row meets a record that it fits. A row that is only skipped fits any.
-    private func check(_ row: PartialRow, of write: RecordWrite, at index: Int, _ rules: RecordRules) async throws {
-        let record: UserRecord? = try await write.livingRow(in: rules.declaration.layout, on: node)?.record
-        guard record == nil || write.action == .sync else { return }
-        let faults: [RequestFault] = row.faults(over: record)
-        guard faults.isEmpty else { throw Self.error(faults, ofRecord: index) }
-    }
-
-    /// Throws the problem of the first row that the stored records refuse, with a list of all such rows.
-    private func checkAll(_ writes: [RecordWrite], _ partial: [(index: Int, row: PartialRow)], _ rules: RecordRules)
-        async throws
+    /// The requests of a run are judged together, by the one with `totals`. So its dry runs and its forced requests are not
+    /// judged as imports of their own.
+    private func answer(_ arguments: Arguments, _ writes: [RecordWrite], _ partial: [Int: PartialRow], _ rules: RecordRules)
+        async throws -> Response
     {
-        var rest: ArraySlice<(index: Int, row: PartialRow)> = partial[...]
-        let hasKey: Bool = !rules.declaration.key.isEmpty
-        guard hasKey || !rest.isEmpty else { return }
-        var first: Problem?
-        var listed: [JSONValue] = []
-        for (index, write) in writes.enumerated() {
-            let problem: Problem
-            do {
-                if rest.first?.index == index { try await check(rest.removeFirst().row, of: write, at: index, rules) }
-                if hasKey, write.action == .sync, write.uniqueKey?.selectsRecord != true {
-                    _ = try await write.foreseen(by: rules, on: node)
-                }
-                continue
-            } catch let error as NodeError where error.code == .invalid {
-                problem = Problem(error)
-            } catch let conflict as Problem {
-                problem = conflict
-            }
-            first = first ?? problem
-            var entry = JSONObject([("index", JSONValue.integer(index))])
-            if listed.count < Self.exampleCount {
-                let fault: RequestFault? = problem.faults.first
-                entry.append("message", .string(fault?.message ?? problem.detail))
-                entry.append("location", .string("body" + (fault?.location.drop { $0 != "]" }.dropFirst() ?? "")))
-                if fault?.value == JSONValue.null { entry.append("value", .null) }
-            }
-            listed.append(.object(entry))
+        let body: JSONObject = arguments.body
+        let declaration: CollectionDeclaration = rules.declaration
+        let consent = Consent(body)
+        let isPart: Bool =
+            arguments.text(Operation.Parameter.importRun.name) != nil && body["totals"] == nil
+            && (consent.isDryRun || consent.isForced)
+        let isChecked: Bool = isPart && !consent.isDryRun
+        var totals: ImportTotals = Self.givenTotals(in: body)
+        let deletes: Bool = totals.deletedCount > 0 || !body.strings("delete").isEmpty
+        let asksWhoIsAway: Bool = consent.isDryRun && writes.isEmpty && body["totals"] == nil
+        let setsCounters: Bool = !writes.isEmpty && !declaration.layout.counters.isEmpty
+        var notAsked: [String] = []
+        if setsCounters || asksWhoIsAway || deletes && !isPart { notAsked = try await catchUp(on: declaration, for: arguments) }
+
+        // A refusal comes before the first write, so that the caller's counts stay right.
+        let mayFailOrReplace: Bool = deletes || body.boolean("update") == true || !declaration.layout.sets.isEmpty
+        let needsForecast: Bool = consent.isDryRun || !partial.isEmpty || mayFailOrReplace && !isChecked
+        let forecast = try await ImportForecast(of: needsForecast ? writes : [], partial: partial, by: rules, on: node)
+        var losses: [Loss] = Self.givenLosses(in: body)
+        if setsCounters, !isChecked { losses += try await lossOfCounters(in: writes, of: body, rules, notAsked: notAsked) }
+        if !isPart {
+            totals.updatedCount += forecast.updated.count
+            totals.deletedCount += forecast.deleted.count
+            totals.replacedBytes += forecast.replacedBytes
+            losses += try await node.losses(ofImport: totals, into: declaration, notAsked: notAsked)
         }
-        first?.members.append(Operation.faultyRecordsMember, .array(listed))
-        if let first { throw first }
+        do { try consent.check(losses) } catch {
+            caughtUp.update { $0 = nil }
+            throw error
+        }
+
+        var counts = ImportCounts(
+            created: forecast.created.count, updated: forecast.updated.count, deleted: forecast.deleted.count)
+        var size: JSONValue = .integer(Operation.sharedImportBytes)
+        if !consent.isDryRun, !writes.isEmpty || body["totals"] == nil {
+            (counts, size) = try await write { try await carryOut(writes, rules) }
+            log.add(counts, to: declaration.name, by: arguments)
+        }
+        func examples(_ ids: [String]) -> JSONValue? { consent.isDryRun ? ImportForecast.examples(ids) : nil }
+        return .json(
+            .ok,
+            .object(ifAny: [
+                "created": .integer(counts.created), "updated": .integer(counts.updated),
+                "deleted": .integer(counts.deleted), "max_bytes": size, "created_ids": examples(forecast.created),
+                "updated_ids": examples(forecast.updated), "deleted_ids": examples(forecast.deleted),
+                "replaced_bytes": consent.isDryRun ? .integer(forecast.replacedBytes) : nil,
+                "not_asked": JSONValue.notAsked(notAsked), "losses": JSONValue.losses(losses),
+            ]))
     }
 
-    /// `faults` have the locations that they would have in a body of their own.
-    private static func error(_ faults: [RequestFault], ofRecord index: Int) -> NodeError {
-        NodeError(
-            faults: faults.map {
-                let location: String = "body.records[\(index)]" + $0.location.dropFirst("body".count)
-                return RequestFault(message: $0.message, location: location, value: $0.value)
-            })
+    private func lossOfCounters(in asked: [RecordWrite], of body: JSONObject, _ rules: RecordRules, notAsked: [String])
+        async throws -> [Loss]
+    {
+        guard try node.mayLackIncrements(notAsked: notAsked) else { return [] }
+        var writes: [RecordWrite] = asked
+        // The totals are compared with those of the record that has the key.
+        for index in writes.indices where writes[index].uniqueKey?.selectsRecord == true {
+            if let holder = try await writes[index].livingRow(in: rules.declaration.layout, on: node) {
+                writes[index].key = holder.key
+            }
+        }
+        let increments: [LastIncrements] = body.objects("records").map(LastIncrements.init(line:))
+        return try await node.lossOfTotals(in: Array(zip(writes, increments)), by: rules, notAsked: notAsked)
+    }
+
+    /// What the other requests of the import would do.
+    private static func givenTotals(in body: JSONObject) -> ImportTotals {
+        let given: JSONObject = body.object("totals")
+        var totals = ImportTotals()
+        totals.updatedCount = Int(given.integer("updated") ?? 0)
+        totals.deletedCount = Int(given.integer("deleted") ?? 0)
+        totals.replacedBytes = given.integer("replaced_bytes") ?? 0
+        totals.idlessCount = Int(given.integer("without_id") ?? 0)
+        return totals
+    }
+
+    /// Those that the caller has found in its file, or in the answers to its dry runs.
+    private static func givenLosses(in body: JSONObject) -> [Loss] {
+        body.object("totals").objects("losses").map {
+            Loss($0.string("cause").flatMap(Loss.Cause.init) ?? .omittedValues, $0.string("message") ?? "")
+        }
     }
 
     /// Catches up once for the requests of one import. Later comparisons would wait for its own rows to spread.
-    private func catchUp(on collection: String, for arguments: Arguments) async throws -> [String] {
-        guard let run = arguments.text(Operation.Parameter.importRun.name).map({ "\(collection)/\($0)" }) else {
-            return try await node.catchUp(on: collection)
+    private func catchUp(on declaration: CollectionDeclaration, for arguments: Arguments) async throws -> [String] {
+        // Only a counter depends on the writes by SQL to other records than those of the request.
+        let edited: String? = declaration.layout.counters.isEmpty ? nil : declaration.name
+        guard let run = arguments.text(Operation.Parameter.importRun.name).map({ "\(declaration.name)/\($0)" }) else {
+            return try await node.catchUp(on: edited)
         }
         let notAsked: [String]
         if let last = caughtUp.value, last.run == run, last.at.duration(to: .now) < .seconds(10) {
             notAsked = last.notAsked
         } else {
-            notAsked = try await node.catchUp(on: collection)
+            notAsked = try await node.catchUp(on: edited)
         }
         caughtUp.update { $0 = (run, .now, notAsked) }
         return notAsked
@@ -190,42 +193,18 @@ final class ImportEndpoints: Sendable {
         return counts
     }
 
-    /// The answer to a dry run. It only reads, so other writes need not wait for it.
-    private func foresee(_ writes: [RecordWrite], _ rules: RecordRules, notAsked: [String]) async throws -> Response {
-        var (created, updated, deleted): ([String], [String], [String]) = ([], [], [])
-        for write in writes {
-            guard let (record, values) = try await write.foreseen(by: rules, on: node) else {
-                if write.action != .delete { created.append(write.key.id) }
-                continue
-            }
-            if write.action == .delete { deleted.append(write.key.id) }
-            if values.contains(where: { record[$0.name] != $0.value }) { updated.append(record.key.id) }
-        }
-        return .json(
-            .ok,
-            .object(ifAny: [
-                "created": .integer(created.count), "updated": .integer(updated.count),
-                "deleted": .integer(deleted.count), "max_bytes": .integer(Operation.sharedImportBytes),
-                "created_ids": Self.examples(created), "updated_ids": Self.examples(updated),
-                "deleted_ids": Self.examples(deleted), "not_asked": JSONValue.notAsked(notAsked),
-            ]))
-    }
-
-    private func foresee(_ todos: [JSONObject]) async throws -> Response {
+    private func foresee(_ todos: [JSONObject], losses: [Loss]) async throws -> Response {
         var (created, seen): ([String], Set<ByteString>) = ([], [])
         for id in todos.compactMap({ $0.string("extern_id") }) where seen.insert(ByteString(id)).inserted {
             if try await node.todo(.externID(id)) == nil { created.append(id) }
         }
         return .json(
             .ok,
-            [
+            .object(ifAny: [
                 "created": .integer(created.count), "skipped": .integer(todos.count - created.count),
-                "max_bytes": .integer(Operation.sharedImportBytes), "created_ids": Self.examples(created),
-            ])
-    }
-
-    private static func examples(_ ids: [String]) -> JSONValue {
-        .array(ids.prefix(exampleCount).map(JSONValue.string))
+                "max_bytes": .integer(Operation.sharedImportBytes), "created_ids": ImportForecast.examples(created),
+                "losses": JSONValue.losses(losses),
+            ]))
     }
 
     private static func todo(_ object: JSONObject) -> TodoWrite {
@@ -238,11 +217,11 @@ final class ImportEndpoints: Sendable {
 
     /// The writes, and the partial rows among them. Throws a 422 with the faults of the first record that has any.
     private static func writes(_ body: JSONObject, _ rules: RecordRules, by writer: String) throws(NodeError) -> (
-        [RecordWrite], [(index: Int, row: PartialRow)]
+        [RecordWrite], [Int: PartialRow]
     ) {
         let updates: Bool = body.boolean("update") == true
         var writes: [RecordWrite] = []
-        var partial: [(index: Int, row: PartialRow)] = []
+        var partial: [Int: PartialRow] = [:]
         for (index, record) in body.objects("records").enumerated() {
             if let exported = ExportedRecord(line: record, of: rules.declaration.name) {
                 writes.append(rules.restored(exported, updates: updates))
@@ -250,14 +229,14 @@ final class ImportEndpoints: Sendable {
             }
             guard record.object(ExportedRecord.member)["hidden"] == nil else {
                 let message: String = "an edited line cannot keep hidden values; remove this member"
-                throw error(
+                throw NodeError(
                     [RequestFault(message: message, location: "body.\(ExportedRecord.member)")], ofRecord: index)
             }
             let row: PartialRow?
             do { row = try PartialRow(record, by: rules) } catch {
-                throw Self.error(error.requestFaults, ofRecord: index)
+                throw NodeError(error.requestFaults, ofRecord: index)
             }
-            if let row { partial.append((index, row)) }
+            if let row { partial[index] = row }
             writes.append(try rules.imported(record, partial: row, updates: updates, by: writer))
         }
         if !rules.declaration.key.isEmpty { try checkKeys(of: writes, body.objects("records")) }

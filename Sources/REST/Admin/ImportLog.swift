@@ -70,7 +70,8 @@ final class ImportLog: Sendable {
 extension Operation.Parameter {
     package static let importRun: Operation.Parameter = Operation.Parameter(
         "Import-Run", in: .header, .string(),
-        "A word that all requests of one import share, and ` last` behind it in the last one. They get one line in the log."
+        "A word that all requests of one import share, and ` last` behind it in the last one. They get one line in the log, "
+            + "and those with `force` or `dry_run` leave the judging of losses to the one with `totals`."
     )
     package static let importMode = Operation.Parameter(
         "Import-Mode", in: .header, .string(values: ["replace"]),

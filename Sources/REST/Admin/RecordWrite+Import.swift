@@ -10,18 +10,6 @@ extension RecordWrite {
     /// Whether the write fails if only a record with another id has its key.
     var needsOwnRecord: Bool { action == .sync && uniqueKey?.selectsRecord == false }
 
-    /// The living record that the write would meet, and the values that it would give it. Throws where it would fail.
-    func foreseen(by rules: RecordRules, on node: Node) async throws -> (record: UserRecord, values: [Value])? {
-        guard let row = try await livingRow(in: rules.declaration.layout, on: node), let record = row.record else {
-            return nil
-        }
-        guard action == .sync else { return (record, []) }
-        do { return (record, try resolved(over: row).changes.values) } catch let rejection as FieldRejection {
-            let error: NodeError = rules.error(for: rejection)
-            throw NodeError(error.code, "the record \(record.key.id.debugDescription): \(error)")
-        }
-    }
-
     /// The record that the write would meet.
     func livingRow(in layout: CollectionLayout, on node: Node) async throws -> EncodedRow? {
         if let own = try await node.row(key) { return own }

@@ -33,7 +33,7 @@ extension UserRecord {
 extension ByteBuffer {
     /// The lines of an export. A record shows the fields of its layout; without one all fields, under their stored names. A
     /// rescued record has the member `_collection`, and all its fields.
-    package init(lines items: [Item], _ layouts: [CollectionLayout], areRescued: Bool = false) {
+    package init(lines items: [Item], _ layouts: [CollectionLayout], areRescued: Bool = false, omitsHidden: Bool = false) {
         self.init()
         for item in items {
             switch item {
@@ -52,7 +52,9 @@ extension ByteBuffer {
                     : layout?.fields.map {
                         ($0.name, $0.storedName, $0.hides(record[$0.storedName]) ? .null : record.content(of: $0))
                     }
-                ExportedRecord(record)?.write(
+                var exported: ExportedRecord? = ExportedRecord(record)
+                if omitsHidden, let layout { exported?.values.removeAll(where: layout.hides) }
+                exported?.write(
                     showing: shown ?? record.allFields(namedBy: layout),
                     after: areRescued ? [(UserRecord.collectionMember, .string(name))] : [], to: &self)
             }

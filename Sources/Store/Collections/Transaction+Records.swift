@@ -10,11 +10,7 @@ extension Transaction: RecordWriter {
     mutating func write(_ asked: [RecordWrite], mode: RecordWrite.Mode, key: IdempotencyKey? = nil) throws(StoreError)
         -> [RecordOutcome]
     {
-        // A dry run must not use the last room.
-        if state.tableWork.editCount > 0, mode != .dryRun || !isShortOfRoom {
-            for index in asked.indices { try takeEdit(of: asked[index].key) }
-        }
-        let writes: [RecordWrite] = try addingKeyCandidates(to: asked, mode: mode)
+        let writes: [RecordWrite] = try prepare(asked, mode: mode)
         guard mode == .separate else {
             let plan: RecordPlan<StoredRow> = try plan(writes, mode: mode, key: key)
             if let refused = try outcomesOverQuota(writes, plan) { return refused }
@@ -39,6 +35,24 @@ extension Transaction: RecordWriter {
             if changes.touchedBytes > limit { break }
         }
         return outcomes
+    }
+
+    /// See `Store.forecast`.
+    mutating func forecast(_ asked: [RecordWrite]) throws(StoreError) -> WriteForecast {
+        let writes: [RecordWrite] = try prepare(asked, mode: .dryRun)
+        let plan: RecordPlan<StoredRow> = try plan(writes, mode: .separate)
+        let replaced: [EncodedRow] = plan.rows.compactMap { $0.old?.encoded }.filter { $0.record?.isDeleted == false }
+        return WriteForecast(outcomes: plan.outcomes, replacedBytes: replaced.reduce(0) { $0 + $1.bytes.count })
+    }
+
+    /// Takes over the edits by SQL of the writes' records, and finds the records that may have their keys.
+    @inline(__always)
+    private mutating func prepare(_ asked: [RecordWrite], mode: RecordWrite.Mode) throws(StoreError) -> [RecordWrite] {
+        // A dry run must not use the last room.
+        if state.tableWork.editCount > 0, mode != .dryRun || !isShortOfRoom {
+            for index in asked.indices { try takeEdit(of: asked[index].key) }
+        }
+        return try addingKeyCandidates(to: asked, mode: mode)
     }
 
     private mutating func store(_ plan: RecordPlan<StoredRow>) throws(StoreError) -> [RecordOutcome] {

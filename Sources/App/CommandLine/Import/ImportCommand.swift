@@ -23,8 +23,10 @@ struct ImportCommand: AsyncParsableCommand {
         with these names. The content decides the format and the separator. The output of 'export', \
         'todos list --json' and GET /todos fits as it is.
 
-        A todo whose extern_id exists stays as it is, so an import can be repeated. A deleted todo is created again. \
-        The import stops at the first fault and names its line; the todos before it are imported.
+        A todo whose extern_id exists stays as it is, so an import can be repeated. A deleted todo is created again.
+
+        The command checks the whole input before it writes. At a fault it names the line, and writes nothing. It also \
+        writes nothing if the import would lose data, unless you add --force.
         """, failure: "the import is incomplete")
 
     @Argument(help: "The file; - is the standard input.", completion: .file()) var file = "-"
@@ -36,16 +38,11 @@ struct ImportCommand: AsyncParsableCommand {
     var updates = false
     @Flag(name: CommandLineNames.both("replace"), help: "Like --update; then delete the records that the file lacks.")
     var replaces = false
-    @Flag(name: CommandLineNames.both("dry-run"), help: "Only tell what would change, and count the faulty rows.")
+    @Flag(name: CommandLineNames.both("dry-run"), help: "Only tell what would change or be lost, and count the faulty rows.")
     var isDryRun: Bool = false
-    @Flag(
-        name: CommandLineNames.both("yes"),
-        help: "Do not ask before --replace deletes most of a collection, or while a member is missing.")
+    @Flag(name: CommandLineNames.both("yes"), help: "Has no effect, since the command asks no question.")
     var isConfirmed: Bool = false
-    @Flag(
-        name: CommandLineNames.both("force"),
-        help: "Set exported counters although a member is missing. Increments that only it has can count twice.")
-    var isForced: Bool = false
+    @OptionGroup var force: ForceOption
     @Flag(
         name: CommandLineNames.both("verbatim"),
         help: "Write a table's cells also where a spreadsheet seems to have damaged a stored value or id.")
@@ -76,32 +73,59 @@ struct ImportCommand: AsyncParsableCommand {
             let input: InputFile = try InputFile(file, encoding: options.reading.encoding)
             return try await NodeClient.with(node) { try await importTodos(from: input, $0) }
         }
-        try await NodeClient.with(node) { client in
-            let sources: [RecordSource] = try await wanted(among: all, client)
-            database?.notes.forEach(TerminalProgress.warn)
-            // A missing declaration, a repeated key or the answer no stops the command before it has written any table.
-            let declarations: [CollectionDeclaration] = try await client.declarations(of: sources.map(\.collection))
-            var absent = AbsentReplicas()
-            if replaces, let first = declarations.first {
-                try await absent.find {
-                    try await client.call(.importRecords(into: first.name), ["dry_run": .boolean(true)])
-                }
-            }
-            var warned: [AbsentReplicas] = []
-            for (source, declaration) in zip(sources, declarations) {
-                try await check(source, declaration, client)
-                warned.append(try await announceDeletes(of: source, declaration, absent, client))
-            }
-            var failures: [String] = []
-            for (index, source) in sources.enumerated() {
-                do {
-                    try await importRecords(from: source, declarations[index], warned[index], client)
-                } catch let failure as CommandFailure where isDryRun {
-                    failures.append("\(failure)")
-                }
-            }
-            if !failures.isEmpty { throw CommandFailure(failures.joined(separator: "\n")) }
+        try await NodeClient.with(node) { try await importRecords(from: all, of: database, $0) }
+    }
+
+    private func importTodos(from input: InputFile, _ client: NodeClient) async throws {
+        let importer = Importer(into: ImportTarget(client, collection: nil, mode: .skip), isDryRun: isDryRun)
+        let verdict: JSONObject
+        do {
+            try await importer.check(todosOf: input, reading: options.reading)
+            verdict = try await importer.judge(isForced: force.isGiven)
+        } catch {
+            let mayBeRecords: Bool = error is RecordFault && importer.todoCount == 0
+            throw CommandFailure("\(error)\nNothing is changed." + (mayBeRecords ? "\nA file of records needs --collection." : ""))
         }
+        do { try await write(importer, after: verdict) } catch {
+            throw CommandFailure(
+                "\(error)\n\(Self.incomplete(importer)) It is safe to run it again: it skips the todos that exist.")
+        }
+        try show(importer, verdict)
+    }
+
+    /// A fault or a loss in any table stops the command before it has written another.
+    private func importRecords(from all: [RecordSource], of database: DatabaseSource?, _ client: NodeClient) async throws {
+        let sources: [RecordSource] = try await wanted(among: all, client)
+        database?.notes.forEach(TerminalProgress.warn)
+        let declarations: [CollectionDeclaration] = try await client.declarations(of: sources.map(\.collection))
+        var omissions: [String] = collection == nil ? try database?.omissions(besides: sources) ?? [] : []
+        var checked: [CheckedSource] = []
+        var failures: [String] = []
+        for (source, declaration) in zip(sources, declarations) {
+            do {
+                checked.append(try await check(source, declaration, omitting: omissions, client))
+            } catch {
+                failures.append(source.locate("\(error)"))
+                // The user should know of all losses before accepting them.
+                let isLoss: Bool = (error as? NodeRefusal)?.body.objects("losses").isEmpty == false
+                guard isLoss || isDryRun && error is RecordFault else { break }
+            }
+            omissions = []
+        }
+        for table in checked where failures.isEmpty || isDryRun {
+            do { try await write(table.importer, after: table.verdict) } catch {
+                throw CommandFailure("\(table.source.locate("\(error)"))\n\(Self.incomplete(table.importer))")
+            }
+            let absent: [String] = table.importer.tally.notAsked.names.sorted()
+            if table.setsCounters, !absent.isEmpty {
+                let text: String =
+                    "Warning: the node could not ask \(absent.joined(separator: ", ")). In the records that stay, "
+                    + "increments that only they have count on top of the imported counters."
+                TerminalProgress.warn(Terminal.errors.paint(text, .warning))
+            }
+            try show(table.importer, table.verdict, naming: collection == nil ? table.source.collection : nil)
+        }
+        if !failures.isEmpty { throw CommandFailure((failures + ["Nothing is changed."]).joined(separator: "\n")) }
     }
 
     /// Leaves out the optional tables that have no collection, and says so.
@@ -117,131 +141,51 @@ struct ImportCommand: AsyncParsableCommand {
         }
     }
 
-    private func importTodos(from input: InputFile, _ client: NodeClient) async throws {
-        let importer: Importer = Importer(client, into: nil, updates: false, isDryRun: isDryRun)
-        do {
-            try await importer.sendTodos(of: input, reading: options.reading)
-        } catch {
-            await importer.finish(after: error)
-            let advice: String = error is RecordFault ? "Correct this, and run" : "It is safe to run"
-            throw CommandFailure(
-                "\(error)\n\(importer.failureSummary) \(advice) it again: it skips the todos that exist."
-                    + (error is RecordFault && importer.isEmpty ? "\nA file of records needs --collection." : ""))
+    /// Reads the whole source, and lets the node judge its rows and its losses.
+    private func check(
+        _ given: RecordSource, _ declaration: CollectionDeclaration, omitting omissions: [String], _ client: NodeClient
+    ) async throws -> CheckedSource {
+        let source: RecordSource = try given.fitted(to: declaration)
+        if mode != .skip {
+            var start = try CollectionFile(source, into: declaration, mode: mode, isLast: false)
+            try start.demandField()
         }
-        await importer.finish()
-        if importer.isEmpty { TerminalProgress.warn("The input has no todos.") }
-        try show(importer)
+        let stored: StoredRecords? = try await client.storedRecords(for: given, declaration, mode: mode)
+        var records = try CollectionFile(
+            source, into: declaration, mode: mode, stored: stored, isVerbatim: isVerbatim, defersToNode: true)
+        let importer = Importer(into: ImportTarget(client, collection: declaration.name, mode: mode), isDryRun: isDryRun)
+        try await importer.check(&records, of: given)
+        let verdict: JSONObject = try await importer.judge(isForced: force.isGiven, omitting: omissions)
+        return CheckedSource(source: given, importer: importer, verdict: verdict, setsCounters: records.namesCounters)
     }
 
-    /// Throws for an update that sets no field. Before it writes to a collection with a `key`, throws at any fault.
-    private func check(_ source: RecordSource, _ declaration: CollectionDeclaration, _ client: NodeClient)
-        async throws
-    {
-        do {
-            if mode != .skip {
-                var start = try CollectionFile(
-                    source.fitted(to: declaration), into: declaration, mode: mode, isLast: false)
-                try start.demandField()
-            }
-            guard !declaration.key.isEmpty, !isDryRun else { return }
-            var records: CollectionFile = try await collectionFile(source, into: declaration, client, isLast: false)
-            try await makeImporter(into: declaration, isDryRun: true, client).check(&records)
-        } catch {
-            throw CommandFailure("\(source.locate("\(error)"))\nNothing is changed.")
+    /// Names the losses that `--force` has accepted before it writes.
+    private func write(_ importer: Importer, after verdict: JSONObject) async throws {
+        guard !isDryRun else { return }
+        for message in verdict.objects("losses").compactMap({ $0.string("message") }) {
+            TerminalProgress.warn(Terminal.errors.paint("Accepted by --force: \(message).", .warning))
         }
+        try await importer.write()
     }
 
-    private func makeImporter(into declaration: CollectionDeclaration, isDryRun: Bool, _ client: NodeClient) -> Importer
-    {
-        Importer(
-            client, into: declaration.name, updates: mode != .skip, replaces: replaces, isDryRun: isDryRun,
-            isForced: isForced)
-    }
-
-    private func importRecords(
-        from source: RecordSource, _ declaration: CollectionDeclaration, _ known: AbsentReplicas, _ client: NodeClient
-    ) async throws {
-        let importer: Importer = makeImporter(into: declaration, isDryRun: isDryRun, client)
-        let setsCounters: Bool
-        do {
-            var records: CollectionFile = try await collectionFile(source, into: declaration, client, isLast: true)
-            try await importer.send(&records, of: source, deletesOthers: replaces)
-            setsCounters = records.namesCounters
-        } catch {
-            await importer.finish(after: error)
-            // With a key, `check` would keep all of the source out.
-            let outcome: String = isDryRun && !declaration.key.isEmpty ? "Nothing is changed." : importer.failureSummary
-            throw CommandFailure("\(source.locate("\(error)"))\n\(outcome)")
-        }
-        await importer.finish()
-        var absent: AbsentReplicas = known
-        absent.note(importer.notAsked)
-        if importer.hasDeleted { absent.warn("Their changes to the deleted records are lost.") }
-        if setsCounters {
-            var counting = AbsentReplicas()
-            counting.note(importer.notAsked)
-            counting.warn(
-                "In the records that stay, increments that only they have count on top of the imported counters.")
-        }
-        try show(importer, naming: collection == nil ? declaration.name : nil, absent)
-    }
-
-    /// `isLast`: see `RecordSource.open`.
-    private func collectionFile(
-        _ source: RecordSource, into declaration: CollectionDeclaration, _ client: NodeClient, isLast: Bool
-    )
-        async throws -> CollectionFile
-    {
-        let stored: StoredRecords? = try await client.storedRecords(for: source, declaration, mode: mode)
-        return try CollectionFile(
-            source.fitted(to: declaration), into: declaration, mode: mode, isLast: isLast, stored: stored,
-            isVerbatim: isVerbatim, defersToNode: true)
-    }
-
-    /// Warns before `--replace` deletes records while replicas are absent. Asks a person at a terminal then, and before it
-    /// deletes more than half of a collection. That takes a reading of its own. Returns `found` after the warning.
-    private func announceDeletes(
-        of source: RecordSource, _ declaration: CollectionDeclaration, _ found: AbsentReplicas, _ client: NodeClient
-    ) async throws -> AbsentReplicas {
-        let asks: Bool = !isDryRun && !isConfirmed && file != "-" && Question.canBeAsked
-        guard replaces, asks || !found.isEmpty else { return found }
-        let (lackingCount, count): (Int, Int) = try await countLacking(in: source, declaration, client)
-        guard lackingCount > 0 else { return found }
-        let deletes: String =
-            "--replace will delete \(lackingCount) of the \(count.counted("record")) in \(declaration.name)."
-        var absent: AbsentReplicas = found
-        absent.warn("\(deletes) Their changes to these records are then lost, and no undo brings those back.")
-        if asks, !absent.isEmpty || 2 * lackingCount > count { try Question.demand(absent.isEmpty ? deletes : nil) }
-        return absent
-    }
-
-    /// How many of the stored records the source lacks. None if the import will stop before its deletes.
-    private func countLacking(in source: RecordSource, _ declaration: CollectionDeclaration, _ client: NodeClient)
-        async throws -> (lacking: Int, all: Int)
-    {
-        let ids: ScratchSet
-        do {
-            var records: CollectionFile = try await collectionFile(source, into: declaration, client, isLast: false)
-            ids = try records.readIDs()
-        } catch is RecordFault {
-            return (0, 0)
-        }
-        guard ids.count > 0 || source.table != nil else { return (0, 0) }
-        var (count, lackingCount): (Int, Int) = (0, 0)
-        try await client.eachPageOfIDs(of: declaration.name) { stored in
-            count += stored.count
-            lackingCount += try stored.count { try !ids.contains($0) }
-        }
-        return (lackingCount, count)
-    }
+    private static func incomplete(_ importer: Importer) -> String { "The import is incomplete. \(importer.tally.summary)." }
 
     /// `name`: the collection, where the command imports several.
-    private func show(_ importer: Importer, naming name: String? = nil, _ absent: AbsentReplicas = AbsentReplicas())
-        throws
-    {
-        let summary: String = (name.map { "\($0): " } ?? "") + importer.summary
-        var members: [(String, JSONValue)] = (name.map { [("collection", JSONValue.string($0))] } ?? []) + importer.json
-        if let names = absent.json { members.append(("not_asked", names)) }
-        try result.show(([summary] + importer.examples).joined(separator: "\n"), .object(JSONObject(members)))
+    private func show(_ importer: Importer, _ verdict: JSONObject, naming name: String? = nil) throws {
+        let tally: ImportTally = importer.tally
+        let summary: String = (name.map { "\($0): " } ?? "") + tally.summary
+        let losses: [String] = isDryRun ? force.lines(ofLossesIn: verdict, isDryRun: true) : []
+        var members: [(String, JSONValue)] = (name.map { [("collection", JSONValue.string($0))] } ?? []) + tally.json
+        if let listed = verdict["losses"] { members.append(("losses", listed)) }
+        try result.show(([summary] + tally.examples + losses).joined(separator: "\n"), .object(JSONObject(members)))
     }
+}
+
+/// A source that may be written.
+private struct CheckedSource {
+    let source: RecordSource
+    let importer: Importer
+    /// See `Importer.judge`.
+    let verdict: JSONObject
+    let setsCounters: Bool
 }

@@ -19,6 +19,7 @@ extension NodeClient {
             do {
                 return try await download(operation) { piece, _ in try take(piece) }
             } catch let refusal as NodeRefusal where refusal.status == 409 && ContinuousClock.now < deadline {
+                guard refusal.body[HiddenValues.member] == nil else { throw refusal }
                 if isFirst { TerminalProgress.warn("Waiting for another export of the node to end.") }
                 isFirst = false
                 try await Task.sleep(for: .seconds(1))
@@ -40,7 +41,7 @@ extension NodeClient {
         }
         // The table is read first: it may come through a pipe from an export, which has the node's turn until its end.
         guard var stored = try StoredRecords(forRowsOf: &file) else { return nil }
-        try await export(.exportRecords(of: declaration.name)) { try stored.add($0) }
+        try await export(.exportRecords(of: declaration.name, hidden: .omit)) { try stored.add($0) }
         return stored
     }
 }

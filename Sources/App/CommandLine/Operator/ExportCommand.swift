@@ -42,12 +42,19 @@ struct ExportCommand: AsyncParsableCommand {
         name: CommandLineNames.both("format"),
         help: "csv is a table for spreadsheets, with only the declared fields. (default: jsonl)")
     var format: Format?
+    @Option(
+        name: CommandLineNames.both("hidden"),
+        help: "What to do with stored values that the declaration hides. If there are any, the export needs this option.")
+    var hidden: HiddenValues.Choice?
     @OptionGroup var node: NodeOptions
     @OptionGroup var result: ResultOptions
 
     func validate() throws {
         guard from == nil || !node.namesAnotherNode else {
             throw ValidationError("--from and --url exclude each other")
+        }
+        guard format != .csv || hidden != .keep else {
+            throw ValidationError("a table has no place for hidden values; use --hidden omit, or --format jsonl")
         }
     }
 
@@ -65,17 +72,21 @@ struct ExportCommand: AsyncParsableCommand {
             }
         }
         var (count, table): (Int, CSVExport?) = (0, nil)
+        // The header waits for the first row, so that a refusal leaves no output.
+        var header: ByteBuffer?
         let doubt = try await read { layout in
             guard format == .csv, table == nil else { return }
             guard layout != nil || collection == nil else {
                 throw CommandFailure("the file has no declaration of the collection, so export it without --format csv")
             }
             table = CSVExport(layout)
-            try table.map { try write($0.header) }
+            header = table?.header
         } _: { piece in
+            try header.take().map(write)
             try write(table?.rows(of: piece) ?? piece)
             count += piece.lineCount
         }
+        try header.map(write)
         let warning = CopyWarning("export", doubt: doubt)
         if let target {
             let noun = collection == nil ? "todo" : "record"
@@ -105,8 +116,13 @@ struct ExportCommand: AsyncParsableCommand {
                 var absent = AbsentReplicas()
                 await absent.find(inHealthOf: client)
                 absent.warn("The export lacks the writes that only they have.")
-                let operation = collection.map { Operation.exportRecords(of: $0) } ?? .exportTodos
-                return try await client.export(operation, take)
+                let operation = collection.map { Operation.exportRecords(of: $0, hidden: hidden) } ?? .exportTodos
+                do { return try await client.export(operation, take) } catch let refusal as NodeRefusal
+                    where refusal.body[HiddenValues.member] != nil
+                {
+                    let cause: String = "\(refusal)".replacing(". " + HiddenValues.advice, with: "")
+                    throw refusalOfHidden(cause)
+                }
             }
         }
         let check = try FileCheck(from)
@@ -114,7 +130,8 @@ struct ExportCommand: AsyncParsableCommand {
             throw CommandFailure("\(from) is damaged: \(check.faults.joined(separator: "; "))")
         }
         if let collection {
-            try Self.records(in: collection, of: check, begin, take)
+            if hidden == nil { try refuseHidden(in: collection, of: check) }
+            try records(in: collection, of: check, begin, take)
         } else {
             if check.rows?.recordCount ?? 0 > 0 {
                 TerminalProgress.warn("The file also has records: see --collection.")
@@ -129,20 +146,40 @@ struct ExportCommand: AsyncParsableCommand {
         return check.isBulkLoading ? "the node had not finished its first sync" : check.label?.doubt
     }
 
-    private static func records(
+    private func refusalOfHidden(_ cause: String) -> CommandFailure {
+        let keep: String = format == .csv ? "--format jsonl --hidden keep" : "--hidden keep"
+        return CommandFailure(
+            "\(cause).\nAdd \(keep) to move the records with these values, or --hidden omit to leave the values out.")
+    }
+
+    private func refuseHidden(in collection: String, of check: FileCheck) throws {
+        let now: Int64 = Self.now(for: check)
+        var found: HiddenValues?
+        _ = try check.records(in: collection) { rows, layout in
+            found = found ?? layout.map(HiddenValues.init)
+            found?.add(rows.filter { $0.record?.isAlive(at: now) == true })
+        }
+        if let cause = found?.refusal { throw refusalOfHidden(cause) }
+    }
+
+    /// As at the start of a node, a slow clock brings back no record.
+    private static func now(for check: FileCheck) -> Int64 { max(WallClock.milliseconds(), check.confirmedMilliseconds) }
+
+    private func records(
         in collection: String, of check: FileCheck, _ begin: (CollectionLayout?) throws -> Void,
         _ take: (ByteBuffer) throws -> Void
     ) throws {
-        // As at the start of a node, a slow clock brings back no record.
-        let now: Int64 = max(WallClock.milliseconds(), check.confirmedMilliseconds)
+        let now: Int64 = Self.now(for: check)
         var expiredCount: Int = 0
         let isKnown: Bool = try check.records(in: collection) { rows, layout in
             let living: [Item] = rows.filter { $0.record?.isAlive(at: now) == true }
             expiredCount += rows.count - living.count
             try begin(layout)
-            try take(ByteBuffer(lines: living, layout.map { [$0] } ?? []))
+            try take(ByteBuffer(lines: living, layout.map { [$0] } ?? [], omitsHidden: hidden == .omit))
         }
         guard isKnown else { throw CommandFailure("\(check.path) has no collection \(RecordFault.quote(collection))") }
         if expiredCount > 0 { TerminalProgress.warn("Left out \(expiredCount.counted("expired record")).") }
     }
 }
+
+extension HiddenValues.Choice: ExpressibleByArgument {}

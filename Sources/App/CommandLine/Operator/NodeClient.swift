@@ -193,7 +193,7 @@ struct NodeClient: ImportDestination {
             let hint = status == 401 ? "; see --token-file" + advice : force
             let refusal = NodeRefusal(
                 status: status, description: "\(url) answered \(status): \(detail)\(hint)", fault: problem?.fault,
-                faultyRecords: body.objects(Operation.faultyRecordsMember))
+                body: body)
             guard status == 401, operation.isAdmin, response.isFromThisMachine,
                 let encoded = response.head.headers.first(name: HTTPField.Name.adminTokenFile.rawName),
                 let path = PercentEncoding.decode(encoded[...].utf8)
