@@ -118,7 +118,7 @@ struct DeclareCommand: AsyncParsableCommand {
 
     private static func wideNote(for collection: String) -> String {
         "Left out, since a collection has at most \(CollectionLayout.maxFieldCount) fields. Declare the collection "
-            + "\(collection) with the columns that you need; 'import' ignores the others."
+            + "\(collection) with the columns that you need; 'import --force' leaves out the others."
     }
 
     /// Refuses what `--collection` cannot be.
