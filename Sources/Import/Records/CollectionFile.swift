@@ -2,7 +2,7 @@ internal import ACSAPIValues
 internal import ACSCommands
 package import ACSNodeConfiguration
 internal import ACSReplicatedData
-package import ACSStore
+internal import ACSStore
 internal import AutoClusterSyncNode
 
 /// The records of a source, each as a declared collection takes it.

@@ -24,7 +24,7 @@ struct RepeatedTodos {
     mutating func insert(_ json: JSONValue, from record: Record) throws -> Bool {
         guard case .object(let todo) = json, let id = todo.string("extern_id") else { return true }
         var hasher = Hasher()
-        todo.string("todo").map(ByteString.init).hash(into: &hasher)
+        hasher.combine(todo.string("todo"))
         hasher.combine(todo.boolean("completed") == true)
         hasher.combine(todo.string("created_at"))
         let hash = String(UInt32(truncatingIfNeeded: hasher.finalize()))
