@@ -61,7 +61,9 @@ struct DatabaseCatalog {
     func virtualTablesWithRows(in database: ForeignDatabase) throws -> [String] {
         try others.filter { $0.kind == "virtual table" }.map(\.name).filter { name in
             try others.contains { other in
-                guard other.kind == "shadow table", [name + "_content", name + "_rowid"].contains(other.name) else { return false }
+                guard other.kind == "shadow table", [name + "_content", name + "_rowid"].contains(other.name) else {
+                    return false
+                }
                 return try !database.all("SELECT 1 FROM \(DatabaseTable.quoted(other.name)) LIMIT 1").isEmpty
             }
         }

@@ -50,7 +50,9 @@ final class DatabaseRows {
     private var found: [(kind: Oddity, values: String)] {
         zip(columns, oddities).flatMap { column, counts in
             Oddity.allCases.compactMap { kind in
-                counts[kind].map { (kind, "\($0.count.counted("value")) of \(RecordFault.quote(column)), the first in row \($0.row)") }
+                counts[kind].map {
+                    (kind, "\($0.count.counted("value")) of \(RecordFault.quote(column)), the first in row \($0.row)")
+                }
             }
         }
     }

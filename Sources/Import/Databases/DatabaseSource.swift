@@ -45,9 +45,11 @@ package struct DatabaseSource {
 
     /// The tables whose rows stay behind if only `wanted` is imported. See `CollectionFile.omissions`.
     package func omissions(besides wanted: [RecordSource]) throws -> [String] {
-        let others: [DatabaseTable] = sources.filter { source in !wanted.contains { $0.collection == source.collection } }
-            .compactMap(\.table)
-        let names: [String] = try others.filter { try $0.hasRows }.map(\.name) + catalog.virtualTablesWithRows(in: database)
+        let others: [DatabaseTable] = sources.filter { source in !wanted.contains { $0.collection == source.collection }
+        }
+        .compactMap(\.table)
+        let names: [String] =
+            try others.filter { try $0.hasRows }.map(\.name) + catalog.virtualTablesWithRows(in: database)
         guard !names.isEmpty else { return [] }
         return ["the import of this database would leave out the rows of \(RecordFault.quoteEach(names))"]
     }

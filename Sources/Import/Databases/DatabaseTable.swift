@@ -71,7 +71,8 @@ package struct DatabaseTable {
                         ? "Read the blobs of the key \(RecordFault.quote(heading)) as hexadecimal text."
                         : "Left out \(RecordFault.quote(heading)), since no field holds a blob.")
                 if !isKey, isBlob.integer == 1 {
-                    omissions.append("the import would leave out \(RecordFault.quote(heading)), since no field holds a blob")
+                    omissions.append(
+                        "the import would leave out \(RecordFault.quote(heading)), since no field holds a blob")
                 }
                 guard isKey else { continue }
             }

@@ -25,10 +25,12 @@ struct ChangedNumbers {
     /// `column` has the value as the file has it.
     mutating func note(_ column: Record.Field, in record: Record) {
         switch column.value {
-        case .string(let text) where text.utf8.count <= Self.maxMajorCount + 3: noteVersion(text, of: column.name, in: record)
+        case .string(let text) where text.utf8.count <= Self.maxMajorCount + 3:
+            noteVersion(text, of: column.name, in: record)
         case .string(let text), .number(let text):
             guard text.utf8.count > Self.exactDigitCount, case let digits = text.drop(while: { "+-0".contains($0) }),
-                digits.utf8.allSatisfy(\.isDecimalDigit), let number = Double(digits), String(format: "%.0f", number) != digits
+                digits.utf8.allSatisfy(\.isDecimalDigit), let number = Double(digits),
+                String(format: "%.0f", number) != digits
             else { return }
             report("would round \(RecordFault.quote(text))", of: column.name, in: record)
         case .null, .boolean, .array, .object: break
@@ -41,7 +43,8 @@ struct ChangedNumbers {
         let major: Substring = text[..<point]
         let minor: Substring = text[point...].dropFirst()
         let isPadded: Bool = minor == "10" || minor == "20"
-        guard isPadded || minor.utf8.count == 1 && minor != "0" && minor != "5", major.utf8.count <= Self.maxMajorCount else { return }
+        guard isPadded || minor.utf8.count == 1 && minor != "0" && minor != "5", major.utf8.count <= Self.maxMajorCount
+        else { return }
         if isPadded {
             versions[name, default: Versions()].padded[major] = text
         } else {
@@ -56,6 +59,7 @@ struct ChangedNumbers {
     private mutating func report(_ change: @autoclosure () -> String, of name: String, in record: Record) {
         guard reported.count < 10, reported.insert(name).inserted else { return }
         omissions.append(
-            "the type number of \(RecordFault.quote(name)) \(change()) (\(record.place)), and the type string would keep it")
+            "the type number of \(RecordFault.quote(name)) \(change()) (\(record.place)), and the type string would keep it"
+        )
     }
 }

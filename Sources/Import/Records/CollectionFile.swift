@@ -111,7 +111,8 @@ package struct CollectionFile {
     var omissions: [String] {
         let undeclared: String =
             "the import would leave out \(RecordFault.quoteEach(omittedColumns)), which \(layout.name) does not declare"
-        return (omittedColumns.isEmpty ? [] : [undeclared]) + exported.omissions + reader.omissions + changedNumbers.omissions
+        return (omittedColumns.isEmpty ? [] : [undeclared]) + exported.omissions + reader.omissions
+            + changedNumbers.omissions
     }
 
     /// More notes, for an import that both creates and deletes records.
@@ -191,7 +192,8 @@ package struct CollectionFile {
     }
 
     private mutating func noteOmitted(_ column: Record.Field) {
-        guard column.value != .null, column.value != "", omittedColumns.count <= 10, !omittedColumns.contains(column.name),
+        guard column.value != .null, column.value != "", omittedColumns.count <= 10,
+            !omittedColumns.contains(column.name),
             !Self.membersOfAnswers.contains(column.name)
         else { return }
         // An option has put the file's own ids aside.

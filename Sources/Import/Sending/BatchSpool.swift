@@ -43,7 +43,8 @@ final class BatchSpool {
         for size in sizes {
             var bytes = ByteBuffer()
             try bytes.writeWithUnsafeMutableBytes(minimumWritableBytes: size) { room in
-                guard let file, let address = room.baseAddress, case let count = pread(file, address, size, offset), count >= 0
+                guard let file, let address = room.baseAddress, case let count = pread(file, address, size, offset),
+                    count >= 0
                 else { throw SystemFailure(cannot: "read the temporary copy of the input") }
                 return count
             }

@@ -55,7 +55,8 @@ struct ImportBatch: Sendable {
         bytes.writeInteger(kind.rawValue)
         bytes.writeInteger(count)
         for (place, end) in zip(places.prefix(count), ends.dropFirst()) {
-            bytes.writeMultipleIntegers(UInt32(end.bytes), UInt32(end.values), place.line, place.number ?? 0, UInt8(place.isRow ? 1 : 0))
+            bytes.writeMultipleIntegers(
+                UInt32(end.bytes), UInt32(end.values), place.line, place.number ?? 0, UInt8(place.isRow ? 1 : 0))
         }
         bytes.writeBytes(text.readableBytesView.prefix(ends[count].bytes))
     }
@@ -63,12 +64,15 @@ struct ImportBatch: Sendable {
     /// `nil` for damaged bytes.
     init?(decoding encoded: ByteBuffer) {
         var bytes: ByteBuffer = encoded
-        guard let (tag, count) = bytes.readMultipleIntegers(as: (UInt8, Int).self), let kind = Kind(rawValue: tag) else {
+        guard let (tag, count) = bytes.readMultipleIntegers(as: (UInt8, Int).self), let kind = Kind(rawValue: tag)
+        else {
             return nil
         }
         self.kind = kind
         for _ in 0..<count {
-            guard let (end, values, line, number, isRow) = bytes.readMultipleIntegers(as: (UInt32, UInt32, Int, Int, UInt8).self)
+            guard
+                let (end, values, line, number, isRow) = bytes.readMultipleIntegers(
+                    as: (UInt32, UInt32, Int, Int, UInt8).self)
             else { return nil }
             ends.append((Int(end), Int(values)))
             places.append(Record(fields: [], line: line, number: number == 0 ? nil : number, isRow: isRow == 1))

@@ -31,7 +31,8 @@ final class ImportPass {
 
     init(to target: ImportTarget, isDryRun: Bool) {
         let state = State(
-            tally: ImportTally(target, isDryRun: isDryRun), size: ImportRequestSize(forRecords: target.collection != nil))
+            tally: ImportTally(target, isDryRun: isDryRun),
+            size: ImportRequestSize(forRecords: target.collection != nil))
         sender = Sender(target: target, isDryRun: isDryRun, state: LockedBox(state))
     }
 
@@ -48,11 +49,7 @@ final class ImportPass {
         // Todos get their numbers in the order of the file.
         try await finishRequests(leaving: sender.target.collection == nil || sender.isDryRun ? 0 : 1)
         progress.replace(with: tally.summary)
-        requests.append(
-            Task { [sender] in
-                if batch.kind == .parts { return try await Self.send(partsIn: batch, by: sender) }
-                try await Self.send(0..<count, of: batch, by: sender)
-            })
+        requests.append(Task { [sender] in try await ImportPass.send(0..<count, of: batch, by: sender) })
     }
 
     /// Waits for all requests.
@@ -96,6 +93,7 @@ final class ImportPass {
             try await send(range.prefix(range.count / 2), of: batch, by: sender)
             try await send(range.dropFirst(range.count / 2), of: batch, by: sender)
         }
+        guard batch.kind != .parts else { return try await send(partsIn: batch, by: sender) }
         // The batch was made before the last answer.
         guard batch.fits(range, sender.state.value.size) else { return try await sendHalves() }
         let body: ByteBuffer = sender.target.body(range, of: batch, updates: sender.target.updates, rest: sender.rest)
@@ -103,7 +101,8 @@ final class ImportPass {
         do {
             guard let answer = try await call(body, with: range, of: batch, by: sender) else { return }
             sender.state.update { state in
-                state.size.noteAnswer(toBytes: body.readableBytes, after: .now - start, advice: answer.integer("max_bytes"))
+                state.size.noteAnswer(
+                    toBytes: body.readableBytes, after: .now - start, advice: answer.integer("max_bytes"))
                 state.tally.count(answer, rowCount: batch.kind == .deletes ? 0 : range.count)
             }
         } catch let refusal as NodeRefusal where refusal.status == 413 {

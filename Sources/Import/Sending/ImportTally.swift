@@ -31,10 +31,12 @@ package struct ImportTally: Sendable {
         let noun: String = target.collection == nil ? "todo" : "record"
         guard !isDryRun else {
             let changes: String = target.updates ? ", update \(updated), delete \(deleted)" : ""
-            return "Would create \(created.counted(noun))\(changes), skip \(skipped) that \(target.updates ? "are equal" : "exist")"
+            return
+                "Would create \(created.counted(noun))\(changes), skip \(skipped) that \(target.updates ? "are equal" : "exist")"
         }
         let changes: String = target.updates ? ", updated \(updated), deleted \(deleted)" : ""
-        return "Created \(created.counted(noun))\(changes), skipped \(skipped) that \(target.updates ? "were equal" : "existed")"
+        return
+            "Created \(created.counted(noun))\(changes), skipped \(skipped) that \(target.updates ? "were equal" : "existed")"
     }
 
     /// In a dry run: a line with the first ids for each kind of change.
@@ -58,7 +60,8 @@ package struct ImportTally: Sendable {
 
     /// Throws unless the counts of an answer fit a request with so many rows.
     static func check(_ answer: JSONObject, rowCount: Int) throws {
-        guard answer.integer("created") != nil, changes.allSatisfy({ (0...Int64(rowCount)).contains(answer.integer($0) ?? 0) })
+        guard answer.integer("created") != nil,
+            changes.allSatisfy({ (0...Int64(rowCount)).contains(answer.integer($0) ?? 0) })
         else { throw CommandFailure("the node's answer does not tell how many rows it has written") }
     }
 

@@ -24,7 +24,8 @@ package struct ImportTarget: Sendable {
     /// `rest`: further members, each after a comma.
     func body(_ range: Range<Int>, of batch: ImportBatch, updates: Bool = false, rest: String) -> ByteBuffer {
         guard collection != nil else { return batch.body(range, as: "todos", rest: rest) }
-        return batch.body(range, as: batch.kind == .deletes ? "delete" : "records", rest: #","update":\#(updates)"# + rest)
+        return batch.body(
+            range, as: batch.kind == .deletes ? "delete" : "records", rest: #","update":\#(updates)"# + rest)
     }
 
     func call(_ body: ByteBuffer, isLast: Bool = false) async throws -> JSONObject {

@@ -30,7 +30,8 @@ extension Node {
         let stored: Int = deleted > 0 || totals.idlessCount > 0 ? try await recordCount(of: declaration.layout) : 0
         var losses: [Loss] = []
         if deleted > 0 {
-            let deletes: String = "the import would delete \(deleted) of the \(Warning.count(stored, "record")) in \(name)"
+            let deletes: String =
+                "the import would delete \(deleted) of the \(Warning.count(stored, "record")) in \(name)"
             losses += Loss.ofAbsent(notAsked, "\(deletes), and their changes to these would be lost")
             if deleted > stored / 2 { losses.append(Loss(.mostRecords, "\(deletes), which is over half")) }
         }

@@ -65,7 +65,8 @@ struct AdminEndpoints: Sendable {
             doubt = (doubt.map { $0 + ", and " } ?? "") + "the node could not take over some writes by SQL yet"
         }
         let layouts: [CollectionLayout] = node.declarations.collections.map(\.layout)
-        let choice: HiddenValues.Choice? = arguments.text(ACSOperations.Operation.Parameter.hidden.name).flatMap(HiddenValues.Choice.init)
+        let choice: HiddenValues.Choice? = arguments.text(ACSOperations.Operation.Parameter.hidden.name).flatMap(
+            HiddenValues.Choice.init)
         let unchosen: HiddenValues? =
             choice == nil ? layouts.first { source == .collection($0.name) }.map(HiddenValues.init) : nil
         if var hidden = unchosen {

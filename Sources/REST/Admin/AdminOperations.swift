@@ -159,7 +159,9 @@ extension Operation {
                         + Schema.examplesOfImport)),
             errors: [
                 .noSuchCollection,
-                Problem(status: .conflict, detail: "the import would lose data, or a row has the unique key of another record"),
+                Problem(
+                    status: .conflict,
+                    detail: "the import would lose data, or a row has the unique key of another record"),
             ], isAdmin: true
         ).onRecords()
         // The request puts two levels around each record.

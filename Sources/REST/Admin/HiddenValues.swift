@@ -32,7 +32,9 @@ package struct HiddenValues: Sendable {
     package mutating func add(_ items: [Item]) {
         for case .record(let record) in items {
             // The end of a record is no value of a user.
-            let hidden: [RecordWrite.Value] = record.values.filter { layout.hides($0) && $0.name != UserRecord.expiryName }
+            let hidden: [RecordWrite.Value] = record.values.filter {
+                layout.hides($0) && $0.name != UserRecord.expiryName
+            }
             if !hidden.isEmpty { recordCount += 1 }
             for value in hidden where names.count < Self.maxNameCount {
                 let field: CollectionLayout.Column? = layout.fields.first { $0.storedName == value.name }

@@ -63,7 +63,9 @@ final class ImportEndpoints: Sendable {
 
     /// The requests of a run are judged together, by the one with `totals`. So its dry runs and its forced requests are not
     /// judged as imports of their own.
-    private func answer(_ arguments: Arguments, _ writes: [RecordWrite], _ partial: [Int: PartialRow], _ rules: RecordRules)
+    private func answer(
+        _ arguments: Arguments, _ writes: [RecordWrite], _ partial: [Int: PartialRow], _ rules: RecordRules
+    )
         async throws -> Response
     {
         let body: JSONObject = arguments.body
@@ -78,14 +80,18 @@ final class ImportEndpoints: Sendable {
         let asksWhoIsAway: Bool = consent.isDryRun && writes.isEmpty && body["totals"] == nil
         let setsCounters: Bool = !writes.isEmpty && !declaration.layout.counters.isEmpty
         var notAsked: [String] = []
-        if setsCounters || asksWhoIsAway || deletes && !isPart { notAsked = try await catchUp(on: declaration, for: arguments) }
+        if setsCounters || asksWhoIsAway || deletes && !isPart {
+            notAsked = try await catchUp(on: declaration, for: arguments)
+        }
 
         // A refusal comes before the first write, so that the caller's counts stay right.
         let mayFailOrReplace: Bool = deletes || body.boolean("update") == true || !declaration.layout.sets.isEmpty
         let needsForecast: Bool = consent.isDryRun || !partial.isEmpty || mayFailOrReplace && !isChecked
         let forecast = try await ImportForecast(of: needsForecast ? writes : [], partial: partial, by: rules, on: node)
         var losses: [Loss] = Self.givenLosses(in: body)
-        if setsCounters, !isChecked { losses += try await lossOfCounters(in: writes, of: body, rules, notAsked: notAsked) }
+        if setsCounters, !isChecked {
+            losses += try await lossOfCounters(in: writes, of: body, rules, notAsked: notAsked)
+        }
         if !isPart {
             totals.updatedCount += forecast.updated.count
             totals.deletedCount += forecast.deleted.count

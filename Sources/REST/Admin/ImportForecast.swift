@@ -49,7 +49,9 @@ struct ImportForecast {
     static func examples(_ ids: [String]) -> JSONValue { .array(ids.prefix(exampleCount).map(JSONValue.string)) }
 
     /// Names the field that keeps a partial row out, or the record that has its key.
-    private static func problem(of row: PartialRow, _ write: RecordWrite, at index: Int, _ rules: RecordRules, _ node: Node)
+    private static func problem(
+        of row: PartialRow, _ write: RecordWrite, at index: Int, _ rules: RecordRules, _ node: Node
+    )
         async throws -> Problem?
     {
         do {

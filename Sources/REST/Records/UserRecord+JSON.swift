@@ -33,7 +33,9 @@ extension UserRecord {
 extension ByteBuffer {
     /// The lines of an export. A record shows the fields of its layout; without one all fields, under their stored names. A
     /// rescued record has the member `_collection`, and all its fields.
-    package init(lines items: [Item], _ layouts: [CollectionLayout], areRescued: Bool = false, omitsHidden: Bool = false) {
+    package init(
+        lines items: [Item], _ layouts: [CollectionLayout], areRescued: Bool = false, omitsHidden: Bool = false
+    ) {
         self.init()
         for item in items {
             switch item {

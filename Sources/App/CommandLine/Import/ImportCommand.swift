@@ -38,7 +38,9 @@ struct ImportCommand: AsyncParsableCommand {
     var updates = false
     @Flag(name: CommandLineNames.both("replace"), help: "Like --update; then delete the records that the file lacks.")
     var replaces = false
-    @Flag(name: CommandLineNames.both("dry-run"), help: "Only tell what would change or be lost, and count the faulty rows.")
+    @Flag(
+        name: CommandLineNames.both("dry-run"),
+        help: "Only tell what would change or be lost, and count the faulty rows.")
     var isDryRun: Bool = false
     @Flag(name: CommandLineNames.both("yes"), help: "Has no effect, since the command asks no question.")
     var isConfirmed: Bool = false
@@ -84,7 +86,8 @@ struct ImportCommand: AsyncParsableCommand {
             verdict = try await importer.judge(isForced: force.isGiven)
         } catch {
             let mayBeRecords: Bool = error is RecordFault && importer.todoCount == 0
-            throw CommandFailure("\(error)\nNothing is changed." + (mayBeRecords ? "\nA file of records needs --collection." : ""))
+            throw CommandFailure(
+                "\(error)\nNothing is changed." + (mayBeRecords ? "\nA file of records needs --collection." : ""))
         }
         do { try await write(importer, after: verdict) } catch {
             throw CommandFailure(
@@ -94,7 +97,9 @@ struct ImportCommand: AsyncParsableCommand {
     }
 
     /// A fault or a loss in any table stops the command before it has written another.
-    private func importRecords(from all: [RecordSource], of database: DatabaseSource?, _ client: NodeClient) async throws {
+    private func importRecords(from all: [RecordSource], of database: DatabaseSource?, _ client: NodeClient)
+        async throws
+    {
         let sources: [RecordSource] = try await wanted(among: all, client)
         database?.notes.forEach(TerminalProgress.warn)
         let declarations: [CollectionDeclaration] = try await client.declarations(of: sources.map(\.collection))
@@ -153,7 +158,8 @@ struct ImportCommand: AsyncParsableCommand {
         let stored: StoredRecords? = try await client.storedRecords(for: given, declaration, mode: mode)
         var records = try CollectionFile(
             source, into: declaration, mode: mode, stored: stored, isVerbatim: isVerbatim, defersToNode: true)
-        let importer = Importer(into: ImportTarget(client, collection: declaration.name, mode: mode), isDryRun: isDryRun)
+        let importer = Importer(
+            into: ImportTarget(client, collection: declaration.name, mode: mode), isDryRun: isDryRun)
         try await importer.check(&records, of: given)
         let verdict: JSONObject = try await importer.judge(isForced: force.isGiven, omitting: omissions)
         return CheckedSource(source: given, importer: importer, verdict: verdict, setsCounters: records.namesCounters)
@@ -168,7 +174,9 @@ struct ImportCommand: AsyncParsableCommand {
         try await importer.write()
     }
 
-    private static func incomplete(_ importer: Importer) -> String { "The import is incomplete. \(importer.tally.summary)." }
+    private static func incomplete(_ importer: Importer) -> String {
+        "The import is incomplete. \(importer.tally.summary)."
+    }
 
     /// `name`: the collection, where the command imports several.
     private func show(_ importer: Importer, _ verdict: JSONObject, naming name: String? = nil) throws {

@@ -44,7 +44,8 @@ struct ExportCommand: AsyncParsableCommand {
     var format: Format?
     @Option(
         name: CommandLineNames.both("hidden"),
-        help: "What to do with stored values that the declaration hides. If there are any, the export needs this option.")
+        help:
+            "What to do with stored values that the declaration hides. If there are any, the export needs this option.")
     var hidden: HiddenValues.Choice?
     @OptionGroup var node: NodeOptions
     @OptionGroup var result: ResultOptions
@@ -163,7 +164,9 @@ struct ExportCommand: AsyncParsableCommand {
     }
 
     /// As at the start of a node, a slow clock brings back no record.
-    private static func now(for check: FileCheck) -> Int64 { max(WallClock.milliseconds(), check.confirmedMilliseconds) }
+    private static func now(for check: FileCheck) -> Int64 {
+        max(WallClock.milliseconds(), check.confirmedMilliseconds)
+    }
 
     private func records(
         in collection: String, of check: FileCheck, _ begin: (CollectionLayout?) throws -> Void,
