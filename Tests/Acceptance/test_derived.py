@@ -122,9 +122,7 @@ class Case:
         self.node.start_ready()
         self.node.ask("PUT", "/api/others/first", {})
         await_settled([self.node])
-        with files.connected(self.node.database) as connection:
-            checkpoint = "PRAGMA wal_checkpoint(TRUNCATE)"
-            eventually("the log is empty", lambda: connection.execute(checkpoint).fetchone() == (0, 0, 0))
+        files.await_copied_log(self.node)
 
     def damage_while_serving(self):
         self.start_with_empty_log()

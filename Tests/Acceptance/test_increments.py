@@ -107,7 +107,7 @@ def test_a_backup_beside_a_busy_program_has_no_pending_increments(
         with contextlib.closing(sqlite3.connect(node.database, timeout=0, isolation_level=None)) as database:
             while not is_over.wait(0.0002):
                 with contextlib.suppress(sqlite3.OperationalError):
-                    database.executescript("PRAGMA wal_autocheckpoint = 0; PRAGMA synchronous = OFF")
+                    database.executescript("PRAGMA synchronous = OFF")
                     database.execute("UPDATE hits SET n = n + 1")
                     if writes_todos:
                         database.execute("REPLACE INTO todos (id, extern_id, todo) VALUES (1, 'a', random())")

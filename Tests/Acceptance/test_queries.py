@@ -326,7 +326,6 @@ def change_tracks(tracks: list[Record], nodes: list[Node], rng: random.Random) -
     for key in ids[20:25]:
         client.expect(201, f"PUT /api/track/{key}", renamed(key))
     with contextlib.closing(sqlite3.connect(nodes[1].database, timeout=PATIENCE_SECONDS)) as database, database:
-        database.execute("PRAGMA wal_autocheckpoint = 0")
         database.executemany("DELETE FROM track WHERE id = :id", [rows.pop(key) for key in ids[40:55]])
         for sql, keys in [
             ("UPDATE track SET Name = :Name, Composer = :Composer WHERE id = :id", ids[55:75]),

@@ -38,7 +38,7 @@ def column(node: Node, query: str) -> list[Any]:
 def insert(node: Node, count: int, then: str = "") -> None:
     """One transaction with so many new rows, and further statements."""
     with connect(node.database) as database:
-        database.executescript(f"""PRAGMA wal_autocheckpoint = 0; BEGIN IMMEDIATE;
+        database.executescript(f"""BEGIN IMMEDIATE;
             WITH numbers (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM numbers LIMIT {count})
             INSERT INTO stock (id, n) SELECT i, 0 FROM numbers; {then}; COMMIT""")
 

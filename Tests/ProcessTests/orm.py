@@ -33,7 +33,6 @@ engine = create_engine(f"sqlite:///{sys.argv[1]}")
 
 @event.listens_for(engine, "connect")
 def prepare(connection, _):
-    connection.execute("PRAGMA wal_autocheckpoint = 0")
     connection.create_function("shout", 1, lambda text: text and text.upper(), deterministic=True)
 
 

@@ -105,7 +105,6 @@ struct ChangeLogTests {
         ("UPDATE todos SET id = 12 WHERE id = -1", ["created key 11"], []),
         ("CREATE TABLE notes (text)", [], []),
         ("INSERT INTO notes VALUES ('x')", [], []),
-        ("PRAGMA wal_checkpoint(TRUNCATE)", [], []),
         ("VACUUM", [], []),
     ]
 

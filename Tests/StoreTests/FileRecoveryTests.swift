@@ -47,7 +47,7 @@ struct FileRecoveryTests {
     func truncatedLog() async throws {
         let store = try Store.open(.test(path))
         try await store.fill(300)
-        try OtherProgram(path).run("PRAGMA wal_checkpoint(TRUNCATE)")
+        try await store.emptyLog()
         _ = try await store.created("lost with the log")
         try #require(truncate(path + "-wal", 0) == 0)
         #expect(await failure { try await store.repair(after: nil) } != nil)

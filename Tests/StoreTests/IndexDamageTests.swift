@@ -48,7 +48,7 @@ struct IndexDamageTests {
         for key in ["before", key, "then"] { _ = try await store.created(key) }
         if isDeleted { _ = try await store.delete(.externID(key)) }
         let (summary, rows) = (store.summary, try await allRows(of: store))
-        try OtherProgram(path).run("PRAGMA wal_checkpoint(TRUNCATE)")
+        try await store.emptyLog()
         let address = try #require(PeerAddress("127.0.0.1:1"))
         try await store.saveKnownMembers([KnownMember(name: "peer", nodeID: nil, address: address)])
         try directory.copyDatabase(to: "crash.db")

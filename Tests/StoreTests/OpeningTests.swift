@@ -214,7 +214,7 @@ struct OpeningTests {
         try directory.copyDatabase(to: "backup.db")
         store = try Store.open(.test(path))
         try await fill(3_000..<6_000)
-        try OtherProgram(path).run("PRAGMA wal_checkpoint(TRUNCATE)")
+        try await store.emptyLog()
         try await fill(6_000..<6_100)
         try directory.copyDatabase(to: "crashed.db")
         await store.close()

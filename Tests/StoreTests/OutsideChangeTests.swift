@@ -150,7 +150,7 @@ struct OutsideChangeTests {
         let store = try open()
         _ = try await store.created("k", "the text as it was")
         let rows = try await allRows(of: store)
-        try OtherProgram(path).run("PRAGMA wal_checkpoint(TRUNCATE)")
+        try await store.emptyLog()
         try await store.write { (transaction) throws(StoreError) in
             try transaction.database.connection.execute("PRAGMA shrink_memory")
         }

@@ -62,7 +62,7 @@ struct RecordQueryTests {
         let list = try await shop.store.list(query, timeLimit: .seconds(60))
         try await shop.write(.delete, "48")
         #expect(try await shop.store.list(query, timeLimit: .seconds(60)).rows().count == 49)
-        #expect(try shop.rows("PRAGMA wal_checkpoint(TRUNCATE)") == ["0|0|0"])
+        try await shop.store.emptyLog()
         #expect(try await list.rows() == expected && list.partCount == 8)
         let unwanted = query
         #expect(

@@ -127,6 +127,11 @@ extension Store {
         return todo
     }
 
+    /// Fails if a reader is in the way.
+    func emptyLog() async throws {
+        try #require(try await chore { $0.database.emptyLogAfterQuickReads() })
+    }
+
     /// Limits the database to this many pages of 4 KiB. Beyond, SQLite reports a full disk.
     func limitPages(_ count: Int64) async throws {
         try await write { (transaction) throws(StoreError) in

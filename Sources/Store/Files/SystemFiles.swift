@@ -103,6 +103,31 @@ package struct SystemFiles: FileSystem {
         return String(cString: resolved)
     }
 
+    /// Where a chain of symbolic links ends, even if no file is there. `path` is absolute.
+    static func target(of path: String) -> String {
+        var path: String = path
+        var bytes = [CChar](repeating: 0, count: Int(PATH_MAX))
+        // Linux follows as many links.
+        for _ in 0..<40 {
+            let count: Int = readlink(path, &bytes, bytes.count)
+            guard count > 0 else { break }
+            let next = String(decoding: bytes.prefix(count).map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
+            path = next.hasPrefix("/") ? next : split(path).directory + "/" + next
+        }
+        return path
+    }
+
+    /// `path`, or that with a number, so that neither a file nor a log has the name.
+    func unusedName(like path: String) -> String {
+        var name: String = path
+        var number: Int = 1
+        while ["", "-wal"].contains(where: { faccessat(AT_FDCWD, name + $0, F_OK, AT_SYMLINK_NOFOLLOW) == 0 }) {
+            number += 1
+            name = "\(path)\(number)"
+        }
+        return name
+    }
+
     static func split(_ name: String) -> (directory: String, file: String) {
         guard let slash = name.utf8.lastIndex(of: UInt8(ascii: "/")) else { return (".", name) }
         let directory = name[..<slash]

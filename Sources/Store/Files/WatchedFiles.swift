@@ -1,3 +1,5 @@
+internal import ACSRuntime
+
 /// The three files that SQLite has open for a database: the database, its write-ahead log, and the log's shared memory.
 ///
 /// SQLite does not notice if another program removes them. Commits would then go into files without a name, and be lost
@@ -13,12 +15,16 @@ final class WatchedFiles: Sendable {
         case renamed
         /// Another file has the name of the database.
         case replaced(by: FileIdentity)
+        /// Other bytes were written over the database, as by `cp`.
+        case overwritten
     }
 
     let path: String
     let system: any FileSystem
     /// Whether the connections are `Connection.Mode.frozen`, since the start has found no room.
     let isFrozen: Bool
+    /// The writer sets this: see `FileSample`.
+    let isOverwritten = AtomicFlag()
     private let database: FileIdentity?
     private let isRemoved: @Sendable () -> Bool
     private let logs: [(path: String, identity: FileIdentity)]
@@ -36,20 +42,30 @@ final class WatchedFiles: Sendable {
 
     /// `nil`: all files are in their places. Takes a few microseconds.
     var fault: Fault? {
+        if isOverwritten.isSet { return .overwritten }
         guard let found = system.identity(of: path) else { return isRemoved() ? .removed(path) : .renamed }
         guard found == database else { return .replaced(by: found) }
         return logs.first { system.identity(of: $0.path) != $0.identity }.map { .removed($0.path) }
     }
 
+    /// Takes the name from the log and its shared memory, so that no program applies them to another database. The open
+    /// connections keep them. Other files with these names stay.
+    func detachLog() throws(StoreError) {
+        for log in logs where system.identity(of: log.path) == log.identity { try system.remove(log.path) }
+    }
+
     /// The error that tells the operator of `fault`.
-    func error(_ fault: Fault) -> StoreError {
-        switch fault {
-        case .removed(let file): .ioError(path: path, reason: "\(file) was removed or replaced")
-        case .renamed: .ioError(path: path, reason: "the file was renamed; move it back")
-        case .replaced:
-            .ioError(
-                path: path,
-                reason: "another file has its name; take that one away. A restart would discard the present data")
+    func error(_ fault: Fault) -> StoreError { .ioError(path: path, reason: fault.reason) }
+}
+
+extension WatchedFiles.Fault {
+    /// What has happened, and what the operator can do.
+    var reason: String {
+        switch self {
+        case .removed(let file): "\(file) was removed or replaced"
+        case .renamed: "the file was renamed; move it back"
+        case .replaced: "another file has its name; take that one away"
+        case .overwritten: "another program has overwritten the file; restart the node, which tells how to go on"
         }
     }
 }

@@ -12,7 +12,9 @@ enum LeftLog {
         var reason = "it cannot be read"
         do throws(StoreError) {
             // The upkeep rebuilds derived data, and so does a write that meets its damage.
-            guard let fault = try PageCheck(connection, cancellation).fault else { return true }
+            var fault: String? = misfit(connection, in: files)
+            if fault == nil { fault = try PageCheck(connection, cancellation).fault }
+            guard let fault else { return true }
             reason = fault
         } catch .corrupt {
         } catch {
@@ -26,5 +28,10 @@ enum LeftLog {
             reason:
                 "with the log \(path)-wal beside it: \(reason). If it was put there from a backup, remove \(path)-wal and "
                 + "\(path)-shm, which belong to the file before it, and start again")
+    }
+
+    /// A file says in its header that it uses a log, before it gets one. A backup does not: its write version is 1.
+    private static func misfit(_ connection: borrowing Connection, in files: any FileSystem) -> String? {
+        files.vfsName == nil && connection.beginningOfFile(count: 19)?.last == 1 ? "the log is of another file" : nil
     }
 }

@@ -37,6 +37,7 @@ struct OpenedStore {
     init(_ configuration: StoreConfiguration, readerCount: Int) throws(StoreError) {
         let file = try DatabaseFile(configuration.path, in: configuration.files)
         let lock: any DatabaseLock = try file.lock()
+        if configuration.files.vfsName == nil { try LeftCopy.check(beside: file) }
         try Self.checkForeign(file, configuration.files.vfsName, Cancellation(configuration.isCancelled))
         // A process that was killed may have left an unfinished copy, which takes the room for this start.
         try? configuration.files.remove(file.path + Snapshot.suffix)
@@ -99,7 +100,8 @@ struct OpenedStore {
                 checkpointPages: configuration.checkpointPages, vitals: queue.vitals),
             state: state,
             WriterContext(nodeID: nodeID, configuration, queue: queue, clock: opening.clock, replaced: shared.replaced),
-            recovery: FileRecovery(configuration, lock: lock, readers: pool, streamStart: opening.streamStart),
+            recovery: FileRecovery(
+                configuration, lock: lock, readers: pool, shared: shared, streamStart: opening.streamStart),
             news: CommitNews(
                 shared: shared, committed: committed, onCommit: configuration.onCommit,
                 onChanges: configuration.onChanges,

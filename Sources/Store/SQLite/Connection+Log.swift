@@ -55,7 +55,7 @@ extension Connection {
         return database?.pointee.pMethods.pointee.xShmMap(database, 0, 32_768, 0, &index) == SQLITE_OK ? index : nil
     }
 
-    private func file(_ request: Int32) -> UnsafeMutablePointer<sqlite3_file>? {
+    func file(_ request: Int32) -> UnsafeMutablePointer<sqlite3_file>? {
         var file: UnsafeMutablePointer<sqlite3_file>?
         return sqlite3_file_control(handle, "main", request, &file) == SQLITE_OK ? file : nil
     }

@@ -64,7 +64,7 @@ struct Connection: ~Copyable {
 
     /// SQLite would create a file that every user can read, unless the process has a strict umask. Its log gets the
     /// mode of the file. SQLite reports a failure, since it meets the same one.
-    private static func createForOwner(_ path: String) {
+    static func createForOwner(_ path: String) {
         guard path.utf8.first == UInt8(ascii: "/") else { return }
         let descriptor: Int32 = Glibc.open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
         if descriptor >= 0 { Glibc.close(descriptor) }

@@ -39,6 +39,9 @@ final class WriterConnection {
     private var overwritesFreedPages: Bool = true
     /// During an import: the calls of `relax` that its settings still last for.
     private var largeWrites: Int?
+    /// Both are `nil` for a simulated or frozen file.
+    private let checkpointLock: CheckpointLock?
+    private var sample: FileSample?
 
     /// `bound`: the durable bound of the clock. `dataVersion`: SQLite's data version when the rows were read.
     init(
@@ -54,15 +57,47 @@ final class WriterConnection {
         readSchemaVersion = try Statement("PRAGMA schema_version", on: connection)
         clockBound = try ClockBound(bound, on: connection)
         self.dataVersion = try DataVersion(dataVersion, on: connection)
+        let isShared: Bool = files.system.vfsName == nil && !files.isFrozen
+        sample = isShared ? try FileSample(connection) : nil
+        checkpointLock = isShared ? CheckpointLock(connection) : nil
         vitals.watch(connection)
         self.vitals = vitals
         self.connection = connection
         self.files = files
         self.checkpointPages = checkpointPages
         logPath = files.path + "-wal"
+        watchContent()
     }
 
-    deinit { vitals.letGo(connection) }
+    deinit {
+        checkpointLock?.release()
+        vitals.letGo(connection)
+    }
+
+    /// What another program has done to the files. Unlike `files.fault`, this looks at their content too.
+    func findFault() -> WatchedFiles.Fault? {
+        watchContent()
+        return files.fault
+    }
+
+    /// Moves the log into the open database, wherever that is now: the log alone may hold acknowledged writes. Returns
+    /// whether the log is empty.
+    @discardableResult
+    func emptyLog(after fault: WatchedFiles.Fault) -> Bool {
+        // A program that has opened the other file may have copied the log into that one.
+        if case .replaced = fault, !files.isFrozen { connection.forgetCheckpoints() }
+        return !isLogCut && (try? emptyLog()) == true
+    }
+
+    /// Copies the open database into a new file. If this throws, the caller has to remove the file.
+    func copy(to path: String) throws(StoreError) {
+        defer { connection.rollBack() }
+        try connection.beginSnapshot()
+        try connection.copy(to: path, vfsName: files.system.vfsName) {
+            vitals.progress.add()
+            return false
+        }
+    }
 
     func schemaVersion() throws(StoreError) -> Int64 {
         defer { readSchemaVersion.reset() }
@@ -71,9 +106,8 @@ final class WriterConnection {
 
     /// Call this before each transaction. `room`: as the last one has found it.
     func prepare(in room: DiskRoom?) throws(StoreError) {
-        if let fault = files.fault {
-            // The log alone may hold acknowledged writes.
-            checkpoint()
+        if let fault = findFault() {
+            emptyLog(after: fault)
             throw files.error(fault)
         }
         if files.isFrozen { throw .diskFull(path: files.path) }
@@ -117,6 +151,8 @@ final class WriterConnection {
         let isHalfEmpty: Bool = free >= max(used - Self.emptyFileBytes, Self.minShrinkBytes)
         let isDue = (isHalfEmpty || connection.hasLostPages) && used <= 32 << 20
         guard isDue || isRepeated, !isLogCut, !files.isFrozen else { return true }
+        // A commit would outdate a `SavedCopy`.
+        guard findFault() == nil else { return false }
         do throws(StoreError) {
             if isDue { try connection.execute("VACUUM; DROP TABLE IF EXISTS acs_lost_pages") }
         } catch {
@@ -288,7 +324,6 @@ final class WriterConnection {
         return true
     }
 
-    /// Another program may restart a log that has nothing to copy, and a checkpoint at that moment could lose its commit.
     private func copyLog(from pageCount: Int, uncopiedCount: Int = 1) {
         let pages: (count: Int, uncopiedCount: Int) = connection.logPages
         guard pages.count >= pageCount, pages.uncopiedCount >= uncopiedCount, vitals.syncFailure.value == nil,
@@ -299,8 +334,25 @@ final class WriterConnection {
 
     /// Every checkpoint goes through here, so its callers may drop the error.
     private func copyLog(emptiesLog: Bool) throws(StoreError) -> Bool {
-        do throws(StoreError) { return try connection.checkpoint(emptiesLog: emptiesLog) } catch {
+        watchContent()
+        guard !files.isOverwritten.isSet else { throw files.error(.overwritten) }
+        defer { if checkpointLock?.isHeld == true { sample?.renew() } }
+        do throws(StoreError) {
+            guard let checkpointLock else { return try connection.checkpoint(emptiesLog: emptiesLog) }
+            return try checkpointLock.checkpoint(connection, emptiesLog: emptiesLog)
+        } catch {
             throw DiskFault(error) == .failing ? noteFailedSync(error) : error
+        }
+    }
+
+    /// Once the writer has the `CheckpointLock`, no other connection changes the database file.
+    private func watchContent() {
+        guard let checkpointLock else { return }
+        if !checkpointLock.isHeld {
+            if checkpointLock.take() { sample?.renew() }
+        } else if sample?.hasChanged == true {
+            files.isOverwritten.set(true)
+            connection.keepLogOnClose()
         }
     }
 

@@ -39,6 +39,7 @@ final class WriterCore {
         throws(StoreError) -> Value?
     {
         try database.prepare(in: room)
+        try recovery.discardCopy()
         // Otherwise a write that runs again would be stamped after the later writes and merges of its first try.
         let clock: HybridClock = context.clock
         do throws(StoreError) {
@@ -86,6 +87,8 @@ final class WriterCore {
         recovery.forgetReaders()
         // This is the last moment at which a removed file can be read.
         try? recoverFiles()
+        // The name of the log may belong to another file by now.
+        guard database.files.fault == nil else { return database.connection.keepLogOnClose() }
         saveTreeIfDue(isLast: true)
         // No time after `latest` was given out, so a restart need not skip ahead to the reserved bound. If one of these
         // two steps fails, nothing is lost.
@@ -94,6 +97,7 @@ final class WriterCore {
             try database.clockBound.store(context.clock.latest)
         }
         database.checkpoint()
+        if database.files.fault != nil { try? recoverFiles() }
     }
 
     /// Writes `work` in one transaction, publishes the changes, and answers. If a part of the work causes a failure,
@@ -121,6 +125,7 @@ final class WriterCore {
                 process(Array(work.prefix(work.count / 2)))
                 process(Array(work.dropFirst(work.count / 2)))
             } else {
+                recovery.saveAtOnce(database)
                 noteFailure(error)
                 fail(work, with: error)
             }
@@ -200,7 +205,7 @@ final class WriterCore {
         }
     }
 
-    /// Writes the database anew if another program has removed one of its files, and thaws a frozen store.
+    /// See `FileRecovery`.
     func recoverFiles() throws(StoreError) {
         guard let new = try recovery.recover(database, moving: &state) else { return }
         let wasRemoved: Bool = !database.files.isFrozen || database.files.fault != nil

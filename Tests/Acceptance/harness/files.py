@@ -27,7 +27,6 @@ def prose(seed: int, word_count: int, alphabet: str = string.ascii_lowercase) ->
 def connected(file: pathlib.Path, mode: str = "rw") -> Iterator[sqlite3.Connection]:
     connection = sqlite3.connect(f"file:{file}?mode={mode}", PATIENCE_SECONDS, isolation_level=None, uri=True)
     with contextlib.closing(connection):
-        connection.execute("PRAGMA wal_autocheckpoint = 0")
         yield connection
 
 
@@ -61,6 +60,18 @@ def has_search_index(file: pathlib.Path) -> bool:
 
 def await_taken_over(node: Node) -> None:
     eventually("no write by SQL waits", lambda: not query(node.database, "SELECT 1 FROM acs_edits LIMIT 1"))
+
+
+def await_copied_log(node: Node) -> None:
+    """Brings all pages of a running node's log into its file. Only the node can, and it waits for a megabyte."""
+    execute(node.database, "CREATE TABLE padding AS SELECT zeroblob(1200000); DROP TABLE padding")
+
+    def is_copied() -> bool:
+        # mxFrame and nBackfill: https://sqlite.org/walformat.html. Closing the file here would end this process's locks.
+        words = run("od", "-An", "-v", "-tu4", "-N100", f"{node.database}-shm").split()
+        return words[4] == words[24]
+
+    eventually("the log is copied", is_copied)
 
 
 def await_sound(file: pathlib.Path) -> None:

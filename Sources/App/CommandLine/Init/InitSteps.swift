@@ -1,5 +1,6 @@
 internal import ACSCommands
 internal import ACSNodeConfiguration
+internal import ACSRuntime
 internal import Foundation
 internal import TransportKit
 
@@ -204,11 +205,4 @@ extension HostFolder {
 extension String {
     /// A path that no program takes for an option.
     fileprivate var shellPath: String { (hasPrefix("-") ? "./" + self : self).shellWord }
-
-    fileprivate var shellWord: String {
-        let isPlain: Bool = allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_./:".contains($0)) }
-        guard !isPlain || isEmpty else { return self }
-        // A quote with a combining mark is another character to Swift, but not to a shell.
-        return "'" + unicodeScalars.map { $0 == "'" ? "'\\''" : String($0) }.joined() + "'"
-    }
 }
