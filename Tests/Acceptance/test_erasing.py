@@ -75,18 +75,22 @@ def alter(node, table):
     eventually("the rows are set aside", lambda: any(table + " (r" in name for name in aside_tables(node.database)))
 
 
-def test_a_backup_has_no_copy_of_a_replaced_table():
+def test_a_backup_keeps_a_replaced_table_without_its_deleted_records():
     with cluster(1, declared()) as [node]:
         node.ask("PUT", PERSON, {"name": SECRET})
+        node.ask("PUT", "/api/customers/18", {"name": "Ann"})
         execute(node.database, "INSERT INTO customers (id) VALUES (CAST(x'ff' AS TEXT))")
         files.await_taken_over(node)
         alter(node, "customers")
+        invalid, replaced = aside_tables(node.database)
+        execute(node.database, f"UPDATE [{replaced}] SET note = 'only here'")
         delete(node)
         backup = back_up(node)
         assert traces(backup) == []
-        # These rows never were records, so no delete has meant them.
-        assert aside_tables(backup) == ["customers (invalid ids)"]
-        assert len(aside_tables(node.database)) == 2
+        assert aside_tables(backup) == aside_tables(node.database) == [invalid, replaced]
+        assert query(backup, f"SELECT id || ' ' || note FROM [{replaced}]") == ["18 only here"]
+        run(executable(), "restore", backup, backup.with_name("restored.db"))
+        assert query(backup.with_name("restored.db"), f"SELECT id FROM [{replaced}]") == ["18"]
 
 
 def test_a_drop_takes_the_tables_that_were_set_aside():
@@ -144,9 +148,7 @@ def test_a_damaged_copy_fails_no_backup_and_leaves_no_trace():
         Client(node).load("customers", [*OTHERS, {"id": "17", "name": SECRET}])
         alter(node, "customers")
         delete(node)
-        with files.connected(node.database) as connection:
-            checkpoint = "PRAGMA wal_checkpoint(TRUNCATE)"
-            eventually("the log is empty", lambda: connection.execute(checkpoint).fetchone() == (0, 0, 0))
+        files.await_copied_log(node)
         [root] = query(node.database, "SELECT rootpage FROM sqlite_schema WHERE name GLOB '* (replaced *'")
         with node.database.open("r+b") as file:
             file.seek((root - 1) * 4_096)

@@ -28,6 +28,17 @@ enum AsideTables {
         try connection.execute(try copy(table, to: aside, connection))
     }
 
+    /// Removes the rows whose record has a tombstone from a table of `keepRows`.
+    static func removeDeletedRecords(from aside: String, _ connection: borrowing Connection) throws(StoreError) {
+        let hasID = try Statement("SELECT 1 FROM temp.pragma_table_info(?1) WHERE lower(name) = 'id'", on: connection)
+        guard try hasID.run(aside) else { return }
+        let delete: String = """
+            DELETE FROM \(aside.quotedForSQL) AS aside WHERE EXISTS (SELECT 1 FROM acs_tombstones
+              WHERE extern_id = ?1 || '/' || aside.id)
+            """
+        try Statement(delete, on: connection).run(String(aside.prefix { $0 != " " }))
+    }
+
     /// Moves the rows out of a collection's table whose id no record can have, such as one that is not UTF-8. `ids`: a
     /// query for those to look at. Returns the number of rows.
     static func moveInvalidRows(of table: String, among ids: String, _ connection: borrowing Connection)
