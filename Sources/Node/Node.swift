@@ -212,6 +212,7 @@ public final class Node: Sendable {
         configuration.onSavedTime = { [clock] in clock.begin(after: $0, stamps: $1) }
         configuration.synchronous = settings.database.synchronous
         configuration.isCancelled = hooks.isStopping
+        configuration.standaloneName = standsAlone ? self.configuration.nodeName : nil
         configuration.place = settings.cluster.map {
             ClusterPlace(name: $0.name, leads: $0.seeds.map(\.description).sorted().joined(separator: " "))
         }

@@ -24,6 +24,8 @@ package struct StoreConfiguration: Sendable {
     package var place: ClusterPlace?
     /// The collections that get a table. Records of all others are stored too.
     package var collections: [CollectionLayout] = []
+    /// The name of a node without a cluster, which no roster has. The file keeps it, since a restore changes the node's id.
+    package var standaloneName: String?
     /// Gets the `source` of the last `Store.declare` while the file is opened. A result replaces `collections`, so that the
     /// tables stay as they are. Without one the file forgets the source.
     package var layoutsOfSource: @Sendable (String) -> [CollectionLayout]? = { _ in nil }

@@ -42,11 +42,11 @@ extension Node {
         } catch { throw NodeError(error) }
     }
 
-    /// The name of a replica, or its id if it is none any more.
+    /// The name of a present or former replica, or its id if this node has never learnt the name.
     package func name(of node: NodeID) -> String {
         guard node != store?.nodeID else { return configuration.nodeName }
         guard !node.isOfAmendments else { return "migrate" }
-        return store?.gc.state.roster.replicas.first { $0.nodeID == node }?.name ?? "\(node)"
+        return store?.gc.state.name(of: node) ?? "\(node)"
     }
 
     /// `nil`: the history of this node lacks that version.

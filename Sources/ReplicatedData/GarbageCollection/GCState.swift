@@ -21,6 +21,8 @@ package struct GCState: Hashable, Sendable {
 
     /// The replicas that a garbage collection waits for.
     package var roster = Roster() { didSet { if roster != oldValue { rehash() } } }
+    /// Reconciliations do not carry them.
+    package var keptNames = KeptNames()
     /// What was collected.
     package internal(set) var watermark = Watermark() { didSet { rehash() } }
     /// Covers every create that a delete or a later create has ended. A tombstone does not name the create that it ends.
@@ -64,6 +66,9 @@ package struct GCState: Hashable, Sendable {
     /// The state of a new database.
     package init() {}
 
+    /// The last name that a node is known to have had.
+    package func name(of node: NodeID) -> String? { roster.name(of: node) ?? keptNames[node] }
+
     /// The age from which a tombstone has been on all replicas for `retention`: see `DeleteDelays`.
     package func dueAge(retention: Duration, at wallMilliseconds: Int64) -> Duration {
         delays.dueAge(retention: retention, at: wallMilliseconds)
@@ -92,7 +97,7 @@ package struct GCState: Hashable, Sendable {
     /// Whether this part is another in `other`. The answer costs nothing for a copy that has not changed.
     package func differs(from other: Self, in part: Part) -> Bool {
         switch part {
-        case .roster: roster != other.roster
+        case .roster: roster != other.roster || keptNames != other.keptNames
         case .watermark: watermark != other.watermark
         case .superseded: superseded != other.superseded
         case .absences:
@@ -117,11 +122,12 @@ package struct GCState: Hashable, Sendable {
         return bytes
     }
 
-    /// The bytes of one part on disk. `hasKnownCluster` and `comparisons` follow the absences, and all else follows the
-    /// proposed time. In the files of earlier releases, a part may end before any of these.
+    /// The bytes of one part on disk. `keptNames` follow the roster, `hasKnownCluster` and `comparisons` the absences, and
+    /// all else the proposed time. In the files of earlier releases, a part may end before any of these.
     package func stored(_ part: Part) -> [UInt8] {
         switch part {
-        case .roster, .watermark, .superseded: encoded(part)
+        case .roster: encoded(part) + keptNames.encoded
+        case .watermark, .superseded: encoded(part)
         case .absences: encoded(part) + encodedKnowledge + comparisons.encoded
         case .proposed: encoded(part) + delays.encoded + time.encoded + encodedProgress
         }
@@ -161,6 +167,7 @@ package struct GCState: Hashable, Sendable {
     package mutating func decode(_ part: Part, from bytes: [UInt8]) throws {
         var reader = ByteReader(bytes)
         try decode(part, from: &reader)
+        if part == .roster { keptNames = try KeptNames(from: &reader) }
         if part == .proposed, !reader.isAtEnd { delays = try DeleteDelays(from: &reader) }
         if part == .proposed, !reader.isAtEnd { time = try SavedTime(from: &reader) }
         if part == .proposed, !reader.isAtEnd { try decodeProgress(from: &reader) }

@@ -213,6 +213,7 @@ package struct ReplicaGC: Sendable {
     private mutating func join(_ roster: Roster) {
         let old: Roster = state.roster
         state.roster.join(roster)
+        if state.roster != old { state.keptNames.keep(from: old, lostIn: state.roster) }
         ownWrites.noteRoster(state.roster, after: old)
     }
 

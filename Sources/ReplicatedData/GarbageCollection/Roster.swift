@@ -24,14 +24,16 @@ package struct Roster: Hashable, Sendable {
 
     private struct Entry: Hashable, Sendable {
         var version: UInt32
-        /// For a node that is out: empty, `unprovenMark` or `retiredMark`.
+        /// For a node that is out: `unprovenMark`, or else `evictedMark` or `retiredMark` and its last name. An evicted node
+        /// without a name has no mark either. Of two entries with one version, the greater text wins.
         var name: String
         var isOut: Bool { version % 2 == 1 }
-        var isEvicted: Bool { isOut && name != Roster.retiredMark }
+        var isEvicted: Bool { isOut && !name.utf8.starts(with: Roster.retiredMark.utf8) }
     }
 
     private static let unprovenMark = "?"
     private static let retiredMark: String = "."
+    private static let evictedMark: String = "!"
     private static let maxNameBytes = 128
     /// With this many bytes of names, a whole `GCState` still fits into one message of an exchange.
     private static let maxAllNameBytes = 256 << 10
@@ -79,6 +81,13 @@ package struct Roster: Hashable, Sendable {
     /// Whether the node is in or out.
     package func knows(_ node: NodeID) -> Bool { entries[node] != nil }
 
+    /// The name of a node that is in, or the last one of a node that is out; `nil`: the roster has none.
+    package func name(of node: NodeID) -> String? {
+        guard let entry = entries[node] else { return nil }
+        let name: String = entry.isOut ? String(entry.name.dropFirst()) : entry.name
+        return name.isEmpty || Replica(nodeID: node, name: name).isNameless ? nil : name
+    }
+
     /// Adds a node, takes it in again, or gives it a new name.
     package mutating func admit(_ replica: Replica) {
         let old = entries[replica.nodeID]
@@ -90,14 +99,18 @@ package struct Roster: Hashable, Sendable {
     /// Takes a node out. `isUnproven`: see `isOutUnproven`. A later eviction without it replaces such a one.
     package mutating func evict(_ node: NodeID, isUnproven: Bool = false) {
         let version = (entries[node]?.version ?? 0) &+ (isOutUnproven(node) && !isUnproven ? 1 : 0)
+        // Former nodes leave half of the room for names to the replicas.
+        let last: String? = nameBytes <= Self.maxAllNameBytes / 2 ? name(of: node) : nil
+        let text: String = last.map { String((Self.evictedMark + $0).prefix(Self.maxNameBytes)) } ?? ""
         // The last version is even, so that a node can always come back.
-        raise(node, to: Entry(version: min(version | 1, .max - 2), name: isUnproven ? Self.unprovenMark : ""))
+        raise(node, to: Entry(version: min(version | 1, .max - 2), name: isUnproven ? Self.unprovenMark : text))
     }
 
     /// Takes a node out that leaves, or whose name another database has taken.
     package mutating func retire(_ node: NodeID) {
         evict(node)
-        if let entry = entries[node] { raise(node, to: Entry(version: entry.version, name: Self.retiredMark)) }
+        guard let entry = entries[node] else { return }
+        raise(node, to: Entry(version: entry.version, name: Self.retiredMark + entry.name.dropFirst()))
     }
 
     mutating func join(_ other: Self) { for (node, entry) in other.sorted { raise(node, to: entry) } }

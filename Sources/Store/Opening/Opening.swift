@@ -112,6 +112,10 @@ struct Opening {
             let cluster = try ClusterRecord.open(connection, configuration)
             var opening = try Self(of: cluster, connection, configuration)
             opening.loaded.changes.dropped = dropped
+            if let name = configuration.standaloneName {
+                let node: NodeID = opening.nodeID
+                try GCRecord.change(connection) { $0.keptNames.keep(name, of: node) }
+            }
             if try opening.restore(connection) { return opening }
             try opening.load(
                 Loader(

@@ -41,9 +41,15 @@ enum GCRecord {
         try write(state, over: stored, connection)
     }
 
-    /// The database leaves its cluster. The floor stays, since the tombstones that it stands for would stay too.
+    /// The database leaves its cluster. The floor stays, since the tombstones that it stands for would stay too. So do
+    /// the members' names, since records and history name their writers.
     static func forgetMembers(_ connection: borrowing Connection) throws(StoreError) {
+        let old: GCState = (try? read(connection)) ?? GCState()
         try connection.execute("DELETE FROM members; DELETE FROM collection WHERE part IN ('roster', 'absences')")
+        var named = GCState()
+        named.keptNames = old.keptNames
+        named.keptNames.keep(from: old.roster, lostIn: named.roster)
+        try write(named, over: GCState(), connection)
     }
 
     /// Drops every delete, collected or not, so that the file removes no todo of the cluster that it joins.

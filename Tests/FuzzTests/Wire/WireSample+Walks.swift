@@ -9,7 +9,7 @@ extension WireSample {
     static func walks() throws -> [WireSample] {
         let tombstones = [EncodedRow(deletedTodo), EncodedRow(deletedRecord)]
         var state = GCState()
-        for number in UInt64(1)...4 { state.roster.admit(.init(nodeID: NodeID(number), name: "shop-\(number)")) }
+        state.roster.admit(.init(nodeID: NodeID(1), name: "shop-1"))
         state.roster.evict(NodeID(2))
         state.roster.evict(NodeID(3), isUnproven: true)
         state.roster.retire(NodeID(4))
