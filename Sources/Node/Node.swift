@@ -143,6 +143,7 @@ public final class Node: Sendable {
             store: store, isCatchingUp: { [self] in parts?.member?.isCatchingUp ?? (parts == nil) }, schedule: schedule,
             passes: scrubPasses, logger: logger)
         async let _ = upkeep.run()
+        async let _ = prepareConflicts(in: store)
         async let _ = backupSchedule?.run(for: self)
         async let _ = DeclarationCheck(store: store, logger: logger).run(atStartOf: declarations.collections)
         if let cluster = settings.cluster, let network, let keys {

@@ -2,11 +2,12 @@
 
 import json
 
+import pytest
 from harness.clients import Client
 from harness.importing import command, has, values
 from test_owners import moment
 from test_rights import ADMIN, serving, user
-from test_undo import TEA, compact, products
+from test_undo import TEA, bring_back, compact, products
 
 
 def undo(node, to, *options, status=0):
@@ -82,3 +83,59 @@ def test_fields_give_a_user_no_further_right():
         user(node, "ben").expect(404, f"POST {path}/undo", {"to": then, "fields": ["text"]})
         found = ann.expect(200, f"POST {path}/undo", {"to": then, "fields": ["text"]}).json
         assert (found["text"], found["paid"]) == ("a", False)
+
+
+def outage(nodes, steps):
+    """Each step is a node and its patch of tea, made while no other node runs, or `None` for the time that is returned."""
+    for node in nodes:
+        node.stop()
+    for step in steps:
+        if step is None:
+            then = moment()
+            continue
+        node, body = step
+        node.start_ready()
+        node.ask("PATCH", TEA, body)
+        node.stop()
+    bring_back(nodes, *nodes)
+    return then
+
+
+SALE = {"stock": {"$add": -1}}
+
+
+def test_prices_are_undone_after_an_outage_of_two_shops():
+    with products(3) as nodes:
+        office, north, south = nodes
+        sales = [(north, SALE), (south, SALE)]
+        then = outage(nodes, [(office, {"price": 2}), *sales, None, (office, {"price": 9}), *sales])
+        for options in [[], ["--field", "stock"], ["--field", "price", "--field", "stock"]]:
+            has(undo(office, then, *options, "--yes", status=1)[1], "cannot tell")
+        has(undo(north, then, "--field", "price", "--yes", status=1)[1], f"try {office.name}")
+        assert north.ask("POST", f"{TEA}/undo", {"to": then, "fields": ["name"]})["name"] == "Tea"
+        undo(office, then, "--field", "price", "--yes")
+        assert [office.ask("GET", TEA)[name] for name in ["price", "stock"]] == [2, 96]
+        office.ask("PATCH", TEA, {"price": 7})
+        assert office.ask("POST", f"{TEA}/undo", {"to": then, "fields": ["price"]})["price"] == 2
+
+
+@pytest.mark.parametrize("later", [
+    ["shop 6"], ["office 9", "shop sale"], ["shop 6", "office 9", "shop sale"], ["shop 9", "office 9"],
+], ids=["replaced", "lost", "replaced and lost", "replaced by the same value"])
+def test_a_price_that_only_a_shop_has_seen_is_not_guessed(later):
+    with products(2) as nodes:
+        named = dict(zip(["office", "shop"], nodes, strict=True))
+        steps = [(named[who], SALE if what == "sale" else {"price": int(what)}) for who, what in map(str.split, later)]
+        then = outage(nodes, [(named["shop"], {"price": 5}), None, *steps])
+        body = {"to": then, "fields": ["price"]}
+        has(Client(named["office"]).expect(410, f"POST {TEA}/undo", body).text, named["shop"].name)
+        assert named["shop"].ask("POST", f"{TEA}/undo", body)["price"] == 5
+
+
+def test_a_conflict_in_another_field_hinders_no_undo_of_a_price():
+    with products(2) as [office, branch]:
+        steps = [(branch, {"name": "A"}), None, (branch, {"name": "B"}), (office, {"name": "C", "price": 9})]
+        then = outage([office, branch], steps)
+        Client(office).expect(410, f"POST {TEA}/undo", {"to": then, "fields": ["name"]})
+        found = office.ask("POST", f"{TEA}/undo", {"to": then, "fields": ["price"]})
+        assert (found["name"], found["price"]) == ("C", 1)

@@ -263,6 +263,25 @@ struct StoreHistoryTests {
         }
     }
 
+    @Test("a conflict is found by its record, also after a restart, until it is dismissed")
+    func conflictsOfRecord() async throws {
+        let (winner, loser) = try await race()
+        func found(_ id: String, after last: RowKey? = nil) async throws -> [RowKey] {
+            try await winner.store.conflicts(of: productKey(id), after: last, maxBytes: 1).map(\.key)
+        }
+        #expect(try await found("tea").isEmpty)
+        try await loser.send("tea", to: winner)
+        let conflict = try #require(try await conflicts(in: winner).compactMap(Conflict.init).first)
+        #expect(try await found("tea") == [conflict.ownKey])
+        try await winner.restart([winner.layout])
+        #expect(try await found("tea") == [conflict.ownKey])
+        #expect(try await found("tea", after: conflict.ownKey).isEmpty)
+        #expect(try await found("chai").isEmpty)
+        _ = try await winner.store.write([conflict.dismissal])
+        let index: ConflictIndex = winner.store.rows.shared.conflictIndex
+        #expect(Array(index.candidates(of: productKey("tea"), after: nil)).isEmpty)
+    }
+
     @Test("the values of one finder of a conflict never meet the owner of another", arguments: [false, true])
     func finders(isOwnedFirst: Bool) async throws {
         func conflict(kept: FieldValue) -> Conflict {

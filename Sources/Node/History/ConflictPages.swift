@@ -8,13 +8,15 @@ package struct ConflictPages: Sendable {
     /// A conflict, and the declared field that it concerns.
     package typealias Found = (conflict: Conflict, column: CollectionLayout.Column)
 
+    private static let readBytes: Int = 64 << 10
+
     /// The id of the last conflict that was handed out. It holds on every node.
     package private(set) var cursor: String
     /// The id of the last one that was looked at.
     private var place: String
     /// Those that are not read to their end, in the order of their conflicts' ids.
     private var layouts: ArraySlice<CollectionLayout>
-    private let recordID: ByteString?
+    private let recordID: String?
     private let isShown: @Sendable (Conflict) async throws(NodeError) -> Bool
 
     /// `id`: only the conflicts of the records with this id. `isShown` chooses among them.
@@ -25,7 +27,7 @@ package struct ConflictPages: Sendable {
         (place, self.isShown) = (cursor ?? "", isShown)
         layouts = ArraySlice(
             declarations.map(\.layout).sorted { Conflict.idPrefix(of: $0.name) < Conflict.idPrefix(of: $1.name) })
-        (self.cursor, recordID) = (cursor ?? "", id.map { ByteString($0) })
+        (self.cursor, recordID) = (cursor ?? "", id)
     }
 
     /// Whether no conflict follows.
@@ -35,17 +37,12 @@ package struct ConflictPages: Sendable {
     package mutating func next(upTo limit: Int, from node: Node) async throws(NodeError) -> [Found] {
         var (page, bytes): ([Found], Int) = ([], 0)
         while let layout = layouts.first {
-            let prefix: String = Conflict.idPrefix(of: layout.name)
-            let items: [Item] = try await node.records(
-                of: Conflict.collection, after: max(place, prefix), maxBytes: 64 << 10
-            )
-            .filter { $0.key.id.hasPrefix(prefix) }
+            let items: [Item] = try await ownRecords(in: layout.name, from: node)
             if items.isEmpty { layouts.removeFirst() }
             for item in items {
                 var stored: Conflict? = item.record.flatMap(Conflict.init)
                 stored?.bindOwnership(owner: layout.owner, team: layout.team)
                 if let conflict = stored,
-                    recordID.map({ $0 == ByteString(conflict.key.id) }) != false,
                     let column = layout.fields.first(where: { $0.storedName == conflict.field }),
                     !layout.automatic.contains(conflict.field), try await isShown(conflict)
                 {
@@ -58,9 +55,30 @@ package struct ConflictPages: Sendable {
         }
         return page
     }
+
+    /// The next own records of a collection's conflicts. Empty at the end.
+    private func ownRecords(in collection: String, from node: Node) async throws(NodeError) -> [Item] {
+        let prefix: String = Conflict.idPrefix(of: collection)
+        let last: String = max(place, prefix)
+        guard let recordID else {
+            return try await node.records(of: Conflict.collection, after: last, maxBytes: Self.readBytes)
+                .filter { $0.key.id.hasPrefix(prefix) }
+        }
+        guard let key = RowKey(collection: collection, id: recordID) else { return [] }
+        let store: Store = try node.servingStore
+        let lastKey = RowKey(.record, ByteString("\(Conflict.collection)/\(last)"))
+        do { return try await store.conflicts(of: key, after: lastKey, maxBytes: Self.readBytes) } catch {
+            throw NodeError(error)
+        }
+    }
 }
 
 extension Node {
+    /// Spares the first request for a record's conflicts the reading of all. After a failure, that request reads the rest.
+    func prepareConflicts(in store: Store) async {
+        if !declarations.collections.isEmpty { try? await store.indexConflicts() }
+    }
+
     /// Takes the conflicts of one record off the list of every node; with `field`, only those of that field.
     /// `isShown` chooses among them.
     package func dismissConflicts(

@@ -17,6 +17,8 @@ extension Node {
         package var increments: [(field: String, recordCount: Int, change: Int64)] = []
         /// The records that get an earlier end back, which a migration would extend.
         package var shortenedCount: Int = 0
+        /// The records that it writes, as they were before.
+        var replaced: [UserRecord] = []
         /// The last id; `nil` at the end.
         package var next: String?
     }
@@ -43,7 +45,14 @@ extension Node {
         let now: Int64 = try servingStore.wallMilliseconds
         switch target {
         case .time(let time):
-            guard let past = try await past(.one(key), rules.declaration, time).first else { throw .noSuchRecord }
+            // The caller's right to the earlier values depends on the owner and the team of that time.
+            let layout: CollectionLayout = rules.declaration.layout
+            let judged: [ArraySlice<UInt8>]? = columns.map {
+                $0.map(\.storedName) + [layout.owner, layout.team].compactMap { $0 }
+            }
+            guard let past = try await past(.one(key), rules.declaration, time, in: judged).first else {
+                throw .noSuchRecord
+            }
             return (past, rules.undoing(past, in: columns, to: time, at: now, as: writer))
         case .version(let name):
             _ = try rules.declaration.historyLimits
@@ -64,7 +73,7 @@ extension Node {
     ) async throws(NodeError) -> UndonePage {
         let columns: [CollectionLayout.Column]? = try rules.undoColumns(named: fields)
         let page: [PastRecord] = try await past(
-            .changed(after: last), rules.declaration, time, skipsDeleted: columns != nil)
+            .changed(after: last), rules.declaration, time, in: columns?.map(\.storedName))
         let now: Int64 = try servingStore.wallMilliseconds
         let due: [(write: RecordWrite, change: UndoChange)] = page.compactMap { past in
             guard var write = rules.undoing(past, in: columns, to: time, at: now, as: writer)?.write else { return nil }
@@ -78,6 +87,8 @@ extension Node {
             for case .refused in try await writeLocally(each: due.map(\.write), by: rules) { throw .undoOvertaken }
         }
         var undone = UndonePage(changes: due.map { ($0.write.key.id, $0.change) }, next: page.last?.key.id)
+        let written = Set<RowKey>(due.map(\.write.key))
+        undone.replaced = page.filter { written.contains($0.key) }.compactMap(\.now)
         if columns == nil, rules.declaration.timeToLive != nil {
             let migration = RecordMigration(to: rules.declaration, at: now)
             undone.shortenedCount = page.count { $0.shortensLife(at: now) && $0.then.map(migration.extends) == true }
@@ -90,10 +101,40 @@ extension Node {
         return undone
     }
 
-    /// `skipsDeleted`: the past of a record that is gone need not be known.
+    /// What the undo of a whole collection would lose. `notAsked` is the result of `catchUp`. It reads only as many pages
+    /// as the answer needs: none if all replicas were asked, and the history has room for all changed records.
+    package func losses(ofUndoing rules: RecordRules, to time: Int64, fields: [String]?, notAsked: [String])
+        async throws(NodeError) -> [Loss]
+    {
+        _ = try rules.declaration.historyLimits
+        let store: Store = try servingStore
+        let name: String = rules.declaration.name
+        let changed: (count: Int, bytes: Int64)
+        do { changed = try await store.sizeOfChanges(in: name, since: time) } catch { throw NodeError(error) }
+        let possible: [Loss] = lossOfHistory(replacing: changed.bytes, records: changed.count, in: name)
+        var count: Int = 0
+        var bytes: Int64 = 0
+        var exceedsHistory: Bool = false
+        var last: String?
+        while !possible.isEmpty && !exceedsHistory || !notAsked.isEmpty && count == 0 {
+            let page: UndonePage = try await undo(rules, to: time, fields: fields, after: last, isDryRun: true, as: "")
+            count += page.changes.count
+            for record in page.replaced { bytes += Int64(EncodedRow(record).bytes.count) }
+            exceedsHistory = !lossOfHistory(replacing: bytes, records: count, in: name).isEmpty
+            guard let next = page.next else { break }
+            last = next
+        }
+        let effect: String =
+            fields == nil
+            ? "their changes to the records that the undo deletes, brings back or changes can be lost"
+            : "their changes of the fields that the undo sets can be lost"
+        return Loss.ofAbsent(count > 0 ? notAsked : [], effect) + (exceedsHistory ? possible : [])
+    }
+
+    /// With the stored names of `fields`, only their past has to be known, and none of a record that is gone.
     private func past(
         _ selection: Store.PastSelection, _ declaration: CollectionDeclaration, _ time: Int64,
-        skipsDeleted: Bool = false
+        in fields: [ArraySlice<UInt8>]?
     ) async throws(NodeError) -> [PastRecord] {
         let (store, limits): (Store, HistoryLimits) = (try servingStore, try declaration.historyLimits)
         // A wrong time zone must not look like an undo that had nothing to do.
@@ -102,7 +143,9 @@ extension Node {
             throw NodeError(faults: [RequestFault(message: "expected a time before \(now)", location: "body.to")])
         }
         let page: [PastRecord]
-        do { page = try await store.past(selection, of: declaration.name, limits, at: time) } catch {
+        do {
+            page = try await store.past(selection, of: declaration.name, in: fields.map { Set($0) }, limits, at: time)
+        } catch {
             guard case .beyondHistory = error, time >= store.wallMilliseconds - limits.milliseconds else {
                 throw NodeError(error)
             }
@@ -111,7 +154,7 @@ extension Node {
             let condition: String = others.isEmpty ? "" : " if the history began earlier there, or else a later time"
             throw NodeError(.beyondHistory, "\(error)\(others)\(condition)")
         }
-        guard let unknown = page.first(where: { $0.hiddenWriter != nil && ($0.now != nil || !skipsDeleted) }) else {
+        guard let unknown = page.first(where: { $0.hiddenWriter != nil && ($0.now != nil || fields == nil) }) else {
             return page
         }
         throw NodeError(

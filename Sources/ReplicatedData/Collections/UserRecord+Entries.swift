@@ -97,6 +97,9 @@ extension UserRecord.Field {
     /// The name of the field that a register belongs to.
     var fieldName: ArraySlice<UInt8> { name.prefix { UserRecord.EntryKind(rawValue: $0) == nil } }
 
+    /// The same as `fieldName`, but a note belongs to the field whose entries it stands for.
+    package var concernedField: ArraySlice<UInt8> { isNote ? fieldName.dropFirst() : fieldName }
+
     /// `nil` for a plain register.
     var entryKind: UserRecord.EntryKind? { name.dropFirst(fieldName.count).first.flatMap(UserRecord.EntryKind.init) }
 

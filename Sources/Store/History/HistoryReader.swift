@@ -108,7 +108,11 @@ final class HistoryReader {
         return isFound || row?.version == version ? FoundVersion(record: row?.record, cursor: cursor) : nil
     }
 
-    func past(_ selection: Store.PastSelection, at time: Int64, now: Int64) throws(StoreError) -> [PastRecord] {
+    /// `fields`: see `Store.past`.
+    func past(
+        _ selection: Store.PastSelection, in fields: Set<ArraySlice<UInt8>>?, at time: Int64, now: Int64,
+        _ index: ConflictIndex
+    ) throws(StoreError) -> [PastRecord] {
         let place: Int64 = try reader.connection.lastPlace(in: collection, upTo: time)
         let table: String = HistoryTables.table(of: collection)
         let caughtUp: Int64 = try reader.connection.integer(
@@ -116,17 +120,19 @@ final class HistoryReader {
             SELECT coalesce((SELECT place FROM \(HistoryTables.notes(of: collection)) JOIN \(table) USING (place, at)
               WHERE place > \(place) AND caught_up >= \(time) ORDER BY place LIMIT 1), \(Int64.max))
             """)
-        let conflicts: [RowKey: [Conflict]] = try lateConflicts(at: time)
         var (all, bytes): ([PastRecord], Int) = ([], 0)
         func add(_ key: RowKey) throws(StoreError) {
             var (then, writer): (UserRecord?, NodeID?) = (nil, nil)
             func include(_ part: UserRecord?) { then = part.map { then?.merged(with: $0) ?? $0 } ?? then }
             var undated: [NodeID: Int64] = [:]
+            var doubt = PastDoubt(of: fields, at: time)
             let shown: EncodedRow? = try changes(of: key) { change in
                 guard change.place > place else { return false }
                 include(change.part(upTo: time))
                 if change.isUndatedDelete, change.origin != node { undated[change.origin] = change.arrival }
-                writer = change.hiddenWriter(upTo: time, isCaughtUp: change.place >= caughtUp, on: node) ?? writer
+                if let hidden = change.hiddenWriter(upTo: time, isCaughtUp: change.place >= caughtUp, on: node) {
+                    doubt.note(change, hiding: hidden)
+                }
                 return true
             }
             include(shown?.record)
@@ -135,12 +141,15 @@ final class HistoryReader {
             }
             let present: EncodedRow? = try reader.record(key)
             bytes += (present?.bytes.count ?? 0) + (then.map { Item.record($0).byteCount } ?? 0)
-            let lost: Conflict? = conflicts[key]?.first { $0.isMissing(from: then, shown: shown?.record) }
+            try reader.conflicts(of: key, in: index) { own in
+                doubt.note(conflict: own, state: then, shown: shown?.record)
+                return true
+            }
             all.append(
                 PastRecord(
                     key: key, then: then.flatMap { $0.isAlive(at: time) ? $0 : nil },
                     now: present?.record.flatMap { $0.isAlive(at: now) ? $0 : nil },
-                    hiddenWriter: writer ?? lost?.stamp.origin))
+                    hiddenWriter: writer ?? doubt.hiddenWriter(of: then)))
         }
         switch selection {
         case .one(let key): try add(key)
@@ -164,29 +173,6 @@ final class HistoryReader {
             """)
         firstArrivals[origin] = time
         return time
-    }
-
-    /// The writes up to `time` that were found to be lost after it. Such a write may have left no other trace here.
-    private func lateConflicts(at time: Int64) throws(StoreError) -> [RowKey: [Conflict]] {
-        var found: [RowKey: [Conflict]] = [:]
-        try reader.connection.conflictRecords(of: collection) { (record) throws(StoreError) in
-            guard !record.presence.stamp.isUpTo(time), let conflict = Conflict(record), conflict.stamp.isUpTo(time)
-            else { return }
-            // The values may be large, and do not count.
-            found[conflict.key, default: []].append(
-                Conflict(key: conflict.key, field: conflict.field, lost: .null, kept: .null, stamp: conflict.stamp))
-        }
-        return found
-    }
-}
-
-extension Conflict {
-    /// Whether the lost write may belong into this earlier state, which has neither seen nor beaten it. Only the
-    /// version `shown` at that time tells what was seen: a later merge may have brought just a part of the write.
-    fileprivate func isMissing(from state: UserRecord?, shown: UserRecord?) -> Bool {
-        guard let state else { return true }
-        return !state.isDeleted && !SeenWrites(shown).unseen([stamp]).isEmpty
-            && max(state.since, state.fields.shown(field)?.stamp ?? .least) < stamp
     }
 }
 

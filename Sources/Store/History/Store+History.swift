@@ -97,9 +97,13 @@ extension Store {
     }
 
     /// Records with all writes up to that time, whenever these arrived. Throws `beyondHistory` for a time before the history.
-    package func past(_ selection: PastSelection, of collection: String, _ limits: HistoryLimits, at time: Int64)
-        async throws(StoreError) -> [PastRecord]
-    {
+    /// With the stored names of `fields`, a record without a `hiddenWriter` may still lack writes to its other fields.
+    package func past(
+        _ selection: PastSelection, of collection: String, in fields: Set<ArraySlice<UInt8>>? = nil,
+        _ limits: HistoryLimits, at time: Int64
+    ) async throws(StoreError) -> [PastRecord] {
+        try await indexConflicts()
+        let index: ConflictIndex = rows.shared.conflictIndex
         let now: Int64 = wallMilliseconds
         if case .changed = selection { rows.shared.historyHeldUntil.value = now + Self.holdMilliseconds }
         let oldest: Int64 = if case .changed(after: _?) = selection { .min } else { now - limits.milliseconds }
@@ -108,7 +112,30 @@ extension Store {
                 let reach: Int64 = try reader.connection.integer(
                     "SELECT coalesce(max(complete_since), \(now)) FROM acs_histories WHERE name = '\(collection)'")
                 guard time >= max(reach, oldest) else { throw .beyondHistory(reachesTo: max(reach, oldest)) }
-                return try HistoryReader(collection, on: reader, of: nodeID).past(selection, at: time, now: now)
+                return try HistoryReader(collection, on: reader, of: nodeID)
+                    .past(selection, in: fields, at: time, now: now, index)
+            }
+        }
+    }
+
+    /// How many records have changed since that time, and the size of their present encodings. It decodes none of them.
+    package func sizeOfChanges(in collection: String, since time: Int64) async throws(StoreError)
+        -> (count: Int, bytes: Int64)
+    {
+        try await readers.read(.list) { (reader) throws(StoreError) in
+            try reader.snapshot { () throws(StoreError) -> (count: Int, bytes: Int64) in
+                // A start without room makes no new history.
+                guard try reader.connection.kind(of: "acs_history:\(collection)") == "table" else {
+                    return (count: 0, bytes: 0)
+                }
+                let sums = try Statement(
+                    """
+                    SELECT count(*), sum((SELECT length(bytes) FROM acs_records WHERE extern_id = '\(collection)/' || _id))
+                      FROM (SELECT DISTINCT id AS _id FROM \(HistoryTables.table(of: collection))
+                        WHERE +place > \(try reader.connection.lastPlace(in: collection, upTo: time)) ORDER BY id)
+                    """, on: reader.connection)
+                _ = try sums.step()
+                return (count: Int(sums.integer(0)), bytes: sums.integer(1))
             }
         }
     }

@@ -31,6 +31,14 @@ extension Transaction {
         try state.history.note(replaced: before, of: key, by: origin ?? nodeID, at: wallReading.milliseconds, note)
     }
 
+    /// Takes a change of any record; `nil`: it does not exist.
+    mutating func noteForConflictIndex(from old: UserRecord?, to new: UserRecord?) {
+        guard let key = (new ?? old)?.key, Conflict.isKey(key) else { return }
+        if changes.conflicts == nil { changes.conflicts = [:] }
+        if let entry = ConflictIndex.Entry(old) { changes.conflicts?[entry] = false }
+        if let entry = ConflictIndex.Entry(new) { changes.conflicts?[entry] = true }
+    }
+
     /// See `RowMerger`.
     mutating func keep(_ conflicts: [Conflict], of sides: [UserRecord], at wall: WallReading) throws(StoreError) {
         guard let name = sides.first?.key.collection else { return }

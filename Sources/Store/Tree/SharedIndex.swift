@@ -32,6 +32,7 @@ final class SharedIndex: @unchecked Sendable {
     let changedRows: AtomicCount = AtomicCount()
     /// See `Store.conflictCount`.
     let conflicts: AtomicCount = AtomicCount()
+    let conflictIndex = ConflictIndex()
     /// See `Store.undeclaredCollections`.
     let undeclared: LockedBox<[String]> = LockedBox([])
     /// The receipts among the records.

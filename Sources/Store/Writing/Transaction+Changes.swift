@@ -33,6 +33,8 @@ extension Transaction {
         var reloaded: Loader.Loaded?
         /// See `Store.conflictCount`.
         var conflictCount: Int = 0
+        /// For each conflict that was written, whether it is listed now.
+        var conflicts: [ConflictIndex.Entry: Bool]?
 
         /// Whether the transaction is so large that it keeps further rows `packed`.
         var packsRows: Bool { touchedBytes > 1 << 20 }

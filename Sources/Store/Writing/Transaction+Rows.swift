@@ -240,6 +240,8 @@ extension Transaction {
         var (before, after): (Item?, Item?) = (old?.item, new?.item)
         if before?.record?.expiresAtMilliseconds ?? after?.record?.expiresAtMilliseconds != nil {
             changes.hasExpiryChanged = true
+            // Each conflict expires, so records without a time to live are spared this test.
+            noteForConflictIndex(from: before?.record, to: after?.record)
             if before?.record?.isAlive(at: context.reportedExpiry.milliseconds - 1) == false { before = nil }
             if after?.record?.isAlive(at: max(context.reportedExpiry.milliseconds, wallReading.milliseconds)) == false {
                 after = nil

@@ -88,7 +88,10 @@ struct Transaction {
         if bound != database.clockBound.durable || options.readsAllRows { try database.clockBound.store(bound) }
         try database.checkLogLength()
         if let room { try database.checkRoomForCommit(after: room, logBytes: start.logBytes) }
+        changes.conflicts?.forEach { if $1 { shared.conflictIndex.insert($0) } }
         try database.commit.run()
+        changes.conflicts?.forEach { if !$1 { shared.conflictIndex.remove($0) } }
+        if changes.reloaded != nil { shared.conflictIndex.readAnew() }
         if context.configuration.needsSyncOfPromises, makesPromise(over: committed) { database.syncLog() }
         database.clockBound.durable = bound
         database.dataVersion.known = start.dataVersion
