@@ -31,9 +31,9 @@ def bring_back(nodes, *stopped):
     await_settled(nodes)
 
 
-def undo(node, to):
+def undo(node, to, *options):
     command = [executable(), "undo", "--collection", "products", "--to", to, "--yes", "--json", "--url", node.url]
-    return subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_SECONDS)
+    return subprocess.run([*command, *options], capture_output=True, text=True, timeout=PATIENCE_SECONDS)
 
 
 def compact(node, name):
@@ -109,7 +109,7 @@ def test_a_node_that_never_saw_the_state_refuses_and_names_one_that_did():
         assert result.returncode == 1 and f"try {a.name}" in result.stderr
         assert c.ask("GET", "/api/products") == before
         c.stop()
-        assert json.loads(undo(a, then).stdout)["not_asked"] == [c.name]
+        assert json.loads(undo(a, then, "--force").stdout)["not_asked"] == [c.name]
         assert a.ask("GET", "/api/products") == right
 
 

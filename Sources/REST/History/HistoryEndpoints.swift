@@ -306,8 +306,14 @@ struct HistoryEndpoints: Sendable {
     private func undoCollection(_ arguments: Arguments) async throws -> Response {
         let rules: RecordRules = try resource(named: arguments.text("collection"), for: arguments.caller).rules
         let time: Int64 = try time(in: arguments.body)
-        let notAsked: [String] =
-            arguments.body.string("after") == nil ? try await node.catchUp(on: rules.declaration.name) : []
+        var notAsked: [String] = []
+        var losses: [Loss] = []
+        if arguments.body.string("after") == nil {
+            notAsked = try await node.catchUp(on: rules.declaration.name)
+            losses = try await node.losses(
+                ofUndoing: rules, to: time, fields: arguments.body.undoFields, notAsked: notAsked)
+            try Consent(arguments.body).check(losses)
+        }
         let page: Node.UndonePage = try await node.undo(
             rules, to: time, fields: arguments.body.undoFields, after: arguments.body.string("after"),
             isDryRun: arguments.body.boolean("dry_run") == true, as: arguments.caller.name(in: rules.declaration))
@@ -322,6 +328,7 @@ struct HistoryEndpoints: Sendable {
                 "increments": .array(increments),
                 "shortened": page.shortenedCount > 0 ? .integer(page.shortenedCount) : nil,
                 "after": page.next.map(JSONValue.string), "not_asked": JSONValue.notAsked(notAsked),
+                "losses": JSONValue.losses(losses),
             ]))
     }
 

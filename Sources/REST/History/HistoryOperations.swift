@@ -174,13 +174,14 @@ extension Operation {
             tag: AdminEndpoints.tag.name,
             summary: "Undo the changes of a collection since some time",
             note: "Each request does up to 1,000 records. Repeat it with the `to` and `after` of its answer. "
-                + "Any page can get 410, so go through all with `dry_run` first.",
+                + "Any page can get 410, so go through all with `dry_run` first. "
+                + "The first request judges the `losses` of all pages.",
             parameters: [.collection],
             body: .closedObject(
                 named: "CollectionUndo",
                 [
                     .required("to", .pastTime), .optional("dry_run", .boolean), .optional("after", .string()),
-                    .notNull("fields", .undoFields),
+                    .notNull("fields", .undoFields), .force,
                 ]),
             answer: Answer(
                 status: .ok, note: "What was written, or would be. `after` is missing at the end.",
@@ -195,9 +196,11 @@ extension Operation {
                             "shortened",
                             Schema.integer(1...Int64.max).noted(
                                 "The records that get back an earlier end than the declared `ttl` gives.")),
-                        .optional("after", .string()), .notAsked,
+                        .optional("after", .string()), .notAsked, .losses,
                     ])),
-            errors: [.noSuchCollection, .beyondHistory], isAdmin: true
+            errors: [
+                .noSuchCollection, .beyondHistory, Problem(status: .conflict, detail: "the undo would lose data"),
+            ], isAdmin: true
         ).onRecords()
     }
 

@@ -14,7 +14,8 @@ final class ConflictIndex: Sendable {
         /// `nil` for a dismissed conflict, and for any other record.
         init?(_ own: UserRecord?) {
             guard let own, let conflict = Conflict(own),
-                let number = UInt128(own.key.id.dropFirst(Conflict.idPrefix(of: conflict.key.collection).count), radix: 16)
+                let number = UInt128(
+                    own.key.id.dropFirst(Conflict.idPrefix(of: conflict.key.collection).count), radix: 16)
             else { return nil }
             record = conflict.key.hashValue
             self.number = number

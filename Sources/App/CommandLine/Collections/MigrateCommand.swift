@@ -114,7 +114,12 @@ struct MigrateCommand: AsyncParsableCommand {
 
     private func warnOfReplicas(in answer: JSONObject, _ outcome: inout Outcome) {
         outcome.absent.note(answer)
-        outcome.absent.warn("Their records are not migrated, so repeat the command when they are back.")
+        if case let names = answer.strings("not_asked"), !names.isEmpty {
+            let text: String =
+                "Warning: the node could not ask \(names.joined(separator: ", ")). Their records are not migrated, so "
+                + "repeat the command when they are back."
+            TerminalProgress.warn(Terminal.errors.paint(text, .warning))
+        }
         outcome.notFollowed = answer.strings("not_followed")
         guard !outcome.notFollowed.isEmpty else { return }
         let text: String =

@@ -14,14 +14,12 @@ struct UndoCommand: AsyncParsableCommand {
         The collection must declare 'history'. Each record that has changed since becomes what it was then, by \
         ordinary writes and deletes. That takes increments back too, such as the sales from a stock. --field confines the \
         undo to some fields of the records that exist. Without --yes the command only prints what it would change. Another undo takes an undo \
-        back. A warning names the members that the node cannot ask, before anything is written.
+        back. The node refuses if it cannot ask a replica, whose writes the undo could end, or if the undo is too large \
+        for the history to take it back. --force accepts that.
         """, failure: "the undo is incomplete, or the node's history cannot tell that state")
 
     /// The ids that the text names for each kind of change.
     private static let shownCount: Int = 10
-
-    private static let loss: String =
-        "Their changes to the records that the undo deletes, brings back or changes can be lost. Their other writes stay."
 
     @Option(name: CommandLineNames.both("collection"), help: ArgumentHelp("The collection.", valueName: "name"))
     var collection: String
@@ -35,6 +33,7 @@ struct UndoCommand: AsyncParsableCommand {
             "Undo only this field, and delete or bring back no record. May be repeated.", valueName: "name"))
     var fields: [String] = []
     @Flag(name: CommandLineNames.both("yes"), help: "Carry the changes out.") var isConfirmed: Bool = false
+    @OptionGroup var force: ForceOption
     @OptionGroup var node: NodeOptions
     @OptionGroup var result: ResultOptions
 
@@ -75,6 +74,7 @@ struct UndoCommand: AsyncParsableCommand {
                 + "'auto-cluster-sync migrate --collection \(collection)' extends them again."
             lines.append(Terminal.output.paint(text, .warning))
         }
+        lines += force.lines(ofLossesIn: outcome.firstAnswer, isDryRun: !isConfirmed)
         if !isConfirmed, !changes.isEmpty { lines.append("Nothing is changed yet. To do it, add: --to \(time) --yes") }
         let counts: [(String, JSONValue)] = kinds.map { ($0.name, .integer(changes[$0.name]?.count ?? 0)) }
         var json: JSONObject = JSONObject([("to", .string(time)), ("dry_run", .boolean(!isConfirmed))] + counts)
@@ -84,6 +84,7 @@ struct UndoCommand: AsyncParsableCommand {
         if !increments.isEmpty { json.append("increments", .array(increments)) }
         if outcome.shortenedCount > 0 { json.append("shortened", .integer(outcome.shortenedCount)) }
         if let names = absent.json { json.append("not_asked", names) }
+        if let losses = outcome.firstAnswer["losses"] { json.append("losses", losses) }
         try result.show(lines: lines, .object(json))
     }
 
@@ -93,6 +94,8 @@ struct UndoCommand: AsyncParsableCommand {
         /// By counter: the records whose increments are taken back, and the change of their sum.
         var increments: [String: (count: Int64, change: Int128)] = [:]
         var shortenedCount: Int64 = 0
+        /// It has the losses of all pages.
+        var firstAnswer = JSONObject()
     }
 
     private func warnings(of outcome: Outcome) -> [String] {
@@ -116,19 +119,20 @@ struct UndoCommand: AsyncParsableCommand {
         repeat {
             let body: JSONValue = .object(ifAny: [
                 "to": .string(outcome.time), "dry_run": .boolean(isDryRun), "after": after.map(JSONValue.string),
-                "fields": fields.isEmpty ? nil : .array(fields.map(JSONValue.string)),
+                "fields": fields.isEmpty ? nil : .array(fields.map(JSONValue.string)), "force": force.json,
             ])
             let answer: JSONObject
             do {
                 answer = try await client.call(.undo(of: collection), body)
+            } catch let refusal as NodeRefusal where refusal.status == 409 && after == nil {
+                throw refusal
             } catch  where !isDryRun {
                 throw CommandFailure(
                     "\(error)\nSome records may be undone. To go on, repeat the command with --to \(outcome.time)")
             }
+            if after == nil { outcome.firstAnswer = answer }
             (outcome.time, after) = (answer.string("to") ?? outcome.time, answer.string("after"))
             absent.note(answer)
-            absent.warn(
-                fields.isEmpty ? Self.loss : "Their changes of these fields can be lost. Their other writes stay.")
             outcome.shortenedCount += answer.integer("shortened") ?? 0
             for counter in answer.objects("increments") {
                 let field: String = counter.string("field") ?? ""
