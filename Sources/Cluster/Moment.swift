@@ -21,12 +21,14 @@ package struct Moment: Hashable, Sendable {
     package var damageCount: Int
     /// The earliest expiry of a stored record, in milliseconds since 1970; `nil`: none has a time to live.
     package var nextExpiry: Int64?
+    /// Which of the store's records get a longer life.
+    package var lifeExtension: LifeExtension
 
     /// Creates a moment from its parts.
     package init(
         time: EngineInstant, clockMilliseconds: Int64, summary: TreeSummary, cluster: ClusterIdentity,
         gc: GCState = GCState(), tombstoneCount: Int = 0, rescuedCount: Int = 0,
-        damageCount: Int = 0, nextExpiry: Int64? = nil
+        damageCount: Int = 0, nextExpiry: Int64? = nil, lifeExtension: LifeExtension = .ofNoRecords
     ) {
         self.time = time
         self.clockMilliseconds = clockMilliseconds
@@ -37,5 +39,6 @@ package struct Moment: Hashable, Sendable {
         self.rescuedCount = rescuedCount
         self.damageCount = damageCount
         self.nextExpiry = nextExpiry
+        self.lifeExtension = lifeExtension
     }
 }

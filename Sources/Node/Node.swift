@@ -42,7 +42,7 @@ public final class Node: Sendable {
     let life: NodeLife = NodeLife()
     let subscriptions: ChangeSubscriptions = ChangeSubscriptions()
     /// The collections that the library was asked for, by name.
-    let shapes: LockedBox<[String: CollectionShape]> = LockedBox([:])
+    let shapes: LockedBox<[String: LockedBox<CollectionShape>]> = LockedBox([:])
     /// The store makes one backup at a time, and the core one change of keys.
     let turns: (backups: AsyncSemaphore, keys: AsyncSemaphore) = (
         .init(1, maximumWaiting: 8), .init(1, maximumWaiting: 8)
@@ -134,7 +134,7 @@ public final class Node: Sendable {
         logger.note(store.outsideChanges)
         findings.update { $0.note(store.outsideChanges, at: SecondTick.now) }
         beganEmpty.set(store.summary.count == 0)
-        await readDeclarations(from: store)
+        await takeDeclarations(atStartOf: store, isStopping: hooks.isStopping)
         async let _ = watchDeclarations(in: store)
         let schedule = UpkeepSchedule(
             gcInterval: standsAlone ? settings.database.gcInterval : nil,
@@ -219,6 +219,7 @@ public final class Node: Sendable {
         }
         configuration.collections = settings.database.collections
         configuration.layoutsOfSource = { [keeper] in keeper.resume(from: $0) }
+        configuration.layoutsOverFormer = { [keeper] in keeper.start(over: $0) }
         // A further reader costs several megabytes, so only a node that may get collections later has one in reserve.
         configuration.expectsCollections = self.configuration.declarationFiles.count > 1 || keeper.buildsTables
         if !standsAlone {

@@ -22,6 +22,7 @@ struct Upkeep: Sendable {
     func run() async {
         async let _ = watchDisk()
         async let _ = watchExpiries()
+        async let _ = extendLives()
         async let _ = watchRescued()
         async let _ = findCrowdedRecords()
         async let _ = verifyDerivedData()
@@ -126,6 +127,11 @@ struct Upkeep: Sendable {
     /// The next second tries again after a failure, whose cause the other jobs report.
     private func watchExpiries() async {
         while await SecondTick.next() { try? await store.reportExpiries() }
+    }
+
+    /// The next second tries again after a failure, whose cause the other jobs report.
+    private func extendLives() async {
+        repeat { try? await store.extendLives() } while await SecondTick.next()
     }
 
     /// Once after the start, when the node is less busy.

@@ -18,6 +18,14 @@ extension Store {
         }
     }
 
+    /// By name. See `StoreConfiguration.layoutsOverFormer`.
+    package func formerCollections() async throws(StoreError) -> [String: FormerCollection] {
+        let lives: DeclaredLives = rows.shared.lives.value
+        return try await readers.read(.list) { (reader) throws(StoreError) in
+            try reader.connection.formerCollections(lives)
+        }
+    }
+
     /// Repeats a chore while it returns `true`, at the `Pace` of upkeep.
     func inParts(_ part: @escaping @Sendable (WriterCore) throws(StoreError) -> Bool) async throws(StoreError) {
         while true {

@@ -1,5 +1,6 @@
 package import ACSReplicatedData
 internal import ACSRuntime
+internal import Transport
 
 /// Records with a time to live. Reads hide them from their expiry on, and a sweep removes them later.
 extension Store {
@@ -51,6 +52,35 @@ extension Store {
         }
     }
 
+    /// Notes the declared times to live of these collections, and returns at once. `changedAt`: a record that had ended by
+    /// then gets no longer life. From now on no other record is swept by a shorter, former time to live.
+    package func note(timesToLive: [String: TimeToLive], changedAt: Int64) {
+        let now: Int64 = wallMilliseconds
+        rows.shared.lives.update { lives in
+            for (name, life) in timesToLive { lives.change(name, to: life, at: min(changedAt, now), now: now) }
+        }
+    }
+
+    /// Saves the times to live, and gives the stored records their longer lives. Works in parts: see `Pace`. `goesOn` gets
+    /// the end up to which that is done. A later call does the rest, also after a crash. Calls may overlap.
+    package func extendLives(while goesOn: (Int64) -> Bool = { _ in true }) async throws(StoreError) {
+        while rows.shared.lives.update({ $0.place != nil || !$0.isSaved }) {
+            let began: ContinuousClock.Instant = .now
+            let done: DeclaredLives = try await write(needsRoom: true) { (transaction) throws(StoreError) in
+                try transaction.extendStoredLives()
+            }
+            rows.shared.lives.update { $0.noteCommit(of: done) }
+            guard let place = done.place, goesOn(place.milliseconds) else { return }
+            try await Pace.rest(since: began)
+        }
+    }
+
+    /// The version with the life that a longer time to live gives it. For a version that is no longer stored.
+    package func extended(_ version: UserRecord) -> UserRecord {
+        let log: TimeToLiveLog? = rows.shared.lives.update { $0.log(for: version.key) }
+        return log?.extending(version, on: nodeID, WriteTerms(writer: nodeID.rawValue)) ?? version
+    }
+
     /// The time that has certainly come. Whatever destroys data goes by it.
     package var confirmedMilliseconds: Int64 { wallClock().confirmedMilliseconds }
 
@@ -75,6 +105,7 @@ extension Store {
         var (next, last): (Int64, RowKey) = (.max, RowKey(.record, ""))
         while true {
             let page: [UserRecord] = try await items(of: .rescued, after: last, maxBytes: 64 << 10).compactMap(\.record)
+                .map(extended)
             guard let end = page.last else { return next }
             let expired: [RowKey] = page.filter { !$0.isAlive(at: now) }.map(\.key)
             if !expired.isEmpty { _ = try await releaseRescued(expired, restores: false) }

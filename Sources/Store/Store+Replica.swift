@@ -18,6 +18,8 @@ extension Store {
         package let damageCount: Int
         /// See `Store.nextSweep`.
         package let nextSweep: Int64?
+        /// See `Store.extendLives`.
+        package let lifeExtension: LifeExtension
     }
 
     /// Read from memory in one step. An older root with a newer `damageCount` would pass for the repair of the damage.

@@ -29,6 +29,9 @@ package struct StoreConfiguration: Sendable {
     /// Gets the `source` of the last `Store.declare` while the file is opened. A result replaces `collections`, so that the
     /// tables stay as they are. Without one the file forgets the source.
     package var layoutsOfSource: @Sendable (String) -> [CollectionLayout]? = { _ in nil }
+    /// Gets what the file remembers of its collections while it is opened, unless `layoutsOfSource` has had a result. A
+    /// result replaces `collections`.
+    package var layoutsOverFormer: @Sendable ([String: FormerCollection]) -> [CollectionLayout]? = { _ in nil }
     /// Whether `Store.declare` may add the first ones.
     package var expectsCollections: Bool = false
     /// When a record is full, and when a sweep compacts it. Must return at once.

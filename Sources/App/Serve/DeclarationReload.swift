@@ -34,9 +34,10 @@ final class DeclarationReload: Sendable {
         node.onSharedDeclarations(serve: publish, follow: request)
     }
 
-    /// Takes what the files have. Logs the result, and returns the faults.
-    func run() async -> [String] {
-        await logging("Could not reload collections, views and roles: the previous ones stay in use") {
+    /// Takes what the files have. It has logged the faults that it returns.
+    func run() async -> ReloadResult {
+        var reloaded: [String] = []
+        let faults: [String] = await logging("Could not reload collections, views and roles: the previous ones stay in use") {
             let isShared: Bool = await node.hasSharedDeclarations
             guard let (settings, useRoles) = try await Blocking.run({ [self] in try changes(isShared: isShared) })
             else {
@@ -49,20 +50,23 @@ final class DeclarationReload: Sendable {
             }
             if isShared {
                 node.serveAnew(serve)
-                return node.logger.log(.info, "Reloaded", [.reloaded: "roles"])
+                reloaded = ["roles"]
+                return
             }
             if node.configuration.collections.isEmpty, !settings.collections.isEmpty {
                 try await node.requireMetCluster()
             }
             node.logger.info("Applying changed declarations")
             node.logger.noteWarnings(of: settings)
-            try await node.declare(Declarations(settings), serve: serve)
-            own.value = OwnDeclarations(digest: node.declarations.digest)
-            node.logger.log(.info, "Reloaded", [.reloaded: "collections, views, roles"])
+            let declared = Declarations(settings)
+            try await node.declare(declared, isForced: settings.forcesDeclarations, serve: serve)
+            own.value = OwnDeclarations(digest: declared.digest)
+            reloaded = ["collections", "views", "roles"]
         }
+        return ReloadResult(reloaded: reloaded, faults: faults)
     }
 
-    /// The same for the shared declarations.
+    /// Follows the shared declarations. Logs the result, and returns the faults.
     func follow() async -> [String] {
         await logging("Could not follow the shared declarations: the previous tables stay, with no withdrawn right") {
             noteSharedDeclarations()
@@ -133,7 +137,8 @@ final class DeclarationReload: Sendable {
                 node.logger.log(.error, "Could not reload collections and views", [.reason: fault])
             }
         }
-        guard !isShared && own != node.declarations || settings.http.roles != roles.value else {
+        let isChanged: Bool = own != node.declarations || node.keptDeclarations != nil
+        guard !isShared && isChanged || settings.http.roles != roles.value else {
             return nil
         }
         return (settings, try tokens.prepare(roles: settings.http.roles))

@@ -43,9 +43,9 @@ struct HTTPCredentials: Sendable {
     }
 
     /// Reads the files again, for later connections and requests. Files of TLS that cannot be used change nothing. A token
-    /// that cannot be read is withdrawn. Blocks. Returns the faults, which it has logged.
+    /// that cannot be read is withdrawn. Blocks. It has logged the faults that it returns.
     @discardableResult
-    func reload() -> [String] {
+    func reload() -> ReloadResult {
         var reloaded: [String] = []
         var faults: [String] = []
         madeAdmin?.restoreFile()
@@ -80,9 +80,7 @@ struct HTTPCredentials: Sendable {
                     [.reason: "\(error)"])
             }
         }
-        guard faults.isEmpty || !reloaded.isEmpty else { return faults }
-        logger.log(.info, "Reloaded", [.reloaded: reloaded.isEmpty ? "nothing" : reloaded.joined(separator: ", ")])
-        return faults
+        return ReloadResult(reloaded: reloaded, faults: faults)
     }
 
     /// Logs that credentials were not reloaded and stay as they were.

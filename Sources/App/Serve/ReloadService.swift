@@ -2,6 +2,7 @@ internal import ACSNodeConfiguration
 internal import ACSREST
 internal import ACSRuntime
 internal import AutoClusterSyncNode
+internal import Logging
 internal import ServiceLifecycle
 internal import UnixSignals
 
@@ -18,8 +19,8 @@ struct ReloadService: Service {
     private let verdict: ReloadVerdict? = ReloadVerdict()
     private let requests: (stream: AsyncStream<Void>, continuation: AsyncStream<Void>.Continuation) =
         AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
-    /// Whether a signal has come that the declarations have not answered.
-    private let isSignalled: LockedBox<Bool> = LockedBox(false)
+    /// For each signal that the declarations have not answered, what it has done to the credentials.
+    private let unanswered: LockedBox<[ReloadResult]> = LockedBox([])
 
     /// `parts` gets the results. `signals`: each SIGHUP; without this sequence the signal would end the process.
     init(
@@ -48,9 +49,9 @@ struct ReloadService: Service {
             defer { group.cancelAll() }
             for await _ in signals.cancelOnGracefulShutdown() {
                 do {
-                    let faults: [String] = try await Blocking.run { credentials.reload() }
-                    parts.noteReload(of: .credentials, faults: faults)
-                    isSignalled.value = true
+                    let result: ReloadResult = try await Blocking.run { credentials.reload() }
+                    parts.noteReload(of: .credentials, faults: result.faults)
+                    unanswered.update { $0.append(result) }
                     requests.continuation.yield()
                 } catch {
                     // The system has no thread left. The next signal tries again.
@@ -62,15 +63,27 @@ struct ReloadService: Service {
     }
 
     private func reloadDeclarations() async {
-        if isSignalled.exchange(false) {
-            parts.noteReload(of: .declarations, faults: await declarations.run())
+        let signalled: [ReloadResult] = unanswered.exchange([])
+        if !signalled.isEmpty {
+            let result: ReloadResult = await declarations.run()
+            parts.noteReload(of: .declarations, faults: result.faults)
             parts.noteReload(of: .ignoredEdit, faults: declarations.ignoredEdit)
-            if !isSignalled.value {
-                await verdict?.write(parts.reloadFaults(of: [.credentials, .declarations, .ignoredEdit]))
+            for first in signalled where !Task.isCancelled {
+                logEnd(reloaded: first.reloaded + result.reloaded, faults: first.faults + result.faults + declarations.ignoredEdit)
+            }
+            if unanswered.value.isEmpty {
+                let faults: [String] = parts.reloadFaults(of: [.credentials, .declarations, .ignoredEdit])
+                await verdict?.write(faults + (parts.node.keptDeclarations.map { [$0] } ?? []))
             }
         }
         parts.noteReload(of: .sharedDeclarations, faults: await declarations.follow())
         parts.noteReload(of: .ignoredEdit, faults: declarations.ignoredEdit)
+    }
+
+    /// The one line for a signal. A reload that has only failed has said so.
+    private func logEnd(reloaded: [String], faults: [String]) {
+        guard faults.isEmpty || !reloaded.isEmpty else { return }
+        parts.node.logger.log(.info, "Reloaded", [.reloaded: reloaded.isEmpty ? "nothing" : reloaded.joined(separator: ", ")])
     }
 
     private func retryFollowing() async throws {

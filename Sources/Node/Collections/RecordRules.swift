@@ -147,7 +147,7 @@ package final class RecordRules: Sendable {
         write.hasGeneratedID = id == nil && given == nil && derived == nil
         write.createdAtMilliseconds = Self.createdAt(in: body)
         write.timeToLive = timeToLive ?? declaration.timeToLive
-        write.pinsExpiry = timeToLive != nil && hasUsers
+        if timeToLive != nil { write.expiryNote = hasUsers ? .pinned : .chosen }
         if action == .put { write.lacking = suppliable.first { body[$0.name] == nil }?.storedName }
         write.uniqueKey = uniqueKey(of: write, selectsRecord: id == nil && given == nil)
         return WritePlan(

@@ -59,7 +59,7 @@ package struct WritePlan: WriteResolver {
     /// Leaves the expiry of an existing record as it is.
     package mutating func keepExpiry() {
         draft.renewal = .never
-        draft.pinsExpiry = false
+        draft.expiryNote = nil
     }
 
     /// Gives each field with `auto: user` this value, whatever else the write does.

@@ -13,7 +13,7 @@ struct DeclarationCheck {
 
     /// After a reload: what the dry run of `apply` says.
     func run(_ effects: DeclarationEffects, from former: CollectionsFile, to file: CollectionsFile) async {
-        await checkHistories()
+        await checkHistories(besides: file.collections)
         do {
             for effect in try await effects.all(from: former, to: file) { log(effect) }
         } catch {
@@ -24,7 +24,7 @@ struct DeclarationCheck {
 
     /// The file does not keep the former declarations, so a start finds only what the records show.
     func run(atStartOf collections: [CollectionDeclaration]) async {
-        await checkHistories()
+        await checkHistories(besides: collections)
         for collection in collections {
             if let count = store.mistypedCounts[collection.name], count > 0 {
                 var effect: DeclarationEffect = .mistyped(collection)
@@ -47,14 +47,15 @@ struct DeclarationCheck {
         logger.warning("\(effect.message)", metadata: metadata)
     }
 
-    private func checkHistories() async {
+    private func checkHistories(besides collections: [CollectionDeclaration]) async {
         let ends: [String: Int64] = (try? await store.endsOfHistories()) ?? [:]
         for (name, end) in ends.sorted(by: <) {
+            let isDeclared: Bool = collections.contains { $0.name == name }
             let advice: String =
-                "Declare it again before the last version goes at \(Timestamp.format(end)). A declaration without history "
-                + "removes all versions at once"
+                "Declare it again before the last version goes at \(Timestamp.format(end)). To erase all versions at once, "
+                + "declare history: 0s"
             logger.log(
-                .warning, "A collection is no longer declared, and its history ages out",
+                .warning, isDeclared ? "A history is no longer declared, and ages out" : "A collection is no longer declared, and its history ages out",
                 [.collection: name, .advice: advice])
         }
     }

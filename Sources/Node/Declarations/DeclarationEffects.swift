@@ -6,28 +6,23 @@ internal import ACSStore
 /// after it. See DESIGN.md, "The effects of a change".
 struct DeclarationEffects {
     private static let timeLimit: Duration = .seconds(10)
+    /// A right that the same change withdraws waits for this count. Beyond it, a loss is taken for certain.
+    private static let maxLossCount: Int = 10_000
     private static let pageBytes: Int = 1 << 20
 
     private let store: Store
     private let hasServerTokens: Bool
-    private let hasLaggards: Bool
 
-    /// See `CollectionEffects.hasLaggards`.
-    init(store: Store, _ settings: Settings, hasLaggards: Bool = false) {
+    init(store: Store, _ settings: Settings) {
         self.store = store
-        self.hasLaggards = hasLaggards
         hasServerTokens = settings.dataNeedsToken
     }
 
     func all(from former: CollectionsFile, to file: CollectionsFile) async throws(StoreError) -> [DeclarationEffect] {
         let deadline: ContinuousClock.Instant = .now + Self.timeLimit
-        let agingHistories: [String: Int64] = try await store.endsOfHistories()
         var effects: [DeclarationEffect] = []
-        for new in file.collections {
-            let change = CollectionEffects(
-                old: former.collections.first { $0.name == new.name }, new: new, hasServerTokens: hasServerTokens,
-                hasAgingHistory: agingHistories[new.name] != nil, hasLaggards: hasLaggards, now: store.wallMilliseconds)
-            effects += try await counted(change.all, in: new.name, until: deadline)
+        for change in try await changes(from: former, to: file) {
+            effects += try await counted(change.all, in: change.new.name, until: deadline)
         }
         for old in former.collections where !file.collections.contains(where: { $0.name == old.name }) {
             effects += try await counted(CollectionEffects.removal(of: old), in: old.name, until: deadline)
@@ -40,6 +35,34 @@ struct DeclarationEffects {
             effects.append(ViewEffects.removal(of: old).effect)
         }
         return effects
+    }
+
+    /// Those of the kind `loses`. Without any, no record is read.
+    func losing(from former: CollectionsFile, to file: CollectionsFile) async throws(StoreError) -> [DeclarationEffect] {
+        let deadline: ContinuousClock.Instant = .now + Self.timeLimit
+        var effects: [DeclarationEffect] = []
+        for change in try await changes(from: former, to: file) {
+            var losing: [PossibleEffect] = change.all.filter { $0.effect.kind == .loses }
+            // A count that ends early must not pass for none.
+            for index in losing.indices {
+                if case .ifAny(let count) = losing[index].tally { losing[index].tally = .certain(count) }
+                losing[index].maxRecordCount = Self.maxLossCount
+            }
+            let found: [DeclarationEffect] = try await counted(losing, in: change.new.name, until: deadline)
+            effects += found.filter { change.old != nil || $0.count != 0 || $0.isAtLeast }
+        }
+        return effects
+    }
+
+    private func changes(from former: CollectionsFile, to file: CollectionsFile) async throws(StoreError)
+        -> [CollectionEffects]
+    {
+        let stored: [String: FormerCollection] = try await store.formerCollections()
+        return file.collections.map { new in
+            CollectionEffects(
+                old: former.collections.first { $0.name == new.name }, new: new, hasServerTokens: hasServerTokens,
+                former: stored[new.name], now: store.wallMilliseconds)
+        }
     }
 
     /// Leaves out the effects that depend on records and concern none.
@@ -119,8 +142,16 @@ extension Node {
     package func effects(of file: CollectionsFile, after old: CollectionsFile) async throws(NodeError)
         -> [DeclarationEffect]
     {
-        let hasLaggards: Bool = await laggards(afterApplying: file).contains { $0.name != configuration.nodeName }
-        let search = DeclarationEffects(store: try servingStore, configuration, hasLaggards: hasLaggards)
+        let search = DeclarationEffects(store: try servingStore, configuration)
         do { return try await search.all(from: old, to: file) } catch { throw NodeError(error) }
+    }
+
+    /// What an `apply` of that change needs consent for.
+    package func losses(of file: CollectionsFile, after old: CollectionsFile) async throws(NodeError) -> [Loss] {
+        let hasLaggards: Bool = await laggards(afterApplying: file).contains { $0.name != configuration.nodeName }
+        let search = DeclarationEffects(store: try servingStore, configuration)
+        do {
+            return try await search.losing(from: old, to: file).compactMap { $0.loss(hasLaggards: hasLaggards) }
+        } catch { throw NodeError(error) }
     }
 }

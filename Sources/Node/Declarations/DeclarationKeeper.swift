@@ -46,6 +46,8 @@ final class DeclarationKeeper: Sendable {
     /// Also on a node that does not follow them.
     let received: LockedBox<SharedDeclarations?> = LockedBox(nil)
     let obstacle: LockedBox<Obstacle>
+    /// The changes in the node's own declarations that it has not taken: see `CollectionsFile.keepingData`.
+    let kept: LockedBox<[String]> = LockedBox([])
     /// See `Settings.sharesDeclarations`.
     let follows: Bool
     /// Whether the tables follow too, and not only the rights.
@@ -68,6 +70,8 @@ final class DeclarationKeeper: Sendable {
 
     var ofTables: Declarations { state.value.ofTables }
 
+    var wanted: Wanted? { state.value.wanted }
+
     /// What the tables have yet to follow.
     var pending: Wanted? { state.update { $0.wanted?.text == $0.source ? nil : $0.wanted } }
 
@@ -80,6 +84,16 @@ final class DeclarationKeeper: Sendable {
             $0.ofTables = Declarations(file)
             $0.source = source
         }
+        return file.collections.map(\.layout)
+    }
+
+    /// See `StoreConfiguration.layoutsOverFormer`.
+    func start(over former: [String: FormerCollection]) -> [CollectionLayout]? {
+        guard !settings.forcesDeclarations else { return nil }
+        let (file, clauses): (CollectionsFile, [String]) = ofTables.file.keepingData(of: former)
+        guard !clauses.isEmpty else { return nil }
+        kept.value = clauses
+        change { $0.ofTables = Declarations(file) }
         return file.collections.map(\.layout)
     }
 

@@ -86,7 +86,7 @@ extension Node {
             return
         }
         if let record = changes.last(where: { $0.new?.key == .sharedDeclarations })?.new?.record {
-            receive(record, isCommit: true)
+            receive(record, in: store, isCommit: true)
         }
     }
 
@@ -98,14 +98,18 @@ extension Node {
     func readDeclarations(from store: Store) async {
         while !Task.isCancelled {
             do throws(StoreError) {
-                if let record = try await store.record(.sharedDeclarations)?.record { receive(record, isCommit: false) }
+                if let record = try await store.record(.sharedDeclarations)?.record { receive(record, in: store, isCommit: false) }
                 return
             } catch .overloaded, .busy { try? await Task.sleep(for: .milliseconds(100)) } catch { return }
         }
     }
 
-    private func receive(_ record: UserRecord, isCommit: Bool) {
+    private func receive(_ record: UserRecord, in store: Store?, isCommit: Bool) {
         guard let shared = SharedDeclarations(record), keeper.receive(shared, isCommit: isCommit) else { return }
+        // The tables may take long, and no record may be swept meanwhile.
+        if keeper.buildsTables, let wanted = keeper.wanted?.declarations {
+            store?.note(timesToLive: wanted.timesToLive, changedAt: shared.origin.milliseconds)
+        }
         if keeper.buildsTables, beganEmpty.isSet, !isServing { awaitsFirstTables.set() }
         keeper.askToFollow()
     }

@@ -176,7 +176,7 @@ package actor NodeDriver {
         return Moment(
             time: time, clockMilliseconds: wall, summary: state.summary, cluster: state.cluster,
             gc: state.gc, tombstoneCount: state.tombstoneCount, rescuedCount: state.rescuedCount,
-            damageCount: state.damageCount, nextExpiry: state.nextSweep)
+            damageCount: state.damageCount, nextExpiry: state.nextSweep, lifeExtension: state.lifeExtension)
     }
 
     /// Hands one input to the core, and awaits the merges that it asks for.

@@ -155,7 +155,10 @@ extension Node {
             throw NodeError(.beyondHistory, "\(error)\(others)\(condition)")
         }
         guard let unknown = page.first(where: { $0.hiddenWriter != nil && ($0.now != nil || fields == nil) }) else {
-            return page
+            // No undo gives a record the end of a time to live that has since grown.
+            return page.map {
+                PastRecord(key: $0.key, then: $0.then.map(store.extended), now: $0.now, hiddenWriter: $0.hiddenWriter)
+            }
         }
         throw NodeError(
             .beyondHistory,
@@ -286,13 +289,13 @@ extension RecordRules {
         write.changes.sets = sets
         write.uniqueKey = uniqueKey(of: write)
         if version.isAlive(at: now), declaration.timeToLive != nil || present == nil {
-            write.pinsExpiry = version.isExpiryPinned
+            write.expiryNote = version.expiryNote
         } else if case .milliseconds? = declaration.timeToLive {
             write.timeToLive = declaration.timeToLive
         } else {
             let name: ArraySlice<UInt8> = UserRecord.expiryName
             write.changes.values = values.filter { $0.name != name } + [(name, present?[name] ?? .null)]
-            write.pinsExpiry = present?.isExpiryPinned == true
+            write.expiryNote = present?.expiryNote
         }
         return write
     }

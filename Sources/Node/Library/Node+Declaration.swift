@@ -27,12 +27,12 @@ extension Node {
         /// The same collection with a history of what was overwritten or deleted, and a list of conflicts.
         ///
         /// - Parameters:
-        ///   - age: how long each node keeps a replaced version.
+        ///   - age: how long each node keeps a replaced version. With `.zero` it keeps none, and erases those that it has.
         ///   - maximumBytes: the size at which the oldest versions go earlier; by default 256 MiB.
         public func keepingHistory(for age: Duration, maximumBytes: Int? = nil) -> Declaration {
             guard case .object(var object) = json else { return self }
             object.members.removeAll { $0.name.hasPrefix("history") }
-            object.append("history", .string(Expiry.after(age).text))
+            object.append("history", .string(age == .zero ? "0s" : Expiry.after(age).text))
             if let maximumBytes { object.append("history_size", .integer(maximumBytes)) }
             var declaration: Declaration = self
             declaration.json = .object(object)

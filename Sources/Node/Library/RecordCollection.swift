@@ -11,7 +11,7 @@ extension Node {
     public func collection<Record: Codable & Sendable>(_ name: String, of type: Record.Type = Record.self)
         throws(NodeError) -> RecordCollection<Record>
     {
-        if let shape = shapes.value[name] { return RecordCollection(node: self, shape: shape) }
+        if let shape = shapes.value[name] { return RecordCollection(node: self, sharedShape: shape) }
         guard let declaration = configuration.collections.first(where: { $0.name == name }) else {
             let names: String = configuration.collections.map(\.name).joined(separator: ", ")
             throw NodeError(
@@ -19,9 +19,21 @@ extension Node {
                 "the configuration declares no collection \(name.debugDescription), but \(names.isEmpty ? "none" : names)"
             )
         }
-        let shape: CollectionShape = CollectionShape(declaration, clock: clock)
-        shapes.update { $0[name] = shape }
-        return RecordCollection(node: self, shape: shape)
+        let shape = LockedBox(CollectionShape(declaration, clock: clock))
+        shapes.update { $0[name] = $0[name] ?? shape }
+        return RecordCollection(node: self, sharedShape: shapes.value[name] ?? shape)
+    }
+
+    /// Lets the program's collections go by the declarations that the start has taken, if it has kept former ones.
+    func reshapeCollections() {
+        guard keptDeclarations != nil else { return }
+        for declaration in keeper.ofTables.collections {
+            let shape = CollectionShape(declaration, clock: clock)
+            shapes.update { shapes in
+                shapes[declaration.name]?.value = shape
+                shapes[declaration.name] = shapes[declaration.name] ?? LockedBox(shape)
+            }
+        }
     }
 }
 
@@ -53,9 +65,12 @@ public struct RecordCollection<Record: Codable & Sendable>: Sendable {
     }
 
     let node: Node
-    let shape: CollectionShape
+    /// A program may ask for a collection before the node's start has settled its declaration.
+    let sharedShape: LockedBox<CollectionShape>
     /// See ``withIdempotencyKey(_:)``.
     var idempotencyKey: String?
+
+    var shape: CollectionShape { sharedShape.value }
 
     /// `nil`: there is no such record, or it has expired.
     public func get(_ id: String) async throws(NodeError) -> Record? {

@@ -15,7 +15,7 @@ package enum MigrationResult: String, CaseIterable, Sendable {
     case key
     /// A write has set the field to null, which beats a default.
     case cleared
-    /// See `UserRecord.isExpiryPinned`.
+    /// A write has chosen the expiry: see `ExpiryNote`.
     case pinned
 
     /// Whether the record changes.
@@ -141,8 +141,7 @@ final class RecordMigration: WriteResolver {
             guard time - end > min(Self.leadMilliseconds, life / 10) else { return nil }
             later = FieldValue(.timestamp(milliseconds: time))
         }
-        // Without a declared `ttl`, nobody could see or change such an end.
-        guard timeToLive == nil || !record.isExpiryPinned else { return Step(column: .expiresAt, result: .pinned) }
+        guard record.expiryNote == nil else { return Step(column: .expiresAt, result: .pinned) }
         return Step(column: .expiresAt, result: .extended, amendment: Amendment(UserRecord.expiryName, later))
     }
 }

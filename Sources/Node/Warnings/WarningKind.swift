@@ -8,6 +8,7 @@ package enum WarningKind: String, Sendable, CaseIterable {
     case copy
     case notSynced = "not_synced"
     case declarations
+    case keptDeclarations = "kept_declarations"
     case roleWithoutTokens = "role_without_tokens"
     case certificate
     case loginKeys = "login_keys"
@@ -55,6 +56,7 @@ package enum WarningKind: String, Sendable, CaseIterable {
         case .copy: "has a database of which a copy runs too"
         case .notSynced: "is not synced"
         case .declarations: "has not followed the shared declarations"
+        case .keptDeclarations: "has not taken changes of its declarations that would lose data"
         case .roleWithoutTokens: "has no token for a role that the declarations name"
         case .certificate: "has a TLS certificate that ends within a week, or has ended"
         case .loginKeys: "cannot fetch the JWT public keys"

@@ -84,7 +84,8 @@ struct DeclarationReader {
             var layout = CollectionLayout(
                 entry.name, fields: columns, indexes: faults.count == faultCount ? indexes : [])
         else { return nil }
-        layout.history = history
+        layout.erasesHistory = history?.milliseconds == 0
+        layout.history = layout.erasesHistory ? nil : history
         layout.references = Set(fields.filter { $0.references != nil }.map(\.column.storedName))
         for entry in parts where entry.name == "search" && !entry.node.isAbsent { readSearch(entry, into: &layout) }
         layout.automatic = Set(fields.filter(\.isAutomatic).map(\.column.storedName))
@@ -100,8 +101,9 @@ struct DeclarationReader {
             if let size { fault(size, "needs history, such as `history: 7d`") }
             return nil
         }
-        let milliseconds: Int64? = quantity(age, "a duration such as 12h or 7d, from 1s to 36500d") {
-            if case .milliseconds(let count)? = TimeToLive($0), count >= 1_000 { count } else { nil }
+        let milliseconds: Int64? = quantity(age, "a duration such as 12h or 7d, from 1s to 36500d; or 0s to erase it") {
+            if Quantity.seconds($0) == 0 { return 0 }
+            return if case .milliseconds(let count)? = TimeToLive($0), count >= 1_000 { count } else { nil }
         }
         let bytes: Int? = size.flatMap { entry in
             quantity(entry, "a size such as 64MiB or 2GiB, from 1MiB to 1024GiB") {

@@ -95,6 +95,8 @@ package struct Settings: Sendable, Equatable {
     package var views: [CollectionDeclaration] = []
     /// Whether the declarations that `apply` stores in the cluster replace `collections` and `views`.
     package var sharesDeclarations: Bool = true
+    /// Whether a reload or a start also takes the changes of `collections` that destroy stored data.
+    package var forcesDeclarations: Bool = false
     /// A program's types and routes are made for its own collections. Of shared declarations, it obeys only the rights.
     package var keepsOwnTables: Bool = false
     /// The files that `collections` and `views` were read from.

@@ -129,6 +129,11 @@ package struct SettingsTable: Sendable {
             "node.database.query_timeout", .seconds, default: "2",
             "Seconds that a query may work for one page or one count. A query that takes longer gets 503."
         ) { $0.settings.database.queryTimeout = $1 },
+        Setting(
+            "node.database.force_declarations", .flag, default: "false",
+            "true: a reload or a start also takes a change of the node's own declarations that loses data, such as a shorter "
+                + "ttl or history. Remove it afterwards. false: the node goes on with the former values, and warns."
+        ) { $0.settings.forcesDeclarations = $1 },
     ]
 
     private static func cluster(_ transports: TransportRegistry) -> [Setting] {

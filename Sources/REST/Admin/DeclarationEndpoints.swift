@@ -41,6 +41,8 @@ struct DeclarationEndpoints: Sendable {
         }
         let unmet: JSONValue? = await unmet
         let changes: [String] = file.changes(from: old)
+        let losses: [Loss] = try await node.losses(of: file, after: old)
+        try Consent(body).check(losses)
         // The withdrawal of a right neither waits for the counts nor fails with them.
         let wanted: CollectionsFile = file
         async let counted: [DeclarationEffect] = node.effects(of: wanted, after: old)
@@ -64,7 +66,7 @@ struct DeclarationEndpoints: Sendable {
         return .json(
             .ok,
             .object(ifAny: [
-                "never_met": unmet,
+                "never_met": unmet, "losses": .losses(losses),
                 "changes": .array(changes.map(JSONValue.string)), "effects": .array(effects.map(Self.json)),
                 "warnings": .array(sentences.map(JSONValue.string)),
                 "not_followed": .array(laggards.map { ["name": .string($0.name), "reason": .string($0.reason)] }),
@@ -104,6 +106,7 @@ extension Operation {
                 .required(
                     "yaml", Schema.string().noted("A document for `collections_file`.").example("collections: {}")),
                 .optional("dry_run", Schema.boolean.noted("Store nothing, and tell what would change.").example(true)),
+                .force,
             ]),
         answer: Answer(status: .ok, note: "What changes. The counts are those of this node.", schema: .applied),
         errors: [Problem(status: .conflict, detail: "this node's database is new, and has not met its cluster")],
@@ -120,7 +123,7 @@ extension Schema {
         named: "Applied",
         [
             .required("changes", .array(of: .string())), .required("effects", .array(of: effect)),
-            .required("warnings", .array(of: .string())), .optional("never_met", neverMet),
+            .required("warnings", .array(of: .string())), .optional("never_met", neverMet), .losses,
             .required(
                 "not_followed",
                 .array(

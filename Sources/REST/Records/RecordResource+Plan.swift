@@ -56,8 +56,8 @@ extension RecordResource {
         if let refusal = creation?.refusal, request.action == .create || rights.update == .nothing { throw refusal }
         var write: WritePlan = try write(
             request, creation?.body ?? request.body, by: caller, despite: broken, keeping: judge.kept)
-        if write.draft.pinsExpiry, rights.isUser || !request.action.verbs.contains(where: { isStaff(caller, to: $0) }) {
-            write.draft.pinsExpiry = false
+        if write.draft.expiryNote == .pinned, rights.isUser || !request.action.verbs.contains(where: { isStaff(caller, to: $0) }) {
+            write.draft.expiryNote = .chosen
         }
         if let creation {
             if let team = declaration.team?.column, request.body[team.name] ?? .null == .null {
@@ -221,8 +221,4 @@ extension RecordWrite.Action {
         case .delete: [.delete]
         }
     }
-}
-
-extension TimeToLive {
-    fileprivate var length: Int64 { if case .milliseconds(let count) = self { count } else { .max } }
 }

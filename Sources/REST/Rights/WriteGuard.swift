@@ -101,7 +101,7 @@ struct WriteGuard: WriteRights {
 
     /// An earlier end is a delete, and a later one than the declared would evade the limits.
     private func restrictExpiry(_ write: inout RecordWrite, of record: UserRecord, mayDelete: Bool) {
-        if rights.isUser, record.isExpiryPinned { write.renewal = .never }
+        if rights.isUser, record.expiryNote == .pinned { write.renewal = .never }
         if !mayDelete, write.renewal == .always { write.renewal = .unlessEarlier }
         guard write.renewal != .always || rights.limitedVerbs.contains(.update) else { return }
         // Only an undo has the expiry among its values.

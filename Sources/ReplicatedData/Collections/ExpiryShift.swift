@@ -39,8 +39,8 @@ package struct ExpiryShift: Hashable, Sendable {
             time < changedAt || wall.lead(of: written.time) > Self.stampLeadMilliseconds
         else { return nil }
         let later = FieldValue(.timestamp(milliseconds: min(end + distance, Row.createdRange.upperBound)))
-        let pin: [RecordWrite.Value] = record.isExpiryPinned ? [(UserRecord.expiryPinName, .null)] : []
+        let note: [RecordWrite.Value] = record.expiryNote.map { [$0.register] } ?? []
         let stamp = Stamp(time: record.latestStamp.time.successor, origin: node)
-        return try? record.applying(FieldChanges([(UserRecord.expiryName, later)] + pin), at: stamp, terms)
+        return try? record.applying(FieldChanges([(UserRecord.expiryName, later)] + note), at: stamp, terms)
     }
 }

@@ -78,8 +78,8 @@ package struct RecordWrite: Sendable {
     /// `nil`: the write leaves the expiry as it is, or has it among its values.
     package var timeToLive: TimeToLive?
     package var renewal: Renewal = .always
-    /// See `UserRecord.isExpiryPinned`.
-    package var pinsExpiry: Bool = false
+    /// `nil`: the expiry is that of the declaration.
+    package var expiryNote: ExpiryNote?
     /// `nil`: the write is the same over any record.
     package var resolver: (any WriteResolver)?
     /// The write fails if it lets `UserRecord.contentBytes` grow beyond this.

@@ -139,8 +139,8 @@ extension RecordWriter {
             let earliest: Int64 = write.renewal == .unlessEarlier ? record.expiresAtMilliseconds ?? .max : .min
             changes.values = expiring(changes.values, by: write, notBefore: earliest)
         }
-        if write.pinsExpiry, changes.values.contains(where: { $0.name == UserRecord.expiryName }) {
-            changes.values.append((UserRecord.expiryPinName, .null))
+        if let note = write.expiryNote, changes.values.contains(where: { $0.name == UserRecord.expiryName }) {
+            changes.values.append(note.register)
         }
         guard !changes.values.isEmpty || !changes.operations.isEmpty else { return (.unchanged(living), nil) }
         let stamp: Stamp = try stamp(after: record.latestStamp.time)
@@ -220,8 +220,8 @@ extension RecordWriter {
             terms.limits = terms.limits.lifted(to: terms.limits.mergedCount)
         }
         changes.values = expiring(changes.values, by: write)
-        if write.pinsExpiry || write.action == .compact && old?.isExpiryPinned == true {
-            changes.values.append((UserRecord.expiryPinName, .null))
+        if let note = write.action == .compact ? old?.expiryNote : write.expiryNote {
+            changes.values.append(note.register)
         }
         let (shown, stamp): (Int64, Stamp) = try creation(after: old?.timeBeforeCreate, atMilliseconds: time)
         var empty = UserRecord(

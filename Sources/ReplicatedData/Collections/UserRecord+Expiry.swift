@@ -5,6 +5,12 @@ package enum TimeToLive: Hashable, Sendable {
     case never
     case milliseconds(Int64)
 
+    /// In milliseconds; `.max` for `never`.
+    package var length: Int64 { if case .milliseconds(let count) = self { count } else { .max } }
+
+    /// By so many milliseconds, a stamp may differ from the time from which its write has counted this life.
+    package static func tolerance(ofMilliseconds life: Int64) -> Int64 { min(6_000, max(500, life / 10)) }
+
     /// The field that a write at this time adds. If the time turns out to be slow, an `ExpiryShift` moves it.
     package func field(at wall: WallReading) -> (name: ArraySlice<UInt8>, value: FieldValue) {
         guard case .milliseconds(let duration) = self else { return (UserRecord.expiryName, .null) }
@@ -13,18 +19,31 @@ package enum TimeToLive: Hashable, Sendable {
     }
 }
 
+/// What a write tells of the expiry that it sets. An expiry without a note comes from the declaration.
+///
+/// A note is a register that is always null, so that no read shows it, on a node of any release. Only its stamp counts.
+package enum ExpiryNote: CaseIterable, Sendable {
+    /// The write has chosen the expiry, and has asked that users' writes leave it alone.
+    case pinned
+    /// The write has chosen the expiry, so no change of the declaration moves it.
+    case chosen
+
+    private static let pinName: ArraySlice<UInt8> = ArraySlice("acs_expiry_pin".utf8)
+    private static let choiceName: ArraySlice<UInt8> = ArraySlice("acs_expiry_choice".utf8)
+
+    /// What the write adds to its values.
+    package var register: RecordWrite.Value { (self == .pinned ? Self.pinName : Self.choiceName, .null) }
+}
+
 /// The time of expiry is a field, and merges like any other. See the design of replication, "Expiry".
 extension UserRecord {
     /// No declaration can have this name.
     package static let expiryName: ArraySlice<UInt8> = ArraySlice("_expires".utf8)
 
-    /// A register that is always null, so that no read shows it, on a node of any release. Only its stamp counts.
-    static let expiryPinName: ArraySlice<UInt8> = ArraySlice("acs_expiry_pin".utf8)
-
-    /// Whether the last write of the expiry has asked that users' writes leave it alone.
-    package var isExpiryPinned: Bool {
-        guard let pin = fields.shown(Self.expiryPinName) else { return false }
-        return pin.stamp >= fields.shown(Self.expiryName)?.stamp ?? .least
+    /// That of the last write of the expiry.
+    package var expiryNote: ExpiryNote? {
+        let written: Stamp = fields.shown(Self.expiryName)?.stamp ?? .least
+        return ExpiryNote.allCases.first { note in fields.shown(note.register.name).map { $0.stamp >= written } == true }
     }
 
     /// The time of expiry in these plain registers.

@@ -167,7 +167,8 @@ extension ReplicationEngine {
             if isStranger, !table.isEmpty { return nil }
             if prefersBackfill(to: open, at: now) || reconciliations.excludes(initiator) { return nil }
         }
-        let time: Int64 = Sweeper.sweepableMilliseconds(store, lifecycle, configuration, at: now)
+        let isCovered: Bool = ledger[initiator]?.stay?.coveredUntil != nil
+        let time: Int64 = Sweeper.sweepableMilliseconds(store, lifecycle, configuration, isCovered: isCovered, at: now)
         return ReconciliationDonor(
             node: table.id, isSynced: isSynced, wallMilliseconds: UInt64(clamping: time),
             heads: storedHeads(for: initiator, at: now), rosterNamesAll: ledger.isNamedWholly(by: store.gc.roster),

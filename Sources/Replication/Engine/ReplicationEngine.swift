@@ -99,10 +99,11 @@ package struct ReplicationEngine: Sendable {
     // MARK: The store
 
     /// Call this first before each input. `nextExpiry`: the earliest expiry of a record, in milliseconds since 1970.
-    package mutating func noteRows(_ summary: TreeSummary, nextExpiry: Int64?) {
+    package mutating func noteRows(_ summary: TreeSummary, nextExpiry: Int64?, lifeExtension: LifeExtension = .ofNoRecords) {
         if summary != store.summary { reconciliations.storeBackoff.noteStored() }
         store.summary = summary
         store.nextExpiry = nextExpiry
+        store.lifeExtension = lifeExtension
         table.noteOwnRoot(summary)
     }
 

@@ -6,6 +6,7 @@ struct StoreState: Sendable {
     var summary: TreeSummary = .empty
     /// The earliest expiry of a record, in milliseconds since 1970; `nil`: no record has a time to live.
     var nextExpiry: Int64?
+    var lifeExtension: LifeExtension = .ofNoRecords
     var gc = GCState()
     var tombstoneCount: Int = 0
     var rescuedCount: Int = 0

@@ -48,10 +48,15 @@ struct Sweeper: Sendable {
 
     /// The time up to which any node may sweep this node's records. It is 0 while a copy of the database runs: that may
     /// have renewals and elements under this node's id, of any age, which nobody else has.
+    ///
+    /// It is also 0 while this node has yet to extend lives: those of its stored records, or those that a peer is about to
+    /// bring. `isCovered`: this node has had the data of the peer that asks, since that peer came.
     static func sweepableMilliseconds(
-        _ store: StoreState, _ lifecycle: Lifecycle, _ configuration: ReplicationConfiguration, at now: EngineInstant
+        _ store: StoreState, _ lifecycle: Lifecycle, _ configuration: ReplicationConfiguration, isCovered: Bool = true,
+        at now: EngineInstant
     ) -> Int64 {
-        lifecycle.copies.hasCopy(at: now) && configuration.uses(.copyHold) ? 0 : store.confirmedMilliseconds
+        if store.lifeExtension == .ofStoredRecords || store.lifeExtension == .ofArrivals && !isCovered { return 0 }
+        return lifecycle.copies.hasCopy(at: now) && configuration.uses(.copyHold) ? 0 : store.confirmedMilliseconds
     }
 
     /// The replicas that need a comparison before the store's earliest work can be done.

@@ -96,6 +96,8 @@ package struct CollectionLayout: Hashable, Sendable {
     package let indexes: [[Column]]
     /// `nil`: the collection keeps no history.
     package var history: HistoryLimits?
+    /// The declaration has `history: 0s`. Otherwise a former history ages out.
+    package var erasesHistory: Bool = false
     /// The declared `record_size`. The sweep compacts a record that comes close to it.
     package var recordBytes: Int?
     /// The stored names of the fields that each write sets. They have no conflicts.

@@ -133,7 +133,8 @@ extension Transaction {
             if living != nil || isUpdated {
                 stamp = try self.stamp(ofEditAt: edit.times.of(column: place), after: record.latestStamp.time, at: wall)
             }
-            let plain: FieldChanges = FieldChanges([(column.storedName, value)])
+            let note: [RecordWrite.Value] = column == .expiresAt && value != .null ? [ExpiryNote.chosen.register] : []
+            let plain: FieldChanges = FieldChanges([(column.storedName, value)] + note)
             var merging: FieldChanges = plain
             if column.kind == .set { merging.sets = [column.storedName] }
             if column.kind == .counter, !isNew, edit.times.inserted == nil, given != .null,

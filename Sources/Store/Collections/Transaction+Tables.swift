@@ -33,7 +33,7 @@ extension Transaction {
     mutating func reconcileCollections() throws(StoreError) {
         try state.search.flush(database.connection)
         try DerivedStatistics.removeUnwanted(database.connection)
-        // To remove `history` from a declaration purges the collection's past.
+        // The end of a history purges the collection's past.
         changes.drops.purged.formUnion(
             try state.history.reconcile(with: collections, at: wallReading, database.connection))
         try state.tables.open(database.connection)

@@ -26,6 +26,7 @@ extension WriterCore {
         try transact(Transaction.Options(sortsInFiles: true)) { (transaction) throws(StoreError) in
             try transaction.declare(layouts)
             try transaction.database.connection.note(source: source)
+            try transaction.database.connection.note(automaticFieldsOf: layouts)
         }
     }
 

@@ -1,10 +1,10 @@
-/// A row of `acs_retention`: the limits of one history, which go on holding while its collection is not declared.
+/// A row of `acs_retention`: the limits of one history, which go on holding while it is not declared.
 struct HistoryRetention: Equatable {
     /// For a history that release 0.5.0 or 0.4.0 has left, whose limits are not known.
     private static let assumedMilliseconds: Int64 = 7 * 86_400_000
 
     let limits: HistoryLimits
-    /// When the last version from the time of the declaration ages out; `nil`: the collection is declared.
+    /// When the last version from the time of the declaration ages out; `nil`: the history is declared.
     var end: Int64?
 
     /// By collection.

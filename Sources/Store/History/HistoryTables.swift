@@ -61,7 +61,7 @@ struct HistoryTables {
     private var tables: [String: Table] = [:]
     /// For each collection, the latest `caught_up` among the notes.
     private var caughtUp: [String: Int64] = [:]
-    /// The earliest time at which `reconcile` drops the history of a collection that is not declared.
+    /// The earliest time at which `reconcile` drops a history that is no longer declared.
     private(set) var nextEnd: Int64 = .max
 
     /// The quoted name of the table. `collection` is a valid name.
@@ -74,8 +74,8 @@ struct HistoryTables {
     /// `nil`: the record's collection keeps no history.
     func limits(of key: RowKey) -> HistoryLimits? { tables.isEmpty ? nil : tables[key.collection]?.limits }
 
-    /// Makes the tables of the declared histories. That of an undeclared collection goes on until it has aged out, since a
-    /// gap would make an undo wrong. Drops the others, and returns their collections.
+    /// Makes the tables of the declared histories. One that is no longer declared goes on until it has aged out, since a
+    /// gap would make an undo wrong. Drops the aged and the erased ones, and returns their collections.
     mutating func reconcile(with declared: [CollectionLayout], at wall: WallReading, _ connection: borrowing Connection)
         throws(StoreError) -> [String]
     {
@@ -87,7 +87,7 @@ struct HistoryTables {
         for layout in declared { wanted[layout.name] = layout.history.map { HistoryRetention(limits: $0) } }
         var dropped: [String] = []
         for name in found where RowKey.isCollectionName(name.utf8) && wanted[name] == nil {
-            if !declared.contains(where: { $0.name == name }) {
+            if !declared.contains(where: { $0.name == name && $0.erasesHistory }) {
                 let last: HistoryRetention
                 if let known = stored[name] {
                     last = known

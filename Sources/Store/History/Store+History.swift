@@ -64,7 +64,7 @@ extension Store {
     /// The conflicts that have appeared here since the start. Read from memory.
     package var conflictCount: Int { rows.shared.conflicts.value }
 
-    /// For each collection that has a history but no declaration, the time at which that history is dropped.
+    /// For each collection whose history is no longer declared, the time at which that history is dropped.
     package func endsOfHistories() async throws(StoreError) -> [String: Int64] {
         try await readers.read(.list) { (reader) throws(StoreError) in
             try HistoryRetention.read(reader.connection).compactMapValues { $0.end }

@@ -77,10 +77,18 @@ struct OpenedStore {
             tables: try CollectionTables(on: connection))
         let source: String? = try connection.source()
         let sourced: [CollectionLayout]? = source.flatMap(configuration.layoutsOfSource)
-        state.tables.declared = sourced ?? configuration.collections
+        // Damage in these tables is no reason to refuse the file.
+        var lives: DeclaredLives = (try? DeclaredLives.read(connection)) ?? DeclaredLives()
+        let former: [String: FormerCollection] = (try? connection.formerCollections(lives)) ?? [:]
+        state.tables.declared = sourced ?? configuration.layoutsOverFormer(former) ?? configuration.collections
+        for layout in state.tables.declared where !layout.hasExpiry && former[layout.name]?.fields.last == .expiresAt {
+            lives.noteRemoval(
+                ofUnknown: layout.name, at: stored.time.confirmed, now: configuration.wallClock().milliseconds)
+        }
         let shared = SharedIndex(
             opening.loaded, cluster: opening.cluster, replicaGC: state.gc,
             rescuedCount: try connection.rescuedCount())
+        shared.lives.value = lives
         state.receiptCount = connection.receiptCount()
         shared.receiptCount.value = state.receiptCount
         shared.asideTables = try AsideTables.names(connection)
@@ -99,7 +107,9 @@ struct OpenedStore {
                 connection, files: files, bound: opening.clock.bound, dataVersion: opening.dataVersion,
                 checkpointPages: configuration.checkpointPages, vitals: queue.vitals),
             state: state,
-            WriterContext(nodeID: nodeID, configuration, queue: queue, clock: opening.clock, replaced: shared.replaced),
+            WriterContext(
+                nodeID: nodeID, configuration, queue: queue, clock: opening.clock, replaced: shared.replaced,
+                lives: shared.lives),
             recovery: FileRecovery(
                 configuration, lock: lock, readers: pool, shared: shared, streamStart: opening.streamStart),
             news: CommitNews(

@@ -26,6 +26,8 @@ final class SharedIndex: @unchecked Sendable {
     let isBackfillAbandoned: AtomicFlag = AtomicFlag()
     /// For `Store.rebuild`.
     let replaced = LockedBox(ReplacedRegisters())
+    /// See `Store.note(timesToLive:changedAt:)`.
+    let lives: LockedBox<DeclaredLives> = LockedBox(DeclaredLives())
     /// See `Store.committedRowCount`.
     let committedRows = AtomicCount()
     /// See `Store.changedRowCount`.
@@ -96,7 +98,7 @@ final class SharedIndex: @unchecked Sendable {
             Store.ReplicaState(
                 summary: index.tree.summary, cluster: ownCluster, gc: replicaGC.state, tombstoneCount: tombstoneCount,
                 rescuedCount: rescued, damageCount: damage.last - damage.first,
-                nextSweep: earliestSweep)
+                nextSweep: earliestSweep, lifeExtension: lives.update { $0.lifeExtension })
         }
     }
 

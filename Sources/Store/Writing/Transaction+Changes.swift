@@ -12,6 +12,8 @@ extension Transaction {
         var compactions: [CompactionQueue.Place] = []
         var visible: ItemChanges = ItemChanges()
         var hasExpiryChanged = false
+        /// The records that were stored with the end of a former time to live.
+        var shortLived: [RowKey] = []
         var hasRescuedChanged = false
         /// See `Store.asideTables`; `nil`: they have not changed.
         var asideTables: [String]?

@@ -242,6 +242,9 @@ extension Transaction {
             changes.hasExpiryChanged = true
             // Each conflict expires, so records without a time to live are spared this test.
             noteForConflictIndex(from: before?.record, to: after?.record)
+            if let record = after?.record, log(for: record.key)?.amendment(for: record) != nil {
+                changes.shortLived.append(record.key)
+            }
             if before?.record?.isAlive(at: context.reportedExpiry.milliseconds - 1) == false { before = nil }
             if after?.record?.isAlive(at: max(context.reportedExpiry.milliseconds, wallReading.milliseconds)) == false {
                 after = nil

@@ -68,6 +68,7 @@ struct Transaction {
     /// Brings histories and derived data into line with the rows that the body has written.
     mutating func finishDerivedData(_ shared: SharedIndex) throws(StoreError) {
         try correctRepeats()
+        if !changes.shortLived.isEmpty { try extendShortLives() }
         try finishDrops()
         try makeRoomForDeletes()
         try state.search.flush(database.connection)

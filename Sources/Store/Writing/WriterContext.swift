@@ -8,6 +8,7 @@ final class WriterContext {
     let configuration: StoreConfiguration
     let queue: WriteQueue
     let replaced: LockedBox<ReplacedRegisters>
+    let lives: LockedBox<DeclaredLives>
     /// A time that was committed is never given out again. `WriterCore.attempt` takes back those of a rollback.
     var clock: HybridClock
     /// See `WriteTerms.writer`. It changes whenever rows may have gone back to earlier versions.
@@ -21,13 +22,14 @@ final class WriterContext {
 
     init(
         nodeID: NodeID, _ configuration: StoreConfiguration, queue: WriteQueue, clock: HybridClock,
-        replaced: LockedBox<ReplacedRegisters>
+        replaced: LockedBox<ReplacedRegisters>, lives: LockedBox<DeclaredLives>
     ) {
         self.nodeID = nodeID
         self.configuration = configuration
         self.queue = queue
         self.clock = clock
         self.replaced = replaced
+        self.lives = lives
         shareWriter = configuration.newShareWriter()
         reportedExpiry = ExpiryPlace(milliseconds: configuration.wallClock().milliseconds)
     }

@@ -12,13 +12,15 @@ struct ApplyCommand: AsyncParsableCommand {
     static let configuration: CommandConfiguration = .ofOperator(
         "apply", "Gives all nodes new collections, views and rights.",
         """
-        The file is what collections_file takes. Without --yes the command only prints what would change. All nodes \
+        The file is what collections_file takes. Without --yes the command only prints what would change. A change \
+        that loses stored data, such as a shorter ttl or history, also needs --force. All nodes \
         follow the file, also new ones and those that return, unless cluster.declarations is local. The command names the replicas \
         that have not followed yet, and so does 'status'. 'declare --url URL' prints the declarations in force.
-        """, failure: "the file has a fault, or the node could not store it")
+        """, failure: "the file has a fault or would lose data, or the node could not store it")
 
     @Argument(help: "The YAML file; - is the standard input.", completion: .file()) var file: String
     @Flag(name: CommandLineNames.both("yes"), help: "Store the file in the cluster.") var isConfirmed: Bool = false
+    @OptionGroup var force: ForceOption
     @OptionGroup var node: NodeOptions
     @OptionGroup var result: ResultOptions
 
@@ -31,7 +33,7 @@ struct ApplyCommand: AsyncParsableCommand {
         var answer: JSONObject = try await NodeClient.with(node) { client in
             do {
                 return try await client.call(
-                    .applyDeclarations, ["yaml": .string(yaml), "dry_run": .boolean(!isConfirmed)])
+                    .applyDeclarations, .object(ifAny: ["yaml": .string(yaml), "dry_run": .boolean(!isConfirmed), "force": force.json]))
             } catch let refusal as NodeRefusal where [409, 422].contains(refusal.status) {
                 throw CommandFailure("\(refusal)\nNothing is changed.")
             }
@@ -63,7 +65,8 @@ struct ApplyCommand: AsyncParsableCommand {
         guard isConfirmed else {
             let heading: [String] = laggards.isEmpty ? [] : ["These replicas would not follow now:"]
             let action: String = changes.isEmpty ? "To store it anyway" : "To do it"
-            return lines + heading + laggards + ["Nothing is changed yet. \(action), add --yes."]
+            let losses: [String] = force.lines(ofLossesIn: answer, isDryRun: true)
+            return lines + heading + laggards + losses + ["Nothing is changed yet. \(action), add --yes."]
         }
         let outcome: String =
             laggards.isEmpty ? "Applied. All replicas have followed." : "Applied. These replicas have not followed yet:"

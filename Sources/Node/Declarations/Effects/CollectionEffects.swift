@@ -7,17 +7,13 @@ internal import ACSStore
 struct CollectionEffects {
     /// The search for records that share a key remembers a hash of each. So many take 16 MiB.
     private static let maxKeyCount: Int = 1_500_000
-    /// A stamp may lead the time from which its write has counted the `ttl` by this much.
-    private static let leadMilliseconds: Int64 = 6_000
 
     /// `nil`: the collection is new. Records may be stored under its name all the same.
     let old: CollectionDeclaration?
     let new: CollectionDeclaration
     let hasServerTokens: Bool
-    /// Whether the node keeps a history under this name, from an earlier declaration.
-    let hasAgingHistory: Bool
-    /// Whether a replica keeps the former declaration for now, and may write records by it.
-    let hasLaggards: Bool
+    /// What the node's file remembers under this name, also from an earlier declaration.
+    let former: FormerCollection?
     /// In milliseconds since 1970.
     let now: Int64
 
@@ -41,7 +37,7 @@ struct CollectionEffects {
             case .fields: return ofOldName + FieldEffects(old: old, new: new, rights: rights).all
             // An index changes no answer.
             case .indexes: return []
-            case .ttl: return ofFutureExpiries + ofStoredExpiries + ofRequestedExpiries(rights)
+            case .ttl: return ofFutureExpiries + ofRequestedExpiries(rights)
             case .writeConcern: return ofWriteConcern
             case .history: return ofHistory { $1.milliseconds < $0.milliseconds } + ofRemovedHistory
             case .historySize: return ofHistory { $1.bytes < $0.bytes && $1.milliseconds >= $0.milliseconds }
@@ -67,7 +63,8 @@ struct CollectionEffects {
 
     /// This holds for an empty collection too: the records that are written under a misplaced `ttl` keep their end.
     private var ofFutureExpiries: [PossibleEffect] {
-        guard let life = new.lifeMilliseconds, life < (old?.lifeMilliseconds ?? .max) else { return [] }
+        let formerLife: TimeToLive = (old == nil ? former?.timeToLive : old?.timeToLive) ?? .never
+        guard let life = new.lifeMilliseconds, life < formerLife.length else { return [] }
         let end: Int64 = now + life
         let count: (UserRecord) -> Int = { ($0.expiresAtMilliseconds ?? .max) > end ? 1 : 0 }
         return [
@@ -76,29 +73,6 @@ struct CollectionEffects {
                 advice: "Check that the ttl is meant for this collection. No undo brings an expired record back",
                 counted: "stored records whose life a write shortens",
                 tally: old == nil ? .ifAny(count) : .certain(count))
-        ]
-    }
-
-    /// Each record has its own end, which no declaration moves.
-    private var ofStoredExpiries: [PossibleEffect] {
-        let life: Int64? = new.lifeMilliseconds
-        if let old {
-            guard old.timeToLive != new.timeToLive else { return [] }
-            if old.timeToLive != nil, (life ?? .max) < (old.lifeMilliseconds ?? .max) { return [] }
-        }
-        let count: (UserRecord) -> Int = { record in
-            guard let end = record.expiresAtMilliseconds else { return 0 }
-            guard let life, let written = record.fields.shown(UserRecord.expiryName) else { return 1 }
-            let due: Int64 = min(written.stamp.time.milliseconds, now) + life
-            return due - end > min(Self.leadMilliseconds, life / 10) ? 1 : 0
-        }
-        let mayBeElsewhere: Bool = hasLaggards && old?.lifeMilliseconds != nil
-        return [
-            new.effect(
-                .loses, "Stored records keep their earlier expiry, and will go for good",
-                advice: DeclarationEffect.migration(of: new, to: "Do not wait for their end, but extend their lives"),
-                counted: mayBeElsewhere ? "besides those of the replicas that do not follow now" : nil,
-                tally: mayBeElsewhere ? .certain(count) : .ifAny(count))
         ]
     }
 
@@ -138,18 +112,29 @@ struct CollectionEffects {
     private static let historyAdvice: String =
         "No undo reaches these versions any more. Only a backup from before the change has them"
 
+    /// Those of the declaration, or of a history that ages out.
+    private var formerHistory: HistoryLimits? { old?.layout.history ?? former?.history }
+
     private func ofHistory(shrinks: (HistoryLimits, HistoryLimits) -> Bool) -> [PossibleEffect] {
-        guard let before = old?.layout.history, let after = new.layout.history, shrinks(before, after) else {
-            return []
-        }
-        return [new.effect(.loses, "The history beyond the new limit goes for good", advice: Self.historyAdvice)]
+        guard let before = formerHistory, let after = new.layout.history, shrinks(before, after) else { return [] }
+        return [lossOfVersions("The history beyond the new limit goes for good")]
     }
 
     private var ofRemovedHistory: [PossibleEffect] {
-        guard new.layout.history == nil, old?.layout.history != nil || (old == nil && hasAgingHistory) else {
-            return []
-        }
-        return [new.effect(.loses, "The whole history goes for good", advice: Self.historyAdvice)]
+        guard new.layout.history == nil, formerHistory != nil else { return [] }
+        if new.layout.erasesHistory { return [lossOfVersions("The whole history goes for good")] }
+        guard old?.layout.history != nil else { return [] }
+        return [
+            new.effect(
+                .hides, "The history is hidden, and ages out",
+                advice: "To see it, declare history again in time. To erase it at once, set history to 0s")
+        ]
+    }
+
+    private func lossOfVersions(_ message: String) -> PossibleEffect {
+        var loss: PossibleEffect = new.effect(.loses, message, advice: Self.historyAdvice)
+        loss.effect.concernsStoredData = former?.history != nil
+        return loss
     }
 
     private var ofSearch: [PossibleEffect] {

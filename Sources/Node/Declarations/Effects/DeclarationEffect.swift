@@ -41,6 +41,17 @@ package struct DeclarationEffect: Sendable {
     /// Whether the count has ended before the last record.
     package var isAtLeast: Bool = false
 
+    /// For a loss without a count: whether it concerns data that this node has.
+    var concernsStoredData: Bool = true
+
+    /// What the change needs consent for; `nil`: nothing. `hasLaggards`: a replica does not follow now. It may have data
+    /// that this node has not counted, and goes on writing by the former declaration.
+    func loss(hasLaggards: Bool) -> Loss? {
+        guard kind == .loses, hasLaggards || isAtLeast || concernsStoredData && count != 0 else { return nil }
+        let place: String = field.map { "\(collection).\($0)" } ?? collection
+        return Loss(.declaration, "\(place): \(message.prefix(1).lowercased())\(message.dropFirst())")
+    }
+
     /// For a collection whose records could not be read.
     package static func unchecked(_ collection: CollectionDeclaration, _ cause: any Error) -> DeclarationEffect {
         DeclarationEffect(

@@ -77,11 +77,11 @@ struct FieldEffects {
     private func ofType(of field: FieldDeclaration, after before: FieldDeclaration?) -> [PossibleEffect] {
         guard let before, before.typeName != field.typeName else { return [] }
         guard (before.typeName, field.typeName) != ("integer", "counter") else {
-            return [
-                new.effect(
-                    .loses, field: field.name, "A PUT on a node that still has an integer can clear the new counter",
-                    advice: "Let clients wait with $add until all replicas have followed")
-            ]
+            var race: PossibleEffect = new.effect(
+                .loses, field: field.name, "A PUT on a node that still has an integer can clear the new counter",
+                advice: "Let clients wait with $add until all replicas have followed")
+            race.effect.concernsStoredData = false
+            return [race]
         }
         let takesFormerValues: Bool =
             switch (before.typeName, field.typeName) {
