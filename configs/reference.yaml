@@ -159,6 +159,9 @@ node:
     tombstone_retention: 7d
     # Seconds that a query may work for one page or one count. A query that takes longer gets 503.
     query_timeout: 2
+    # true: a reload or a start also takes a change of the node's own declarations that loses data, such as a shorter
+    # ttl or history. Remove it afterwards. false: the node goes on with the former values, and warns.
+    force_declarations: false
 
   backup:
     # The node writes verified backups into this directory, and creates it if its parent exists. Default: no backups.

@@ -40,6 +40,8 @@ package final class SteppedStore {
     package var rescuedCount: Int { opened.rows.shared.rescuedCount }
     /// See `Store.nextSweep`.
     package var nextSweep: Int64? { opened.rows.shared.nextSweep }
+    /// See `Store.ReplicaState`.
+    package var lifeExtension: LifeExtension { opened.rows.shared.lives.update { $0.lifeExtension } }
     /// See `Store.isBulkLoading`.
     package var isBulkLoading: Bool { opened.rows.shared.resumeKey != nil }
     /// See `Store.outsideChanges`.
@@ -157,6 +159,11 @@ package final class SteppedStore {
                 _ = try transaction.compact(transaction.context.compactions.due(upTo: time)[...], upTo: time)
                 attempts += transaction.changes.local[sweptCount...].map { Attempt(before: nil, after: $0) }
             })
+    }
+
+    /// See `Store.note(timesToLive:changedAt:)`. No pass over the stored records follows.
+    package func note(_ life: TimeToLive, of collection: String, at time: Int64) {
+        opened.rows.shared.lives.update { $0.change(collection, to: life, at: time, now: time) }
     }
 
     /// `Store.shiftExpiries` in one transaction. `reply` also gets the records that it has tried to write.

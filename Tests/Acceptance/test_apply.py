@@ -168,7 +168,7 @@ def test_a_restart_keeps_the_tables_and_the_history(nodes):
         "has not followed the shared declarations: cluster.declarations is local",
     )
     # The node's own file would take the history from all nodes that follow.
-    has(operate(node, "apply", "-", text=in_force(node))[0], "The whole history goes for good")
+    has(operate(node, "apply", "-", text=in_force(node))[0], "The history is hidden, and ages out")
     has(apply(node, OWN | {"products": {"fields": {}}}), "read from [buyer, clerk] to every client")
 
 

@@ -34,7 +34,7 @@ def put(node, files, is_dry=True):
     for file in files:
         for part, declared in whole.items():
             declared |= file.get(part, {})
-    return Client(node, ADMIN).send("PUT /admin/declarations", {"yaml": json.dumps(whole), "dry_run": is_dry})
+    return Client(node, ADMIN).send("PUT /admin/declarations", {"yaml": json.dumps(whole), "dry_run": is_dry, "force": True})
 
 
 def apply(node, files):

@@ -30,25 +30,14 @@ def effects(node, collections, **views):
 
 
 @pytest.mark.parametrize("ttl", ["365d", "never", None])
-def test_a_longer_ttl_names_the_command_that_keeps_the_records(node, ttl):
+def test_a_longer_ttl_loses_nothing(node, ttl):
     sell(node, SALES | {"ttl": "1h"})
-    longer = {"sales": SALES | {"ttl": ttl}}
-    has(apply(node, longer), "will go for good (5)", "auto-cluster-sync migrate --collection sales")
-    apply(node, longer, "--yes")
-    operate(node, "migrate", "--collection", "sales", "--yes")
-    assert ("loses", 5) not in effects(node, {"sales": SALES | {"ttl": "never" if ttl is None else ttl}})
-    apply(node, {"sales": SALES | {"ttl": "2h"}}, "--yes")
-    assert effects(node, {"sales": SALES | {"ttl": "300d"}}) == []
+    assert effects(node, {"sales": SALES | {"ttl": ttl}}) == ([] if ttl else [("refuses", None)])
 
 
-def test_a_misplaced_ttl_is_announced_when_it_comes_and_when_it_goes(node):
+def test_a_misplaced_ttl_is_announced(node):
     apply(node, {"sales": SALES}, "--yes")
     has(apply(node, {"sales": SALES | {"ttl": "1h"}}), "\n\nWarning: sales: Each record that is written will expire")
-    sell(node, SALES | {"ttl": "1h"})
-    has(
-        apply(node, {"sales": SALES}),
-        "Warning: sales: Stored records keep their earlier expiry, and will go for good (5)",
-    )
 
 
 def test_a_change_that_stops_the_tills_is_announced(node):
@@ -160,11 +149,12 @@ def test_a_ttl_is_announced_for_a_collection_that_is_declared_again(node):
     has(apply(node, {"sales": SALES | {"ttl": "1h"}}), "sales: has the ttl", "whose life a write shortens: 5")
 
 
-def test_a_longer_ttl_is_announced_without_records_while_a_replica_is_away(nodes):  # noqa: F811
+def test_a_shorter_ttl_needs_force_without_records_while_a_replica_is_away(nodes):  # noqa: F811
     office, north = nodes[:2]
     start_cluster([office, north], executable())
     apply(office, {"sales": SALES | {"ttl": "1h"}}, "--yes")
-    assert effects(office, {"sales": SALES | {"ttl": "1d"}}) == []
+    assert "--force" not in apply(office, {"sales": SALES | {"ttl": "1m"}})
     north.stop()
     eventually("north is away", lambda: "north: out of reach" in apply(office, {"sales": SALES | {"ttl": "1d"}}))
-    has(apply(office, {"sales": SALES | {"ttl": "1d"}}), "will go for good", "migrate --collection sales")
+    has(apply(office, {"sales": SALES | {"ttl": "1m"}}), "add --force")
+    assert effects(office, {"sales": SALES | {"ttl": "1d"}}) == []

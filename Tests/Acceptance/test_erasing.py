@@ -128,7 +128,7 @@ def test_the_manual_erases_a_person():
         follow(a, "backup", "Erasing a person", "DELETE")
         await_settled(nodes)
         assert traces(back_up(a)), "the history keeps the record"
-        for declaration in [declared(), declared(search=True, history="7d")]:
+        for declaration in [declared(history="0s"), declared(search=True, history="7d")]:
             for node in nodes:
                 node.settings |= declaration
                 reload(node)

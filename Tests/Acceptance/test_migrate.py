@@ -139,26 +139,30 @@ def test_defaults_are_filled_and_nothing_else_is_written():
 
 
 @pytest.mark.parametrize("ttl", ["365d", "never", None])
-def test_lives_are_extended_and_never_shortened(ttl):
-    fields = {"total": "integer"}
-    with items(fields, ttl="1h") as [node]:
-        for name, query in [("plain", ""), ("long", "?ttl=900d"), ("lasting", "?ttl=never"), ("past", "?ttl=1ms")]:
+def test_imported_lives_are_extended_and_never_shortened(ttl):
+    with items({"total": "integer"}, ttl=ttl or "never") as [node]:
+        now = datetime.datetime.now(datetime.timezone.utc)
+        ends = {"plain": now + datetime.timedelta(hours=1), "long": now + datetime.timedelta(days=900)}
+        lines = [{"id": name, "expires_at": end.isoformat(timespec="milliseconds")} for name, end in ends.items()]
+        command(node, "import", "-", "--collection", "items", "--format", "jsonl", text="\n".join(map(json.dumps, lines)))
+        for name, query in [("lasting", "?ttl=never"), ("past", "?ttl=1ms")]:
             node.ask("PUT", f"/api/items/{name}{query}", {"total": 1})
         plain, long = end_of(node, "plain"), end_of(node, "long")
-        assert migrate(node, "--yes")["changed"] == 0
-        declare([node], fields, ttl="1m")
-        assert migrate(node, "--yes")["changed"] == 0
-        declare([node], fields, **{"ttl": ttl} if ttl else {})
+        if not ttl:
+            declare([node], {"total": "integer"})
+        has(command(node, "migrate", "--collection", "items")[0], "--keep-expiries")
+        assert migrate(node, "--keep-expiries", "--yes")["changed"] == 0
         assert migrate(node, "--yes")["extended"] == (1 if ttl == "365d" else 2)
         assert migrate(node, "--yes")["changed"] == 0
-        declare([node], fields, ttl="1h")
+        if not ttl:
+            declare([node], {"total": "integer"}, ttl="never")
         ends = [end_of(node, name) for name in ["plain", "long", "lasting"]]
         assert ends == ([pytest.approx(plain - 3_600 + 365 * DAY, abs=6), long, None] if ttl == "365d" else [None] * 3)
         Client(node).expect(404, "GET /api/items/past")
 
 
 @pytest.mark.parametrize("ttl", ["365d", "never", None])
-def test_an_undo_shortens_no_migrated_life_in_silence(ttl):
+def test_an_undo_shortens_no_extended_life(ttl):
     fields = {"price": "integer"}
     with items(fields, ttl="1h") as [node]:
         for name in "ab":
@@ -166,34 +170,29 @@ def test_an_undo_shortens_no_migrated_life_in_silence(ttl):
         then = moment()
         declare([node], fields, **{"ttl": ttl} if ttl else {})
         node.ask("PATCH", "/api/items/a", {"price": 2})
-        migrate(node, "--yes")
         output = command(node, "undo", "--collection", "items", "--to", then, "--yes")[0]
-        count = migrate(node)["extended"]
-        if ttl:
-            assert count > 0
-            has(output, f"This gives {count} record", "migrate --collection items")
-        else:
-            assert count == 0 and "earlier end" not in output
-            has(output, "change 1 record: 'a'")
+        assert migrate(node)["extended"] == 0 and "earlier end" not in output
+        has(output, "change 1 record: 'a'")
 
 
-def test_a_conversion_can_keep_the_ends_that_writes_have_chosen():
+def test_a_conversion_keeps_the_ends_that_writes_have_chosen():
     with items({"price": "integer"}, ttl="never") as [node]:
         node.ask("PUT", "/api/items/voucher?ttl=10m", {"price": 1})
         end = end_of(node, "voucher")
         declare([node], {"price": "string"}, ttl="never")
-        has(command(node, "migrate", "--collection", "items")[0], "--keep-expiries")
-        assert results(migrate(node, "--keep-expiries", "--yes")) == {("price", "converted"): ["voucher"]}
+        assert results(migrate(node, "--yes")) == {
+            ("price", "converted"): ["voucher"], ("expires_at", "pinned"): ["voucher"],
+        }
         assert end_of(node, "voucher") == end
 
 
-def test_an_end_that_was_chosen_for_users_stays_while_it_shows():
+def test_an_end_that_was_chosen_for_users_stays():
     fields = {"total": "integer"}
     with items(fields, ttl="1h", limits={"record_size": "1KiB"}) as [node]:
         node.ask("PUT", "/api/items/a?ttl=10m", {})
         assert results(migrate(node, "--yes")) == {("expires_at", "pinned"): ["a"]}
         declare([node], fields)
-        assert results(migrate(node, "--yes")) == {("expires_at", "extended"): ["a"]}
+        assert results(migrate(node, "--yes")) == {("expires_at", "pinned"): ["a"]}
 
 
 def test_the_writes_of_an_absent_node_win():

@@ -79,6 +79,18 @@ extension Script {
         ]
     }
 
+    static let lifeHold = Script(
+        .lifeHold, nodes: 3, store: .sqlite, "no peer sweeps a record whose life a node has yet to extend"
+    ) { world in
+        world.leaseRecord()
+        guard let last = world.nodes.max(by: { $0.nodeID < $1.nodeID }) else { return false }
+        for life in [TimeToLive.milliseconds(3_000), .never] {
+            last.files?.note(life, at: world.reading(last).milliseconds)
+        }
+        world.run(seconds: 20)
+        return world.nodes.allSatisfy { $0.replica.rows["things/lease"]?.record?.isDeleted == false }
+    }
+
     static let copyHold = Script(
         .copyHold, nodes: 3, store: .sqlite, "an element stays while a copy stands in for its node"
     ) {

@@ -97,7 +97,7 @@ struct StoreHistoryTests {
         await shop.store.close()
     }
 
-    @Test("the history begins with its declaration, and goes with it")
+    @Test("the history begins with its declaration, and goes when that erases it")
     func declaration() async throws {
         let shop = try shop(nil)
         for _ in 0..<2 {
@@ -106,7 +106,9 @@ struct StoreHistoryTests {
             await expectReach(clock.milliseconds, in: shop)
             try await put(["after"], in: shop)
             for limit in [1, 2] { #expect(try await names(in: shop, limit: limit) == ["after", "before"]) }
-            try await shop.restart([Shop.mergingLayout()])
+            var erasing: CollectionLayout = Shop.mergingLayout()
+            erasing.erasesHistory = true
+            try await shop.restart([erasing])
             #expect(try shop.rows("SELECT name FROM sqlite_schema WHERE name GLOB 'acs_history:*'") == [])
             #expect(try shop.rows("SELECT * FROM acs_histories") == [])
         }

@@ -68,9 +68,7 @@ struct ReloadService: Service {
             let result: ReloadResult = await declarations.run()
             parts.noteReload(of: .declarations, faults: result.faults)
             parts.noteReload(of: .ignoredEdit, faults: declarations.ignoredEdit)
-            for first in signalled where !Task.isCancelled {
-                logEnd(reloaded: first.reloaded + result.reloaded, faults: first.faults + result.faults + declarations.ignoredEdit)
-            }
+            for first in signalled where !Task.isCancelled { logEnd(of: first, and: result) }
             if unanswered.value.isEmpty {
                 let faults: [String] = parts.reloadFaults(of: [.credentials, .declarations, .ignoredEdit])
                 await verdict?.write(faults + (parts.node.keptDeclarations.map { [$0] } ?? []))
@@ -81,9 +79,12 @@ struct ReloadService: Service {
     }
 
     /// The one line for a signal. A reload that has only failed has said so.
-    private func logEnd(reloaded: [String], faults: [String]) {
-        guard faults.isEmpty || !reloaded.isEmpty else { return }
-        parts.node.logger.log(.info, "Reloaded", [.reloaded: reloaded.isEmpty ? "nothing" : reloaded.joined(separator: ", ")])
+    private func logEnd(of first: ReloadResult, and last: ReloadResult) {
+        let lists: [String] = [last, first].map { $0.reloaded.joined(separator: ", ") }.filter { !$0.isEmpty }
+        guard !lists.isEmpty || (first.faults + last.faults + declarations.ignoredEdit).isEmpty else { return }
+        var metadata: Logger.Metadata = [LogKey.reloaded.rawValue: .string(lists.first ?? "nothing")]
+        if lists.count > 1 { metadata[LogKey.alsoReloaded.rawValue] = .string(lists[1]) }
+        parts.node.logger.info("Reloaded", metadata: metadata)
     }
 
     private func retryFollowing() async throws {

@@ -54,6 +54,7 @@ package enum LogKey: String {
     case seconds
     case date
     case reloaded
+    case alsoReloaded = "also_reloaded"
     case method = "http.method"
     case operation = "http.operation"
     case origin = "http.origin"

@@ -115,7 +115,7 @@ package struct ReplicationConfiguration: Hashable, Sendable {
     /// A rule that the simulator can switch off. Its `Mechanism` of the same name describes it.
     package enum Switch: String, Sendable {
         case turns, savedVisits, offlineStarts
-        case deltas, recentRoots, startLimit, quietReceivers, wholeBatches, copyHold
+        case deltas, recentRoots, startLimit, quietReceivers, wholeBatches, copyHold, lifeHold
         case floorDoubt, copyWatch, firstPeer, emptyStart, bulkLoad, resume, loneLoad
         case backfill, storeBackoff, secondPass
         case tokenWait, tokenWalks, catchUp, confirmations, sweep, sweepProof, clockHold, comparedUntil

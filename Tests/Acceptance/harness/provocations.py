@@ -203,6 +203,16 @@ def bad_file(sites: Sites) -> Iterator[None]:
     reload(sites.till)
 
 
+@provokes("kept_declarations")
+def shorter_ttl(sites: Sites) -> Iterator[None]:
+    sites.till.ask("PUT", "/api/carts/a", {})
+    sites.till.settings["collections"] = COLLECTIONS | {"carts": COLLECTIONS["carts"] | {"ttl": "1m"}}
+    reload(sites.till)
+    yield
+    sites.till.settings["collections"] = COLLECTIONS
+    reload(sites.till)
+
+
 @provokes("clock", of_office="member_clock")
 def wrong_clock(sites: Sites) -> Iterator[None]:
     def set_error(milliseconds: int) -> None:

@@ -12,8 +12,8 @@ struct MigrateCommand: AsyncParsableCommand {
     static let configuration: CommandConfiguration = .ofOperator(
         "migrate", "Brings stored records in line with their declaration.",
         """
-        It converts values of an older type, fills in new defaults, and extends expiries to a longer or removed 'ttl'. It \
-        writes nothing else, and never shortens a life. It counts the values that it cannot convert, and leaves them. Without \
+        It converts values of an older type, fills in new defaults, and extends the expiries that are shorter than \
+        the 'ttl' and that no write has chosen. It writes nothing else, and never shortens a life. It counts the values that it cannot convert, and leaves them. Without \
         --yes the command only prints what it would change. It is safe beside other writes, and may be repeated. A warning \
         names the members that the node cannot ask, or that have other declarations: repeat the command once they have \
         followed.
@@ -24,7 +24,7 @@ struct MigrateCommand: AsyncParsableCommand {
 
     @Option(name: CommandLineNames.both("collection"), help: ArgumentHelp("The collection.", valueName: "name"))
     var collection: String
-    @Flag(name: CommandLineNames.both("keep-expiries"), help: "Extend no expiry, as where writes choose their own ttl.")
+    @Flag(name: CommandLineNames.both("keep-expiries"), help: "Extend no expiry.")
     var keepsExpiries: Bool = false
     @Flag(name: CommandLineNames.both("yes"), help: "Carry the changes out.") var isConfirmed: Bool = false
     @OptionGroup var node: NodeOptions
@@ -72,7 +72,7 @@ struct MigrateCommand: AsyncParsableCommand {
             case .filled: "fill in the default of \(records)"
             case .added: "add the default to the count of \(records), whose increments have counted from 0"
             case .extended:
-                "extend the life of \(records), also where a write has chosen a shorter ttl (see --keep-expiries)"
+                "extend the life of \(records) to the ttl (see --keep-expiries)"
             case .unconvertible: "cannot convert \(values) to the type and its rules"
             case .key: "cannot convert or fill \(values) of the key"
             case .cleared: "keep the null that a write has set in \(records)"
@@ -124,8 +124,8 @@ struct MigrateCommand: AsyncParsableCommand {
         guard !outcome.notFollowed.isEmpty else { return }
         let text: String =
             "Warning: \(outcome.notFollowed.joined(separator: ", ")) may have other declarations. Converted values can "
-            + "show as null there, and writes there still use the former types, defaults and ttl. No command brings "
-            + "back a record that ends by that ttl. Repeat the command once all have followed."
+            + "show as null there, and writes there still use the former types and defaults. "
+            + "Repeat the command once all have followed."
         TerminalProgress.warn(Terminal.errors.paint(text, .warning))
     }
 

@@ -196,6 +196,9 @@ final class SQLiteDatabase: NodeDatabase {
         return copy
     }
 
+    /// Declares a time to live for the records, until the process ends.
+    func note(_ life: TimeToLive, at time: Int64) { store?.note(life, of: Things.name, at: time) }
+
     // MARK: Reading
 
     var cluster: ClusterIdentity { store?.cluster ?? firstCluster }
@@ -205,6 +208,7 @@ final class SQLiteDatabase: NodeDatabase {
     var damageCount: Int { store?.damageCount ?? 0 }
 
     var nextExpiry: Int64? { store?.nextSweep }
+    var lifeExtension: LifeExtension { store?.lifeExtension ?? .ofNoRecords }
     var isBulkLoading: Bool { store?.isBulkLoading == true }
     /// See `VirtualDisk.writtenBytes`.
     var writtenBytes: Int { disk.writtenBytes }

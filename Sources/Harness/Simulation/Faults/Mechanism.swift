@@ -108,6 +108,8 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case copyWatch
     /// No sweep begins while a node knows that a copy of its database runs.
     case copyHold
+    /// No sweep begins while a node has yet to give its records the lives of a longer time to live.
+    case lifeHold
     /// An open node stops serving when the cluster has given its name to another node.
     case lostName
     /// A new node follows its own seeds, not a cluster that calls its address first.

@@ -127,7 +127,10 @@ struct CollectionEffects {
         return [
             new.effect(
                 .hides, "The history is hidden, and ages out",
-                advice: "To see it, declare history again in time. To erase it at once, set history to 0s")
+                advice: "To see it, declare history again in time. To erase it at once, set history to 0s"),
+            new.effect(
+                .refuses, "Requests for the history, the changes or an undo will be refused",
+                advice: "Check that no client uses them"),
         ]
     }
 
