@@ -1,3 +1,5 @@
+internal import ACSRuntime
+
 /// Declarations that change while the store is open.
 extension Store {
     /// Makes the tables those of these collections. Large ones are prepared in short transactions, and then all change at

@@ -107,7 +107,7 @@ def test_a_longer_ttl_holds_for_stored_records(way, ttl):
     with serving(ttl="1h", history="1h") as [node]:
         for name in ["plain", "compacted", "edited", "undone", "chosen?ttl=10m", "same?ttl=1h", "long?ttl=900d"]:
             node.ask("PUT", f"/api/orders/{name}", {"total": 1})
-        command(node, "compact", "compacted", "--collection", "orders", "--yes")
+        command(node, "compact", "--id", "compacted", "--collection", "orders")
         sql(node, "UPDATE orders SET expires_at = strftime('%Y-%m-%dT%H:%M:%fZ', created_at, '+5 minutes') "
                   "WHERE id = 'edited'")
         then = moment()

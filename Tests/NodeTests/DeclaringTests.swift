@@ -22,7 +22,8 @@ struct DeclaringTests {
         func hoursLeft(under hours: Int, isForced: Bool = false, writes: Bool) async throws -> Int? {
             var configuration = Node.Configuration(databasePath: "\(nodes.folder)/lives.db")
             configuration.collections["items"] = Node.Declaration(
-                fields: ["name": .string, "price": .integer, "status": .string], expires: .after(.seconds(hours * 3_600)))
+                fields: ["name": .string, "price": .integer, "status": .string],
+                expires: .after(.seconds(hours * 3_600)))
             configuration.settings["node.database.force_declarations"] = "\(isForced)"
             let node = try Node(configuration, logger: TestNodes.quiet)
             let items = try node.collection("items", of: Item.self)

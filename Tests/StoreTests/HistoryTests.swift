@@ -106,7 +106,7 @@ struct StoreHistoryTests {
             await expectReach(clock.milliseconds, in: shop)
             try await put(["after"], in: shop)
             for limit in [1, 2] { #expect(try await names(in: shop, limit: limit) == ["after", "before"]) }
-            var erasing: CollectionLayout = Shop.mergingLayout()
+            var erasing: CollectionLayout = try Shop.mergingLayout()
             erasing.erasesHistory = true
             try await shop.restart([erasing])
             #expect(try shop.rows("SELECT name FROM sqlite_schema WHERE name GLOB 'acs_history:*'") == [])

@@ -37,7 +37,9 @@ final class DeclarationReload: Sendable {
     /// Takes what the files have. It has logged the faults that it returns.
     func run() async -> ReloadResult {
         var reloaded: [String] = []
-        let faults: [String] = await logging("Could not reload collections, views and roles: the previous ones stay in use") {
+        let faults: [String] = await logging(
+            "Could not reload collections, views and roles: the previous ones stay in use"
+        ) {
             let isShared: Bool = await node.hasSharedDeclarations
             guard let (settings, useRoles) = try await Blocking.run({ [self] in try changes(isShared: isShared) })
             else {

@@ -55,7 +55,10 @@ struct DeclarationCheck {
                 "Declare it again before the last version goes at \(Timestamp.format(end)). To erase all versions at once, "
                 + "declare history: 0s"
             logger.log(
-                .warning, isDeclared ? "A history is no longer declared, and ages out" : "A collection is no longer declared, and its history ages out",
+                .warning,
+                isDeclared
+                    ? "A history is no longer declared, and ages out"
+                    : "A collection is no longer declared, and its history ages out",
                 [.collection: name, .advice: advice])
         }
     }

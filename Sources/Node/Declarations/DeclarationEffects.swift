@@ -38,7 +38,8 @@ struct DeclarationEffects {
     }
 
     /// Those of the kind `loses`. Without any, no record is read.
-    func losing(from former: CollectionsFile, to file: CollectionsFile) async throws(StoreError) -> [DeclarationEffect] {
+    func losing(from former: CollectionsFile, to file: CollectionsFile) async throws(StoreError) -> [DeclarationEffect]
+    {
         let deadline: ContinuousClock.Instant = .now + Self.timeLimit
         var effects: [DeclarationEffect] = []
         for change in try await changes(from: former, to: file) {

@@ -62,7 +62,8 @@ extension Node {
     package var keptDeclarations: String? {
         let clauses: [String] = keeper.kept.value
         guard !clauses.isEmpty else { return nil }
-        return "This node has not taken changes of its declarations that would lose data: \(clauses.joined(separator: "; ")). "
+        return
+            "This node has not taken changes of its declarations that would lose data: \(clauses.joined(separator: "; ")). "
             + "To accept the loss, use 'apply --force', or set node.database.force_declarations for one reload or start"
     }
 
@@ -102,7 +103,8 @@ extension Node {
     /// Calls `serve` while no change of the declarations does.
     package func serveAnew(_ serve: () -> Void) { keeper.serveAnew(serve) }
 
-    func declare(_ new: Declarations, source: String?, kept: [String] = [], serve: () -> Void) async throws(StoreError) {
+    func declare(_ new: Declarations, source: String?, kept: [String] = [], serve: () -> Void) async throws(StoreError)
+    {
         let store: Store = try await awaitStore()
         // A small collection shows its longer lives with the change. The upkeep does the rest of a large one.
         let deadline: ContinuousClock.Instant = .now + .milliseconds(500)

@@ -98,7 +98,9 @@ extension Node {
     func readDeclarations(from store: Store) async {
         while !Task.isCancelled {
             do throws(StoreError) {
-                if let record = try await store.record(.sharedDeclarations)?.record { receive(record, in: store, isCommit: false) }
+                if let record = try await store.record(.sharedDeclarations)?.record {
+                    receive(record, in: store, isCommit: false)
+                }
                 return
             } catch .overloaded, .busy { try? await Task.sleep(for: .milliseconds(100)) } catch { return }
         }

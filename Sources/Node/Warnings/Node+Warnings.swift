@@ -61,7 +61,9 @@ extension Node {
             store?.diskFault.map { Warning(.cannotStore, "This node takes no writes: \($0.description)") },
             diskSpaceWarning, restartWarning, ownLaggard.map(Self.warning(ofOwn:)),
             keptDeclarations.map {
-                Warning(.keptDeclarations, showsFaults ? $0 : "This node has not taken changes of its declarations that would lose data")
+                Warning(
+                    .keptDeclarations,
+                    showsFaults ? $0 : "This node has not taken changes of its declarations that would lose data")
             },
             program.flatMap { roleWarning(having: $0.rolesWithTokens, showsNames: showsFaults) },
             backupStatus?.fault.map { Warning(.backup, "Backups are held up: \($0)") },

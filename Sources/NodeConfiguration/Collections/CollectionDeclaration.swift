@@ -48,7 +48,11 @@ package struct CollectionDeclaration: Sendable, Equatable {
             ("fields", .object(JSONObject(fields.map { ($0.name, JSONValue.object(JSONObject($0.members))) }))),
             ("indexes", .array(layout.indexes.map { .array($0.map { .string($0.name) }) })),
             ("ttl", timeToLive?.json), ("write_concern", writeConcern.map { .string($0.text) }),
-            ("history", layout.erasesHistory ? .integer(0) : layout.history.map { TimeToLive.milliseconds($0.milliseconds).json }),
+            (
+                "history",
+                layout.erasesHistory
+                    ? .integer(0) : layout.history.map { TimeToLive.milliseconds($0.milliseconds).json }
+            ),
             ("history_size", layout.history.map { .integer($0.bytes) }),
             ("access", readers.followsServer ? nil : .object(JSONObject(rights))),
             ("owner", owner.map { .string($0.name) }), ("view", layout.view == nil ? nil : true),

@@ -98,7 +98,9 @@ package struct CollectionsFile: Sendable, Equatable {
     /// Gives whole seconds their largest unit.
     static func duration(_ text: String) -> String {
         let units: [(name: String, seconds: Int)] = [("d", 86_400), ("h", 3_600), ("m", 60), ("s", 1)]
-        guard let seconds = Int(text), let unit = units.first(where: { seconds.isMultiple(of: $0.seconds) && max(seconds, 1) >= $0.seconds }) else {
+        guard let seconds = Int(text),
+            let unit = units.first(where: { seconds.isMultiple(of: $0.seconds) && max(seconds, 1) >= $0.seconds })
+        else {
             return text
         }
         return "\(seconds / unit.seconds)\(unit.name)"

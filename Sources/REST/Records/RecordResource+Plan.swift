@@ -56,7 +56,9 @@ extension RecordResource {
         if let refusal = creation?.refusal, request.action == .create || rights.update == .nothing { throw refusal }
         var write: WritePlan = try write(
             request, creation?.body ?? request.body, by: caller, despite: broken, keeping: judge.kept)
-        if write.draft.expiryNote == .pinned, rights.isUser || !request.action.verbs.contains(where: { isStaff(caller, to: $0) }) {
+        if write.draft.expiryNote == .pinned,
+            rights.isUser || !request.action.verbs.contains(where: { isStaff(caller, to: $0) })
+        {
             write.draft.expiryNote = .chosen
         }
         if let creation {

@@ -43,7 +43,8 @@ extension UserRecord {
     /// That of the last write of the expiry.
     package var expiryNote: ExpiryNote? {
         let written: Stamp = fields.shown(Self.expiryName)?.stamp ?? .least
-        return ExpiryNote.allCases.first { note in fields.shown(note.register.name).map { $0.stamp >= written } == true }
+        return ExpiryNote.allCases.first { note in fields.shown(note.register.name).map { $0.stamp >= written } == true
+        }
     }
 
     /// The time of expiry in these plain registers.

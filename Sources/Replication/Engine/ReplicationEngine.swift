@@ -99,7 +99,9 @@ package struct ReplicationEngine: Sendable {
     // MARK: The store
 
     /// Call this first before each input. `nextExpiry`: the earliest expiry of a record, in milliseconds since 1970.
-    package mutating func noteRows(_ summary: TreeSummary, nextExpiry: Int64?, lifeExtension: LifeExtension = .ofNoRecords) {
+    package mutating func noteRows(
+        _ summary: TreeSummary, nextExpiry: Int64?, lifeExtension: LifeExtension = .ofNoRecords
+    ) {
         if summary != store.summary { reconciliations.storeBackoff.noteStored() }
         store.summary = summary
         store.nextExpiry = nextExpiry

@@ -55,7 +55,8 @@ struct Sweeper: Sendable {
         _ store: StoreState, _ lifecycle: Lifecycle, _ configuration: ReplicationConfiguration, isCovered: Bool = true,
         at now: EngineInstant
     ) -> Int64 {
-        let mayExtend: Bool = store.lifeExtension == .ofStoredRecords || store.lifeExtension == .ofArrivals && !isCovered
+        let mayExtend: Bool =
+            store.lifeExtension == .ofStoredRecords || store.lifeExtension == .ofArrivals && !isCovered
         if mayExtend, configuration.uses(.lifeHold) { return 0 }
         return lifecycle.copies.hasCopy(at: now) && configuration.uses(.copyHold) ? 0 : store.confirmedMilliseconds
     }

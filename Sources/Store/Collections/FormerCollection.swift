@@ -48,7 +48,9 @@ extension Connection {
         guard try kind(of: "acs_automatic") == "table" else { return [:] }
         let rows = try Statement("SELECT name, fields FROM acs_automatic", on: self)
         var all: [String: Set<ArraySlice<UInt8>>] = [:]
-        while try rows.step() { all[rows.text(0)] = Set(rows.text(1).split(separator: " ").map { ArraySlice($0.utf8) }) }
+        while try rows.step() {
+            all[rows.text(0)] = Set(rows.text(1).split(separator: " ").map { ArraySlice($0.utf8) })
+        }
         return all
     }
 }

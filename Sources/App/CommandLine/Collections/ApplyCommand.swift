@@ -33,7 +33,8 @@ struct ApplyCommand: AsyncParsableCommand {
         var answer: JSONObject = try await NodeClient.with(node) { client in
             do {
                 return try await client.call(
-                    .applyDeclarations, .object(ifAny: ["yaml": .string(yaml), "dry_run": .boolean(!isConfirmed), "force": force.json]))
+                    .applyDeclarations,
+                    .object(ifAny: ["yaml": .string(yaml), "dry_run": .boolean(!isConfirmed), "force": force.json]))
             } catch let refusal as NodeRefusal where [409, 422].contains(refusal.status) {
                 throw CommandFailure("\(refusal)\nNothing is changed.")
             }
