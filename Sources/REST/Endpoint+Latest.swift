@@ -5,20 +5,20 @@ internal import HTTPTypes
 internal import HummingbirdCore
 
 extension Endpoint {
-    /// The endpoint with `Sync-Token: latest`. A refusal names the missing replicas too: one of them may have the record.
+    /// The endpoint with `Sync-Token: latest` and `Sync-Missing`. A refusal names the missing replicas too: one of them may have the record.
     func takingLatest(on node: Node) -> Endpoint {
         var described: Operation = operation
         let header: Operation.Header = .init(name: MissingReplicas.name, note: MissingReplicas.note)
         described.answer.headers.append(header)
         for index in described.otherAnswers.indices { described.otherAnswers[index].headers.append(header) }
         return wrapped(as: described) { arguments, run in
-            guard arguments.asksForLatest else { return try await run(arguments) }
-            return try await Self.answer(naming: try await node.catchUp()) { try await run(arguments) }
+            let missing: [String] = arguments.asksForLatest ? try await node.catchUp() : node.missingReplicas
+            guard !missing.isEmpty else { return try await run(arguments) }
+            return try await Self.answer(naming: missing) { try await run(arguments) }
         }
     }
 
     private static func answer(naming missing: [String], _ run: () async throws -> Response) async throws -> Response {
-        guard !missing.isEmpty else { return try await run() }
         do {
             var response: Response = try await run()
             response.headers[MissingReplicas.name] = MissingReplicas.text(of: missing)

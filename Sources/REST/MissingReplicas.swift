@@ -8,7 +8,8 @@ enum MissingReplicas {
         return name
     }()
     static let note: String =
-        "After `Sync-Token: latest`: the replicas that could not be asked, if any, separated by commas. "
+        "The replicas whose writes may be missing, separated by commas: the node is not synced or is cut off, "
+        + "or could not ask them for `Sync-Token: latest`. "
         + "A comma in a name is `%2C`, and a long list ends like `and 12 more`."
     /// nginx takes 4 KiB for all headers of an answer.
     static let maxNameBytes: Int = 1_024

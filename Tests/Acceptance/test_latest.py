@@ -197,3 +197,29 @@ def test_the_description_and_browsers_know_the_headers(tmp_path):
         question = origin | {"Access-Control-Request-Method": "POST"}
         allowed = Client(node).expect(204, "OPTIONS /api/sales", headers=question).headers
         assert {"Sync-Token", "Idempotency-Key"} <= set(allowed["Access-Control-Allow-Headers"].split(", "))
+
+
+@transports
+def test_a_node_that_is_cut_off_or_not_synced_says_so_in_each_answer_about_data(tmp_path, transport):
+    requests = [
+        ("PUT /api/sales/s", {"item": "tea"}), ("GET /api/sales/s", None), ("GET /api/sales/other", None),
+        ("GET /api/sales", None), ("GET /api/totals", None), ("GET /api/_conflicts?collection=sales", None),
+        ("GET /todos", None), ("GET /events/sales", None), ("DELETE /api/sales/s", None),
+    ]
+
+    def named():
+        return {Client(office).send(*request).headers["Sync-Missing"] for request in requests}
+
+    with running(tmp_path, transport, ["office", "north", "south"]) as [office, north, south]:
+        assert named() == {None}
+        north.stop()
+        assert named() == {None}
+        south.stop()
+        eventually("the office is cut off", lambda: named() == {"north, south"})
+        assert "Sync-Missing" not in Client(office).get("/health/live").headers
+        office.stop()
+        office.start(executable())
+        south.start(executable())
+        eventually("the office has met south, and is not synced", lambda: named() == {"north"})
+        north.start(executable())
+        eventually("the office is synced", lambda: named() == {None})

@@ -16,6 +16,8 @@ struct GateKeeper {
     private var mayMove: Bool = false
     /// As of the last input.
     private var damageCount: Int = 0
+    /// Whether the gate names missing replicas.
+    private var lacksWrites: Bool = false
 
     init(gate: ServingGate, positions: Positions) {
         self.gate = gate
@@ -28,11 +30,21 @@ struct GateKeeper {
     /// The core has stopped serving.
     mutating func noteUnavailable() { mayMove = true }
 
-    /// Call this after the effects of each input.
-    mutating func endInput(of core: inout NodeCore, at moment: Moment) {
+    /// Call this after the effects of each input. `isTurn`: it was a tick, or a message of membership.
+    mutating func endInput(of core: inout NodeCore, at moment: Moment, isTurn: Bool) {
+        if isTurn || lacksWrites || mayMove { noteMissingReplicas(of: &core, renews: isTurn || mayMove) }
         if mayMove || moment.damageCount != damageCount { positions.forgetHeld() }
         damageCount = moment.damageCount
         if mayMove { setGate(by: &core, at: moment) }
+    }
+
+    /// `renews`: also if the gate has names already, which costs more than the question whether there are any.
+    @inline(never)
+    private mutating func noteMissingReplicas(of core: inout NodeCore, renews: Bool) {
+        let lacks: Bool = core.replication.mayLackWrites
+        guard lacks != lacksWrites || lacks && renews else { return }
+        lacksWrites = lacks
+        gate.missingReplicas = lacks ? core.replication.missingReplicas : []
     }
 
     /// Opens the gate, or gives it the reason why the node does not serve.

@@ -292,8 +292,9 @@ package actor NodeDriver {
             case .emit(let event): report(event)
             }
         }
-        gateKeeper.endInput(of: &core, at: moment)
         let mayBeAck = if case .arrived(_, on: .membership) = input { true } else { false }
+        let isTick: Bool = if case .tick = input { true } else { false }
+        gateKeeper.endInput(of: &core, at: moment, isTurn: mayBeAck || isTick)
         if mayBeAck { gateKeeper.noteCompleteData(of: &core, at: moment, in: store) }
         // The ack of a probe puts the deadline off. Changes do so too often to set the timer each time.
         alarm.move(to: core.nextDeadline, mayPostpone: mayBeAck)

@@ -5,6 +5,8 @@ internal import ACSRuntime
 final class ServingGate: Sendable {
     private let flag = AtomicFlag()
     private let reason = LockedBox(NodeReadiness.closed(.awaitingSeeds))
+    private let hasMissing: AtomicFlag = AtomicFlag()
+    private let missing: LockedBox<[String]> = LockedBox([])
 
     /// See `StoreConfiguration.caughtUpTo`.
     let caughtUpTo: LockedBox<Int64> = LockedBox(0)
@@ -13,6 +15,15 @@ final class ServingGate: Sendable {
 
     /// `.ready`, or the reason why the gate is closed.
     var readiness: NodeReadiness { reason.value }
+
+    /// See `Node.missingReplicas`. A node without any takes no lock for this.
+    var missingReplicas: [String] {
+        get { hasMissing.isSet ? missing.value : [] }
+        set {
+            missing.value = newValue
+            hasMissing.set(!newValue.isEmpty)
+        }
+    }
 
     func set(_ closure: Unavailability?) {
         flag.set(closure == nil)

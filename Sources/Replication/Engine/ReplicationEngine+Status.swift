@@ -74,6 +74,20 @@ extension ReplicationEngine {
         return lifecycle.isActive && ledger.expectsOthers && !hasContact
     }
 
+    /// Whether answers to clients may lack more than the last moments: the node is not synced, or is cut off.
+    package var mayLackWrites: Bool { !isSynced || ledger.isApart(table) }
+
+    /// Whose writes those are, sorted; `Wait.unknownMembers` if the node cannot name them all. Never empty.
+    package var missingReplicas: [String] {
+        let awaited: [String] = self.awaited.map {
+            switch $0 {
+            case .replica(let name), .comparison(with: let name), .nodesKnown(to: let name): name
+            }
+        }
+        let names: [String] = Set(ledger.namesOfUnheard(table) + awaited).sorted()
+        return names + (names.isEmpty || !knowsCluster ? [Wait.unknownMembers] : [])
+    }
+
     /// Whether the store has this node and all members, so that a restart knows them.
     package var isRosterStored: Bool {
         let roster: Roster = store.gc.roster

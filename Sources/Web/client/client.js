@@ -32,7 +32,7 @@
  */
 
 /**
- * With `latest`, `missing` names the replicas that the node could not ask.
+ * `missing` names the replicas whose writes the node may lack. It is there with `latest`, and if the node is cut off.
  * @template [T=any]
  * @typedef {{ value: T, status: number, headers: Headers, missing?: string[] }} Answer
  */
@@ -162,7 +162,7 @@ export class Client {
         const { status, headers, text } = await this.#send(request, (connection, response) =>
             this.#readAnswer(request, connection, response));
         const parse = options.parse ?? (headers.get("Content-Type")?.includes("json") ? JSON.parse : String);
-        const missing = request.isLatest && missingReplicas(headers);
+        const missing = (request.isLatest || headers.has("Sync-Missing")) && missingReplicas(headers);
         return { value: text ? parse(text) : undefined, status, headers, ...(missing && { missing }) };
     }
 
