@@ -8,13 +8,6 @@ internal import Transport
 
 /// Tokens and write concern. The rules are those of the core.
 extension Node {
-    /// The replicas whose writes this node may lack, since it is not synced or is cut off from most of them. Empty
-    /// otherwise. It is the `Sync-Missing` of the REST API, and has `unknown members` if the node cannot name them all.
-    public var missingReplicas: [String] {
-        guard standsAlone else { return parts?.member?.gate.missingReplicas ?? [] }
-        return store?.holdupsAlone.map(\.replica.name).sorted() ?? []
-    }
-
     /// A text of at most 512 bytes that stands for all writes which this node has acknowledged so far. Any node of the
     /// cluster can ``wait(for:)`` it, and it is the `Sync-Token` of the REST API.
     ///

@@ -2,6 +2,7 @@ internal import ACSCluster
 internal import ACSMembership
 package import ACSNodeConfiguration
 internal import ACSReplicatedData
+internal import ACSReplication
 internal import ACSRuntime
 internal import ACSStore
 package import Logging
@@ -95,6 +96,13 @@ public final class Node: Sendable {
     package var scrubPassCount: Int { scrubPasses.value }
     /// Whether clients may read and write the store.
     package var isServing: Bool { parts.map { $0.member?.gate.isOpen ?? true } == true && !awaitsFirstTables.isSet }
+
+    /// The replicas whose writes this node may lack, since it is not synced or is cut off from most of them. Empty
+    /// otherwise. It is the `Sync-Missing` of the REST API, and has `unknown members` if the node cannot name them all.
+    public var missingReplicas: [String] {
+        guard standsAlone else { return parts?.member?.gate.missingReplicas ?? [] }
+        return store?.holdupsAlone.map(\.replica.name).sorted() ?? []
+    }
 
     /// A caller of `run(with:)` adds `stopping` itself.
     package var readiness: NodeReadiness {
