@@ -123,7 +123,6 @@ extension RecordCollection {
 
     /// The latest conflicts of the collection, or of one record. They are the same on every node.
     public func conflicts(of id: String? = nil, limit: Int = 100) async throws(NodeError) -> [Conflict] {
-        _ = try shape.rules.declaration.historyLimits
         var (pages, all): (ConflictPages, [Conflict]) = (ConflictPages(of: [shape.rules.declaration], id: id), [])
         while all.count < limit, !pages.isAtEnd {
             all += try await pages.next(upTo: limit - all.count, from: node).map { conflict, column in

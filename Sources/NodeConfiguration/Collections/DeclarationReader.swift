@@ -86,6 +86,7 @@ struct DeclarationReader {
         else { return nil }
         layout.erasesHistory = history?.milliseconds == 0
         layout.history = layout.erasesHistory ? nil : history
+        if case .milliseconds(let life)? = timeToLive { layout.timeToLiveMilliseconds = life }
         layout.references = Set(fields.filter { $0.references != nil }.map(\.column.storedName))
         for entry in parts where entry.name == "search" && !entry.node.isAbsent { readSearch(entry, into: &layout) }
         layout.automatic = Set(fields.filter(\.isAutomatic).map(\.column.storedName))

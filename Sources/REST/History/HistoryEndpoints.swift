@@ -23,7 +23,7 @@ struct HistoryEndpoints: Sendable {
             $0.union($1.declaration.admission(to: [.update, .delete]))
         }
         let common: [Endpoint] = [
-            consistency.around(Endpoint(.listConflicts.open(to: writers)) { try await conflicts($0, among: kept) }),
+            consistency.around(Endpoint(.listConflicts.open(to: writers)) { try await conflicts($0) }),
             consistency.around(Endpoint(.dismissConflicts.open(to: writers)) { try await dismiss($0) }),
             consistency.around(Endpoint(.listRecentChanges.open(to: writers)) { try await recentChanges($0) }),
             consistency.around(ChangesEndpoint(node: node, resources: resources, lists: lists).endpoint),
@@ -226,12 +226,9 @@ struct HistoryEndpoints: Sendable {
         }
     }
 
-    private func conflicts(_ arguments: Arguments, among kept: [RecordResource]) async throws -> Response {
-        var chosen: [RecordResource] = kept.filter { Rights(arguments.caller, $0.declaration).hasHistory }
-        if let name = arguments.text("collection") {
-            chosen = [try resource(named: name, for: arguments.caller)]
-            _ = try chosen[0].declaration.historyLimits
-        }
+    private func conflicts(_ arguments: Arguments) async throws -> Response {
+        var chosen: [RecordResource] = resources.filter { Rights(arguments.caller, $0.declaration).hasHistory }
+        if let name = arguments.text("collection") { chosen = [try resource(named: name, for: arguments.caller)] }
         let rights: [String: Rights] = Dictionary(
             uniqueKeysWithValues: chosen.map { ($0.declaration.name, Rights(arguments.caller, $0.declaration)) })
         var pages: ConflictPages = ConflictPages(

@@ -1,12 +1,13 @@
 internal import Transport
 
-/// A value that has lost to a write or a delete which had not seen it.
+/// A value that has lost to a write or a delete which had not seen it, or the assignment of a counter that has met
+/// increments which it had not seen.
 ///
 /// The node that finds one in a merge writes it as an ordinary record with a time to live. So every node lists it.
 package struct Conflict: Hashable, Sendable {
     /// The collection of these records. No declaration can have this name.
     package static let collection: String = "acs_conflicts"
-    /// How long a node keeps the conflicts of a collection that it does not declare.
+    /// How long a node keeps the conflicts of a collection without history, or of one that it does not declare.
     package static let defaultLifeMilliseconds: Int64 = 7 * 86_400_000
 
     private static let prefix: [UInt8] = Array("\(collection)/".utf8)
@@ -17,23 +18,27 @@ package struct Conflict: Hashable, Sendable {
     }
     private static let ownerFieldName: ArraySlice<UInt8> = ArraySlice("owner_field".utf8)
     private static let teamFieldName: ArraySlice<UInt8> = ArraySlice("team_field".utf8)
+    private static let assignmentName: ArraySlice<UInt8> = ArraySlice("assignment".utf8)
 
     package let key: RowKey
     /// The stored name of the field.
     package let field: ArraySlice<UInt8>
-    /// What the field showed on the side of the lost write.
+    /// What the field showed on the side of the lost write; for `isAssignment`, the assigned value.
     package let lost: FieldValue
     /// What it showed after the merge; null after a delete.
     package let kept: FieldValue
     /// That of the lost write.
     package let stamp: Stamp
+    /// Whether the write is still in the record, as the base of a counter on top of which unseen increments count.
+    package let isAssignment: Bool
     /// The owner and the team that the record had on both sides; null where they differed, or the finder knew of none.
     package var ownership: Ownership = .init()
     /// The stored names of the fields that `ownership` comes from, as strings. A finder of 0.5.0 leaves them null.
     private var ownershipFields = Ownership()
 
-    package init(key: RowKey, field: ArraySlice<UInt8>, lost: FieldValue, kept: FieldValue, stamp: Stamp) {
+    package init(key: RowKey, field: ArraySlice<UInt8>, lost: FieldValue, kept: FieldValue, stamp: Stamp, isAssignment: Bool = false) {
         (self.key, self.field, self.lost, self.kept, self.stamp) = (key, field, lost, kept, stamp)
+        self.isAssignment = isAssignment
     }
 
     /// Takes the stored names of the fields that a node declares as owner and team. A value that the finder took from another
@@ -81,6 +86,7 @@ package struct Conflict: Hashable, Sendable {
         write.defaults = zip(Self.names, values).map { ($0, $1.bytes.count <= FieldValue.maxBytes ? $1 : .null) }
         if ownership.owner != .null { write.defaults.append((Self.ownerFieldName, ownershipFields.owner)) }
         if ownership.team != .null { write.defaults.append((Self.teamFieldName, ownershipFields.team)) }
+        if isAssignment { write.defaults.append((Self.assignmentName, FieldValue(.boolean(true)))) }
         write.timeToLive = .milliseconds(life)
         return write
     }
@@ -104,56 +110,11 @@ extension Conflict {
         guard case .string(let text)? = values[0].content else { return nil }
         self.init(
             key: RowKey(.record, ByteString(text)), field: values[1].bytes, lost: values[2], kept: values[3],
-            stamp: Self.lostStamp(in: record))
+            stamp: Self.lostStamp(in: record), isAssignment: record[Self.assignmentName] != .null)
         // A finder of 0.4.0 writes no owner, and its values beat the defaults.
         if record.fields.shown(Self.names[0])?.stamp == .least {
             ownership = Ownership(owner: values[6], team: values[7])
             ownershipFields = Ownership(of: record, owner: Self.ownerFieldName, team: Self.teamFieldName)
-        }
-    }
-}
-
-extension UserRecord {
-    /// The values of both versions that are lost in their merge. This version is the stored one, and `watermark` is
-    /// that of its node. The node has applied all deletes under its watermark, so none of those ends the stored version.
-    /// Those under `missed` may; the version is rescued then. See `ResurrectionFilter.pendingWatermark`.
-    package func conflicts(
-        with other: UserRecord, in merged: UserRecord, _ watermark: Watermark, missed: Watermark = Watermark()
-    )
-        -> [Conflict]
-    {
-        losses(to: other, in: merged) { missed.covers($0) }
-            + other.losses(to: self, in: merged) { watermark.covers($0) }
-    }
-
-    /// Whether a conflict would list an old value of a life that the winner lacks.
-    func losesOldValues(to winner: UserRecord, in merged: UserRecord, isOld: (Field) -> Bool) -> Bool {
-        let all: [Conflict] = losses(to: winner, in: merged) { _ in false }
-        return !all.isEmpty && all != losses(to: winner, in: merged, isOld: isOld)
-    }
-
-    /// Records travel whole. So a side that has replaced a write of some node has seen all its earlier writes too.
-    private func losses(to winner: UserRecord, in merged: UserRecord, isOld: (Field) -> Bool) -> [Conflict] {
-        guard !winner.marks.isEmpty, !isDeleted else { return [] }
-        var latest: [ArraySlice<UInt8>: Stamp] = [:]
-        let dropped = DroppedEntries(merged.notes)
-        for (own, all) in [(fields, merged.fields), (entries, merged.entries)] {
-            for field in own.shown where field.stamp != .least {
-                guard let stamp = writeStamp(of: field, among: all),
-                    !winner.marks.contains(where: { $0.origin == stamp.origin && $0 >= stamp }),
-                    all.shown(field.name).map({ $0.stamp.origin != stamp.origin || $0.stamp < stamp }) ?? true,
-                    field.name != Self.expiryName, field.entryKind != .offset, !field.isNote, !field.isCorrection,
-                    !dropped.contains(field),
-                    field.entryKind != .element || all.shown(field.name)?.value != field.value
-                else { continue }
-                // The marks of a collected tombstone are gone, and every replica had seen this write before.
-                let isCollected: Bool = isOld(field) && !winner.has(life: min(field.life, presence.stamp))
-                if !isCollected { latest[field.fieldName] = max(stamp, latest[field.fieldName] ?? stamp) }
-            }
-        }
-        return latest.sorted { $0.key.lexicographicallyPrecedes($1.key) }.compactMap { name, stamp in
-            let (lost, kept): (FieldValue, FieldValue) = (self[name], merged.isDeleted ? .null : merged[name])
-            return lost == kept ? nil : Conflict(key: key, field: name, lost: lost, kept: kept, stamp: stamp)
         }
     }
 }

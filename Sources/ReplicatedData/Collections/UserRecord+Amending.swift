@@ -40,9 +40,8 @@ extension UserRecord {
         let offsets: [Field] = entries.shown(.offset, of: name).filter { $0.stamp == base?.stamp }.map {
             Field(name: $0.name, value: $0.value, stamp: stamp, life: $0.life)
         }
-        return writing(
-            [Field(name: name, value: amendment.value, stamp: stamp, life: base?.life ?? life)], entries: offsets,
-            marks: Self.marks(after: self, replacing: { base.map { [$0] } ?? [] }, by: stamp, terms))
+        let written: [Field] = [Field(name: name, value: amendment.value, stamp: stamp, life: base?.life ?? life)]
+        return writing(written, entries: offsets, marks: marksAfterWriting(written, entries: [], by: stamp))
     }
 
     /// The stamp of the client's write that a register stands for, if a merge with `registers` can lose that write.

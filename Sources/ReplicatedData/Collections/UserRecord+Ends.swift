@@ -44,7 +44,7 @@ extension UserRecord {
         let replaced: [Stamp] = (old.fields + old.entries).map(\.stamp).filter { $0 != .least }
         return UserRecord(
             key: key, presence: presence, since: Stamp(time: old.life.time, origin: Self.presumedEnd), fields: fields,
-            entries: entries, marks: marks.isEmpty ? [] : marks + replaced)
+            entries: entries, marks: marks + replaced + firstMarks)
     }
 
     /// Whether a presumed end in `merged` drops values of this record, which has not expired.

@@ -6,7 +6,8 @@ package struct WriteTerms: Sendable {
     package var writer: UInt64
     /// See `ReplicaGC.collectedUpTo`.
     package var collectedUpTo: HybridTime
-    /// Whether the collection keeps history. A record that has marks keeps getting them in any case.
+    /// Whether a first create gets a mark too, as all later writes do. A history takes a version without marks for one
+    /// that may hide other writes.
     package var keepsHistory: Bool
     /// `off` until every replica can carry notes.
     package var compaction: Compaction
@@ -60,14 +61,12 @@ extension UserRecord {
             fields: defaults.map {
                 Field(name: $0.name, value: $0.value, stamp: .least, life: stamp)
             },
-            marks: Self.marks(after: old, replacing: { old.map { $0.fields + $0.entries } ?? [] }, by: stamp, terms))
+            marks: old?.marksAfterEnd(by: stamp) ?? (terms.keepsHistory ? [Stamp(time: .zero, origin: stamp.origin)] : []))
     }
 
     /// The tombstone that ends this record.
     package func deleted(at stamp: Stamp, _ terms: WriteTerms) -> UserRecord {
-        UserRecord(
-            key: key, presence: Register(.deleted, stamp),
-            marks: Self.marks(after: self, replacing: { fields + entries }, by: stamp, terms))
+        UserRecord(key: key, presence: Register(.deleted, stamp), marks: marksAfterEnd(by: stamp))
     }
 
     /// `nil`: there is no register to write.
@@ -113,10 +112,7 @@ extension UserRecord {
             }
         }
         guard !plain.isEmpty || !new.isEmpty else { return nil }
-        let marks: [Stamp] = Self.marks(
-            after: self,
-            replacing: { plain.compactMap { fields.shown($0.name) } + new.compactMap { entries.shown($0.name) } },
-            by: stamp, terms)
+        let marks: [Stamp] = marksAfterWriting(plain, entries: new, by: stamp)
         let seen: [Field] = new.isEmpty ? [] : seenNotes(for: new, at: stamp, life: life, terms.compaction)
         let result: UserRecord = writing(plain, entries: seen.isEmpty ? new : new + seen, marks: marks)
         try checkRoom(for: new, in: result, terms.limits)
@@ -169,14 +165,5 @@ extension UserRecord {
                 throw FieldRejection(name, .tooLarge)
             }
         }
-    }
-
-    /// The marks after a write. The writer has one in any case, which tells peers that the marks are kept.
-    static func marks(after old: UserRecord?, replacing replaced: () -> [Field], by stamp: Stamp, _ terms: WriteTerms)
-        -> [Stamp]
-    {
-        guard terms.keepsHistory || old?.marks.isEmpty == false else { return [] }
-        let all: [Stamp] = (old?.marks ?? []) + replaced().map(\.stamp).filter { $0 != .least }
-        return all.isEmpty ? [Stamp(time: .zero, origin: stamp.origin)] : all
     }
 }

@@ -63,18 +63,6 @@ package final class UserRecord: Hashable, Sendable {
         hasher.combine(entries)
     }
 
-    /// The latest mark of each node; of too many nodes, the latest marks.
-    static func reduced(_ marks: [Stamp]) -> [Stamp] {
-        guard marks.count > 1 else { return marks }
-        var latest: [Stamp] = []
-        for mark in marks.sorted(by: { ($0.origin, $1.time) < ($1.origin, $0.time) })
-        where latest.last?.origin != mark.origin {
-            latest.append(mark)
-        }
-        return latest.count > maxMarkCount
-            ? latest.sorted().suffix(maxMarkCount).sorted { $0.origin < $1.origin } : latest
-    }
-
     /// Whether the record is a tombstone.
     package var isDeleted: Bool { presence.value == .deleted }
 
@@ -134,7 +122,7 @@ package final class UserRecord: Hashable, Sendable {
         return UserRecord(
             key: key, presence: presence.merged(with: other.presence), since: max(since, other.since),
             fields: fields.interleaved(with: other.fields), entries: entries.interleaved(with: other.entries),
-            marks: marks == other.marks ? marks : marks + other.marks)
+            marks: marks(joining: other.marks))
     }
 
     /// This record with some registers written. All others stay, known or not.
@@ -145,7 +133,7 @@ package final class UserRecord: Hashable, Sendable {
             key: key, presence: presence, since: since,
             fields: fields.interleaved(with: Field.reduced(written, since: since)),
             entries: entries.interleaved(with: Field.reduced(new, since: since)),
-            marks: added.isEmpty ? marks : marks + Self.reduced(added))
+            marks: marks(joining: added))
     }
 
     /// The record with other stamps. `move` must keep the order of times. No register's life ends by that.

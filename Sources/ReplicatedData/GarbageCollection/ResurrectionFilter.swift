@@ -146,7 +146,7 @@ package struct ResurrectionFilter: Sendable {
         guard let stored = stored.record, let row = row.record, let merged = merged.record else { return false }
         if stored.mayLoseElement(in: merged, on: node) { return true }
         if stored.losesWrite(toCommandIn: row, on: node), stored.mayBeAlive(at: wall) { return true }
-        if !row.marks.isEmpty, !pendingWatermark(state).isEmpty, stored.mayBeAlive(at: wall),
+        if !pendingWatermark(state).isEmpty, stored.mayBeAlive(at: wall),
             stored.losesOldValues(to: row, in: merged, isOld: { awaited.covers($0) })
         {
             return true

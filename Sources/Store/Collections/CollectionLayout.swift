@@ -98,6 +98,8 @@ package struct CollectionLayout: Hashable, Sendable {
     package var history: HistoryLimits?
     /// The declaration has `history: 0s`. Otherwise a former history ages out.
     package var erasesHistory: Bool = false
+    /// The declared `ttl`; `nil`: it sets no end.
+    package var timeToLiveMilliseconds: Int64?
     /// The declared `record_size`. The sweep compacts a record that comes close to it.
     package var recordBytes: Int?
     /// The stored names of the fields that each write sets. They have no conflicts.
@@ -135,6 +137,11 @@ package struct CollectionLayout: Hashable, Sendable {
             Set(fields.map(\.storedName)).count == fields.count,
             zip(indexes, self.indexes).allSatisfy({ !$0.isEmpty && $0.count == $1.count })
         else { return nil }
+    }
+
+    /// How long a conflict is listed: as long as the history, or else a week, and no longer than a record lives.
+    package var conflictMilliseconds: Int64 {
+        min(history?.milliseconds ?? Conflict.defaultLifeMilliseconds, timeToLiveMilliseconds ?? .max)
     }
 
     /// The node's tables whose names do not begin with `acs_`.

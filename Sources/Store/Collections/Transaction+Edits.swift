@@ -87,8 +87,6 @@ extension Transaction {
         var terms: WriteTerms = terms(for: edit.key)
         // The other program has its answer already, so no limit may refuse its write.
         terms.limits = terms.limits.lifted(to: .max)
-        // The collection may have history on other nodes, which find a conflict only by the marks of both sides.
-        if !collections.contains(where: { $0.name == edit.key.collection }) { terms.keepsHistory = true }
         guard let row = edit.row else {
             guard let living else { return nil }
             return living.deleted(

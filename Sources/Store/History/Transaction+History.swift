@@ -3,7 +3,7 @@ internal import Transport
 
 /// The traces of overwritten values: history and conflicts.
 extension Transaction {
-    /// The most conflicts of one collection that a node lists. Beyond that it only counts them.
+    /// The most conflicts of one collection that a node lists. Beyond that it rescues the records that lose.
     static let maxConflictCount: Int = 100_000
 
     /// Notes a change of a record. `origin`: `nil` for this node. Without `new`, the cluster has collected its delete.
@@ -40,21 +40,23 @@ extension Transaction {
     }
 
     /// See `RowMerger`.
-    mutating func keep(_ conflicts: [Conflict], of sides: [UserRecord], at wall: WallReading) throws(StoreError) {
-        guard let name = sides.first?.key.collection else { return }
+    mutating func keep(_ conflicts: [Conflict], of sides: [UserRecord], at wall: WallReading) throws(StoreError) -> [Conflict] {
+        guard let name = sides.first?.key.collection else { return [] }
         // A node that does not declare the collection may be the only one that meets the conflict.
         let layout: CollectionLayout? = collections.first { $0.name == name }
-        guard let life = layout == nil ? Conflict.defaultLifeMilliseconds : layout?.history?.milliseconds else {
-            return
-        }
+        let life: Int64 = layout?.conflictMilliseconds ?? Conflict.defaultLifeMilliseconds
         let drop: HybridTime? = try lastDrop(of: name)
         let owners: [Ownership] = sides.filter { !$0.isDeleted }.map {
             Ownership(of: $0, owner: layout?.owner, team: layout?.team)
         }
+        var unlisted: [Conflict] = []
         for var conflict in conflicts where layout?.automatic.contains(conflict.field) != true {
-            guard drop.map({ conflict.stamp.time > $0 }) != false, try row(conflict.ownKey) == nil else { continue }
+            guard drop.map({ conflict.stamp.time > $0 }) != false else { continue }
+            if conflict.lost.bytes.count > FieldValue.maxBytes { unlisted.append(conflict) }
+            guard try row(conflict.ownKey) == nil else { continue }
             guard try database.rows.records.takeRoom(forConflictOf: name, at: wallReading.milliseconds) else {
                 changes.conflictCount += 1
+                unlisted.append(conflict)
                 continue
             }
             arrival = wall.stampMilliseconds
@@ -65,5 +67,6 @@ extension Transaction {
                 try writeLocal(row, over: nil)
             }
         }
+        return unlisted
     }
 }

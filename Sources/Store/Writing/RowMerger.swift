@@ -20,8 +20,10 @@ package protocol RowMerger {
         merging row: EncodedRow, over stored: EncodedRow?, _ trust: ResurrectionFilter.Trust, at wall: WallReading
     )
         -> MergePlan
-    /// Writes those of one record's conflicts that have no record yet. `sides`: the two versions.
+    /// Writes those of one record's conflicts that have no record yet. `sides`: the two versions. Returns those
+    /// whose lost values the list has no room for.
     mutating func keep(_ conflicts: [Conflict], of sides: [UserRecord], at wall: WallReading) throws(Failure)
+        -> [Conflict]
     /// See `ReplacedRegisters.note`.
     mutating func note(_ version: EncodedRow, replacedBy result: EncodedRow)
     /// See `HybridClock.observe`.
@@ -89,21 +91,21 @@ extension RowMerger {
             merged = EncodedRow(try rewrite(endangered, in: record))
             isWritten = true
         }
-        if let ours = stored?.record, let theirs = plan.theirs.record, let both = merged.record,
-            !both.marks.isEmpty
-        {
+        var losesUnlisted: Bool = false
+        if let ours = stored?.record, let theirs = plan.theirs.record, let both = merged.record {
             let found: [Conflict] = ours.conflicts(
                 with: theirs, in: both, gc.state.watermark, missed: gc.pendingWatermark)
             if !found.isEmpty {
                 // A stamp of now would advance the clock before the writes that wait behind this merge.
-                try keep(found, of: [ours, theirs], at: wall.forWrite(arrivedAt: both.latestStamp.time.milliseconds))
+                let arrived: WallReading = wall.forWrite(arrivedAt: both.latestStamp.time.milliseconds)
+                losesUnlisted = try keep(found, of: [ours, theirs], at: arrived).contains { ours[$0.field] != $0.kept }
             }
         }
         note(row, replacedBy: merged)
         let isOutlived: Bool = gc.isOutlived(row, by: stored, trust)
         guard isNews else { return isOutlived ? .outlived(isNews: false) : .known }
         noteMerge(of: row, over: stored, trust, at: wall)
-        if let old, let stored, gc.rescues(stored, endedBy: plan.theirs, in: merged, on: nodeID, at: wall) {
+        if let old, let stored, losesUnlisted || gc.rescues(stored, endedBy: plan.theirs, in: merged, on: nodeID, at: wall) {
             try rescue(old)
         }
         try store(merged: merged, over: old, from: header.latestStamp.origin, broadcasts: isWritten)

@@ -365,11 +365,12 @@ extension MemoryReplica: RowMerger {
         return plan
     }
 
-    package mutating func keep(_ conflicts: [Conflict], of _: [UserRecord], at wall: WallReading) {
+    package mutating func keep(_ conflicts: [Conflict], of _: [UserRecord], at wall: WallReading) -> [Conflict] {
         for conflict in conflicts where self[conflict.ownKey] == nil && !without.contains(.conflicts) {
             writtenByMerges += write([conflict.create(forMilliseconds: historyMilliseconds)], at: wall).map(\.new)
             if let record = self[conflict.ownKey]?.record, !repeatLinks.isEmpty { repeatNews.note(conflict: record) }
         }
+        return []
     }
 
     package mutating func note(_ version: EncodedRow, replacedBy result: EncodedRow) {

@@ -218,7 +218,7 @@ extension Receipt.Effect {
             }
             written = own.prefix(16).map(\.nameHash)
         }
-        if !record.marks.isEmpty, !record.entries.isEmpty {
+        if !record.entries.isEmpty {
             let seed = SipHash(key0: header.fingerprint, key1: 0)
             let hash: UInt128 = record.entryFieldNames.reduce(0) {
                 $0 &* 3 &+ record[$1].bytes.withUnsafeBytes { seed.hash($0) }

@@ -104,6 +104,19 @@ extension RepeatCorrector {
             requests.contains { record.isRevived(by: $0) }
             ? record.swept(by: nodeID) : record.correctingIncrements(of: requests)
         if corrected != record { try store(correction: EncodedRow(corrected), over: stored) }
+        try dismissAssignments(in: corrected, among: requests.joined())
+    }
+
+    /// An assignment that has met only repeats has met no increment, once these are taken back.
+    private mutating func dismissAssignments(in corrected: UserRecord, among effects: some Sequence<Receipt.Effect>)
+        throws(Failure)
+    {
+        let counters: Set<ArraySlice<UInt8>> = Set(effects.flatMap { $0.increments.map(\.field) })
+        for name in counters.sorted(by: { $0.lexicographicallyPrecedes($1) }) {
+            guard let stamp = corrected.undisturbedAssignment(of: name) else { continue }
+            let own: RowKey = Conflict(key: corrected.key, field: name, lost: .null, kept: .null, stamp: stamp).ownKey
+            try dismiss(try keys(startingWith: own.text.string)) { $0.isAssignment }
+        }
     }
 
     private mutating func dismissConflicts(of merged: UserRecord, among effects: [Receipt.Effect]) throws(Failure) {
@@ -111,9 +124,14 @@ extension RepeatCorrector {
         for effect in effects {
             found += try keys(startingWith: Conflict.keyPrefix(of: merged.key.collection, at: effect.stamp.time))
         }
+        try dismiss(found) { $0.key == merged.key && !$0.isAssignment && merged.isRedundant($0, among: effects) }
+    }
+
+    /// Takes the keys of the conflicts' own records.
+    private mutating func dismiss(_ found: [RowKey], where isRedundant: (Conflict) -> Bool) throws(Failure) {
         for own in found {
             guard let (stored, row) = try latest(own), let record = row.record, let conflict = Conflict(record),
-                conflict.key == merged.key, merged.isRedundant(conflict, among: effects)
+                isRedundant(conflict)
             else { continue }
             let next = Stamp(time: record.latestStamp.time.successor, origin: nodeID)
             if let blank = try? record.applying(conflict.dismissal.changes, at: next, terms(for: own)) {
@@ -133,8 +151,7 @@ extension UserRecord {
         // The conflict of a counter or a set also stands for earlier writes of its side.
         let isMerging: Bool = conflict.lost.type == .json || lost.increments.contains { $0.field == conflict.field }
         return effects.contains { (other: Receipt.Effect) -> Bool in
-            let isSeen: Bool = marks.contains { $0.origin == other.stamp.origin && $0 >= other.stamp }
-            return other.stamp != lost.stamp && (isSeen || other.stamp == last.stamp)
+            other.stamp != lost.stamp && (hasMark(for: other.stamp) || other.stamp == last.stamp)
                 && (!isMerging || other.mergedDigest == lost.mergedDigest)
         }
     }
