@@ -24,7 +24,7 @@ extension Node {
             ])
         }
 
-        /// The same collection with a history of what was overwritten or deleted, and a list of conflicts.
+        /// The same collection with a history of what was overwritten or deleted. It lists its conflicts for as long.
         ///
         /// - Parameters:
         ///   - age: how long each node keeps a replaced version. With `.zero` it keeps none, and erases those that it has.

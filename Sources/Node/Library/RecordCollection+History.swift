@@ -20,7 +20,8 @@ extension RecordCollection {
         public let record: Record?
     }
 
-    /// A value that has lost to a write or a delete which had not seen it.
+    /// A value that has lost to a write or a delete which had not seen it, or the assigned value of a counter on top of which
+    /// unseen increments count.
     public struct Conflict: Sendable {
         /// The id of the record.
         public let id: String
@@ -122,6 +123,9 @@ extension RecordCollection {
     }
 
     /// The latest conflicts of the collection, or of one record. They are the same on every node.
+    ///
+    /// A conflict is listed for as long as the collection's history, or else for a week, and never for longer than its
+    /// time to live.
     public func conflicts(of id: String? = nil, limit: Int = 100) async throws(NodeError) -> [Conflict] {
         var (pages, all): (ConflictPages, [Conflict]) = (ConflictPages(of: [shape.rules.declaration], id: id), [])
         while all.count < limit, !pages.isAtEnd {

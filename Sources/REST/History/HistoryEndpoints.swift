@@ -57,7 +57,7 @@ struct HistoryEndpoints: Sendable {
         guard rights.hasHistory else { throw caller.refusal }
         guard !rights.hasWholeHistory else { return rights }
         var last: UserRecord? = try await node.row(key)?.record
-        if last == nil {
+        if last == nil, resource.declaration.layout.history != nil {
             do throws(NodeError) {
                 let versions: [RecordVersion] = try await node.versions(
                     of: key, in: resource.declaration, before: nil, limit: 2

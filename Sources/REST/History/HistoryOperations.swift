@@ -121,7 +121,9 @@ extension Operation {
     static let listConflicts: Operation = Operation(
         id: "list-conflicts", method: .get, path: "/api/_conflicts", tag: collectionsTag,
         summary: "List the values that have lost to concurrent writes",
-        note: "For collections with `history`, to which the caller has the rights to read and to write.",
+        note: "For the collections to which the caller has the rights to read and to write. A conflict stays for as long "
+            + "as `history`, or else for a week, and never for longer than `ttl`. The assignment of a counter is listed "
+            + "if increments that it had not seen count on top of it.",
         parameters: [
             .init("collection", in: .query, .string().example("products"), "Only the conflicts of this collection."),
             .init("id", in: .query, .recordID, "Only those of the record with this id."),

@@ -84,7 +84,7 @@ enum NodeMetrics {
         ) { $0.database?.mistypedCounts.values.reduce(0, +) ?? 0 },
         .counter(
             "acs_store_conflicts_total",
-            "Values in collections with history that have lost to a write or a delete which had not seen them."
+            "Values in collections that have lost to a concurrent write, increment or delete."
         ) { $0.database?.conflictCount ?? 0 },
         .gauge("acs_store_rows", "Rows in this node's hash tree: todos, records, and tombstones of deleted ones.") {
             Int(clamping: $0.database?.summary.count ?? 0)

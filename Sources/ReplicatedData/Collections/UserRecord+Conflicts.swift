@@ -64,8 +64,10 @@ extension UserRecord {
                 let stamp = writeStamp(of: base, among: other.fields), stamp > theirs?.stamp ?? .least
             else { return nil }
             // The increments have followed an equal assignment, as after the repeat of a request on another node.
-            if let theirs, theirs.value == base.value, theirs.stamp != .least, !hasMark(for: theirs.stamp) {
-                return nil
+            // An edit that has moved above a repeated create has the time of that create, and a mark for its original.
+            if let theirs, theirs.value == base.value, theirs.stamp != .least {
+                let hasMoved: Bool = stamp.time == presence.stamp.time && stamp != presence.stamp
+                guard hasMark(for: theirs.stamp), !hasMoved else { return nil }
             }
             let hasUnseenIncrement: Bool = merged.entries.shown(.share, of: name).contains {
                 !$0.isCorrection && $0 != entries.shown($0.name) && $0 == other.entries.shown($0.name)

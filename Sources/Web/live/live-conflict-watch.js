@@ -27,7 +27,7 @@ export class ConflictWatch {
     fault;
     /** By the name of the collection. */
     #lists = new Map();
-    /** The collections with history, in one group for each of the reader's tokens. */
+    /** The collections, in one group for each of the reader's tokens. */
     #groups = [];
     /** The collections and tokens that the groups were made of, as JSON. */
     #source;
@@ -54,7 +54,7 @@ export class ConflictWatch {
 
     /** Also after a change of the tokens. */
     follow(collections) {
-        const kept = collections.filter(({ history }) => history);
+        const kept = collections.filter(({ isView }) => !isView);
         const tokens = kept.map((collection) => this.access.headers(collection).Authorization);
         const source = JSON.stringify([kept, tokens]);
         if (source === this.#source) return;

@@ -25,7 +25,7 @@ function lossText({ origin, at }) {
 }
 
 export class RecordConflicts {
-    /** `undefined` unless the shown collection has a history. */
+    /** `undefined` for todos and views. */
     #requests;
     /** The record that the dialog is confined to, if any. */
     #dialogID;
@@ -48,10 +48,9 @@ export class RecordConflicts {
 
     /** Also after a change of the token. */
     show(requests) {
-        if (requests?.collection.name !== this.#requests?.collection.name || !requests?.collection.history) {
-            byID("conflicts").close();
-        }
-        this.#requests = requests?.collection.history ? requests : undefined;
+        const hasConflicts = requests && !requests.collection.isView && !requests.collection.isTodos;
+        if (!hasConflicts || requests.collection.name !== this.#requests?.collection.name) byID("conflicts").close();
+        this.#requests = hasConflicts ? requests : undefined;
         this.draw();
     }
 
@@ -118,7 +117,7 @@ export class RecordConflicts {
     async #stateOf(requests, id, conflicts) {
         const record = await requests.find(id);
         if (record) return { record, last: record };
-        const { versions = [] } = await requests.history(id, 2).catch((fault) => {
+        const { versions = [] } = !requests.collection.history ? {} : await requests.history(id, 2).catch((fault) => {
             if (fault.status !== 404) throw fault;
             return {};
         });
@@ -140,7 +139,7 @@ export class RecordConflicts {
         return make("li", { "data-key": key },
             make("header", {},
                 make("span", {}, make("b", {}, field), " of ", namedRecord(collection, id, last, Boolean(record))),
-                !record && button("Versions", () => this.history.open(this.#requests, id))),
+                !record && Boolean(collection.history) && button("Versions", () => this.history.open(this.#requests, id))),
             choice(record ? statedValue(record[field], type) : make("i", {}, "deleted"),
                 "current value", "Keep this one"),
             losses.map((loss) => choice(statedValue(loss.lost, type),
