@@ -245,7 +245,7 @@ def two_increments(a, b):
     a.shows(stock=50)
 
 
-@script("A adds -2 to `stock`; B sets it to 100 | 98")
+@script("A adds -2 to `stock`; B sets it to 100 | 98, and 100 as a conflict")
 def increment_on_top(a, b):
     a.create(stock=7)
     yield
@@ -253,6 +253,7 @@ def increment_on_top(a, b):
     b.patch(stock=100)
     yield
     a.shows(stock=98)
+    a.has_lost(stock=100)
 
 
 @script("A adds 1 to `stock`; B deletes the record and creates it again with `stock: 5` | "

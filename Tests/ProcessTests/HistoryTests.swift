@@ -56,7 +56,7 @@ final class HistoryTests: SingleNode {
             PUT /api/products/history {} -> 201
             PUT /api/plain/a {} -> 201
             GET /api/plain/a/history -> 404
-            GET /api/_conflicts?collection=plain -> 422 keeps no history
+            GET /api/_conflicts?collection=plain -> 200 []
             GET /api/_conflicts?collection=none -> 404
             GET /api/_conflicts -> 200 []
             """)

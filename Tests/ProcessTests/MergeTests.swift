@@ -43,9 +43,10 @@ struct MergeTests {
         "`stock` is 1, with `minimum: 0`. A adds -1; B adds -1 | -1": Row(
             before: #"{"name": "Tea", "stock": 1}"#, a: #"PATCH @ {"stock": {"$add": -1}}"#,
             b: #"PATCH @ {"stock": {"$add": -1}}"#, shown: #"200 {"stock": -1}"#),
-        "A adds -2 to `stock`; B sets it to 100 | 98": Row(
+        "A adds -2 to `stock`; B sets it to 100 | 98, and 100 as a conflict": Row(
             before: #"{"name": "Tea", "stock": 7}"#, a: #"PATCH @ {"stock": {"$add": -2}}"#,
-            b: #"PATCH @ {"stock": 100}"#, shown: #"200 {"stock": 98}"#),
+            b: #"PATCH @ {"stock": 100}"#, shown: #"200 {"stock": 98}"#,
+            conflicts: #"[{"field": "stock", "lost": 100, "kept": 98, "origin": "node-2"}]"#),
         "A adds 1 to `stock`; B deletes the record and creates it again with `stock: 5` | "
             + "5, and A's stock as a conflict": Row(
                 a: #"PATCH @ {"stock": {"$add": 1}}"#, b: "DELETE @\n" + #"PUT @ {"name": "Tea", "stock": 5}"#,

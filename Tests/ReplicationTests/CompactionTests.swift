@@ -225,9 +225,9 @@ struct CompactionTests {
     func additionWithoutSeen() throws {
         let start: UserRecord = try Self.unmarked(1, at: 1).create()
         // Node 1 is either a new disk that has met nobody, or of release 0.5.0 and has replaced an addition of node 2.
-        let replaced: UserRecord = try Self.unmarked(2, at: 2).write(.edit(adding: ["ben"]), to: start)
+        let replaced: UserRecord = try Self.unmarked(2, at: 2).write(.edit(adding: ["ben"]), to: start).withoutMarks
         let versions: [UserRecord] = try [start, replaced].map {
-            try Self.unmarked(1, at: 3).write(.edit(adding: ["ben"]), to: $0)
+            try Self.unmarked(1, at: 3).write(.edit(adding: ["ben"]), to: $0).withoutMarks
         }
         #expect(versions[0] == versions[1])
         let removed: UserRecord = try Self.writer(3, at: 4).write(.edit(removing: ["ben"]), to: versions[0])

@@ -62,6 +62,11 @@ extension UserRecord {
     var stock: Int64 { self[Product.stock].count }
     var tags: StringSet { StringSet(self[Product.tags]) ?? StringSet() }
 
+    /// As releases up to 0.8.0 write it in a collection without history.
+    var withoutMarks: UserRecord {
+        UserRecord(key: key, presence: presence, since: since, fields: fields, entries: entries)
+    }
+
     func conflicts(with other: UserRecord) -> [Conflict] {
         conflicts(with: other, in: merged(with: other), Watermark())
     }

@@ -77,6 +77,20 @@ extension Script {
             return world.closesShop()
                 && world.nodes[0].replica.rows.values.compactMap(\.record).allSatisfy { Conflict($0) == nil }
         },
+        Script(.repeatedConflicts, nodes: 2, "an assignment that has not seen the repeat makes no conflict") { world in
+            world.openShop(cutting: [1])
+            for index in 0..<2 { world.play(.sale, on: index) }
+            world.assign(64, to: World.till, on: 0)
+            world.run(seconds: 0.5)
+            return world.closesShop() && world.count(on: 0) == 64 && world.lostCounts.isEmpty
+        },
+        Script(.assignmentConflicts, nodes: 2, "an assignment that has not seen a sale is a conflict") { world in
+            world.openShop(cutting: [1])
+            world.play(.sale, on: 1)
+            world.assign(64, to: World.till, on: 0)
+            world.run(seconds: 0.5)
+            return world.closesShop() && world.count(on: 0) == 72 && world.lostCounts == [64]
+        },
     ]
 }
 
@@ -90,6 +104,8 @@ extension World {
     static let order: ByteString = KeyedRequest.sale.orderKey ?? ""
 
     var orderText: String? { nodes[0].replica.visible(Self.order)?.text?.value.string }
+
+    var lostCounts: [Int64] { nodes[0].replica.rows.values.compactMap { $0.record.flatMap(Conflict.init)?.lost.count } }
 
     func count(on index: Int) -> Int64? { nodes[index].replica.rows[Self.till]?.record?[Things.count].count }
 

@@ -302,14 +302,14 @@ struct StoreHistoryTests {
         #expect(Conflict(records[0].merged(with: records[1])) == found[isOwnedFirst ? 1 : 0])
     }
 
-    @Test("a node lists conflicts unless it declares the collection without history", arguments: [false, true])
+    @Test("a node lists conflicts for a week if it declares no history, or not the collection", arguments: [false, true])
     func bystander(declares: Bool) async throws {
         let (winner, loser) = try await race()
         let third = try shop(nil)
         if !declares { try await third.restart([]) }
         for shop in [winner, loser] { try await shop.send("tea", to: third) }
         let days = try await conflicts(in: third).map { (($0.expiresAtMilliseconds ?? 0) - start) / 86_400_000 }
-        #expect(days == (declares ? [] : [7]))
+        #expect(days == [7])
     }
 
     @Test("a conflict that finds no room is only counted, until the conflicts are counted anew")
@@ -329,6 +329,18 @@ struct StoreHistoryTests {
         #expect(try await conflicts(in: winner).isEmpty && winner.store.conflictCount == 1)
         clock.milliseconds += 10_001
         try await loser.send("tea", to: winner)
-        #expect(try await conflicts(in: winner).count == 1)
+        #expect(try await conflicts(in: winner).count == 1 && winner.store.rescuedCount == 0)
+    }
+
+    @Test("a node whose list is full rescues its record that loses")
+    func fullList() async throws {
+        let (winner, loser) = try await race()
+        _ = try await loser.store.write { [now = clock.milliseconds] (transaction) throws(StoreError) in
+            while try transaction.database.rows.records.takeRoom(forConflictOf: "products", at: now) {}
+            return true
+        }
+        try await winner.send("tea", to: loser)
+        let rescued = try await loser.store.items(of: .rescued, after: nil, maxBytes: 1 << 20)
+        #expect(rescued.map { name($0.record) } == ["lost"])
     }
 }

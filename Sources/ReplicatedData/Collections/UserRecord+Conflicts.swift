@@ -19,6 +19,11 @@ extension UserRecord {
         return found
     }
 
+    /// The values that a delete ends which has seen only these writes.
+    func conflicts(besides seen: [Stamp], endedBy tombstone: UserRecord) -> [Conflict] {
+        losses(to: UserRecord(key: key, presence: tombstone.presence, marks: seen), in: tombstone) { _ in false }
+    }
+
     /// Whether a conflict would list an old value of a life that the winner lacks.
     func losesOldValues(to winner: UserRecord, in merged: UserRecord, isOld: (Field) -> Bool) -> Bool {
         let all: [Conflict] = losses(to: winner, in: merged) { _ in false }

@@ -102,6 +102,10 @@ private struct Corrector: RepeatCorrector {
     mutating func store(correction: EncodedRow, over old: StoredRow) throws(StoreError) {
         try transaction.writeLocal(correction, over: old)
     }
+
+    mutating func keep(_ conflicts: [Conflict], of record: UserRecord) throws(StoreError) {
+        _ = try transaction.keep(conflicts, of: [record], at: transaction.wallReading)
+    }
 }
 
 extension Connection {

@@ -37,10 +37,10 @@ package enum Excuse: String, Sendable, CaseIterable {
         case .evictedRenewal: ("docs/collections.md", "The cluster does not wait for an evicted node")
         case .secondCreate:
             ("docs/concurrent-writes.md", "the later create stays, and the earlier record is")
-        case .collectedDelete: ("docs/history.md", "An evicted node's write to a record that the cluster has deleted")
+        case .collectedDelete: ("docs/rare-cases.md", "An evicted node's write to a record that the cluster has deleted")
         case .replicaCount:
             ("docs/concurrent-writes.md", "can count too many replicas, or take too few for a majority")
-        case .forgottenWrite: ("docs/history.md", "can replace a write that it has forgotten without a conflict")
+        case .forgottenWrite: ("docs/rare-cases.md", "can replace a write that it has forgotten without a conflict")
         case .forgottenRenewal: ("docs/collections.md", "can make the cluster miss a renewal")
         case .partOfBatch: ("docs/api.md", "Peers can keep a part of a batch if the node that took it is lost")
         }

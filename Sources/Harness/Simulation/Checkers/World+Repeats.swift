@@ -94,7 +94,8 @@ extension World {
         let edits: [ClientLedger.Version<ByteString>] = todo.text.filter {
             $0.field != nil && $0.value.string != entry.request.orderText
         }
-        if hasConflict, edits.count < 2 {
+        // An edit of the repeat's record loses to a delete of the first.
+        if hasConflict, edits.count < (todo.mayBeDeleted ? 1 : 2) {
             let isEnded: Bool = records.contains { $0.key.text == key && $0.isEndPresumed }
             fail(key, "has a conflict", of: part, unless: isEnded ? .secondCreate : excuse(forReceiptOf: entry))
         }

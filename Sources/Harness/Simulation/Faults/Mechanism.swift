@@ -222,6 +222,8 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case shareHandoff
     /// A merge writes a record for each value that it drops unseen, with `StoreKind.memory`.
     case conflicts
+    /// It also writes one for the assignment of a counter that meets unseen increments, with `StoreKind.memory`.
+    case assignmentConflicts
     /// A create ends no life for the collected deletes of other keys, with `StoreKind.memory`.
     case collectedKeys
     /// A node rescues a record whose end a create only presumes, or that a command ends unseen, with `StoreKind.memory`.

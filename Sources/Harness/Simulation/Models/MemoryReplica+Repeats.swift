@@ -39,6 +39,10 @@ extension MemoryReplica: RepeatCorrector {
         if correction.header.isDeleted { gc.noteSuperseded(old.header, at: correctionTime) }
         writtenByMerges.append(put(correction).withDelta(from: old))
     }
+
+    package mutating func keep(_ conflicts: [Conflict], of record: UserRecord) {
+        if !without.contains(.repeatedDelete) { _ = keep(conflicts, of: [record], at: correctionTime) }
+    }
 }
 
 extension EncodedRow {

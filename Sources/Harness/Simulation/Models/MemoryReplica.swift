@@ -367,6 +367,7 @@ extension MemoryReplica: RowMerger {
 
     package mutating func keep(_ conflicts: [Conflict], of _: [UserRecord], at wall: WallReading) -> [Conflict] {
         for conflict in conflicts where self[conflict.ownKey] == nil && !without.contains(.conflicts) {
+            if conflict.isAssignment, without.contains(.assignmentConflicts) { continue }
             writtenByMerges += write([conflict.create(forMilliseconds: historyMilliseconds)], at: wall).map(\.new)
             if let record = self[conflict.ownKey]?.record, !repeatLinks.isEmpty { repeatNews.note(conflict: record) }
         }

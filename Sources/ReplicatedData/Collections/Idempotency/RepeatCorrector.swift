@@ -23,6 +23,8 @@ package protocol RepeatCorrector {
     mutating func link(_ record: RowKey, to receipt: RowKey, as link: RepeatLink?) throws(Failure)
     /// Stores and broadcasts a write of this node.
     mutating func store(correction: EncodedRow, over old: Stored) throws(Failure)
+    /// Lists the values of a record that a correction is about to delete.
+    mutating func keep(_ conflicts: [Conflict], of record: UserRecord) throws(Failure)
 }
 
 /// The state of a link: see `RepeatCorrector`.
@@ -100,9 +102,12 @@ extension RepeatCorrector {
         }
         for effects in requests where !record.marks.isEmpty { try dismissConflicts(of: record, among: effects) }
         guard !record.isDeleted else { return }
-        let corrected: UserRecord =
-            requests.contains { record.isRevived(by: $0) }
-            ? record.swept(by: nodeID) : record.correctingIncrements(of: requests)
+        if let effects = requests.first(where: { record.isRevived(by: $0) }) {
+            let tombstone: UserRecord = record.swept(by: nodeID)
+            try keep(record.conflicts(besides: effects.map(\.stamp), endedBy: tombstone), of: record)
+            return try store(correction: EncodedRow(tombstone), over: stored)
+        }
+        let corrected: UserRecord = record.correctingIncrements(of: requests)
         if corrected != record { try store(correction: EncodedRow(corrected), over: stored) }
         try dismissAssignments(in: corrected, among: requests.joined())
     }
