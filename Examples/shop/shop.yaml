@@ -5,7 +5,7 @@ collections:
       price: {type: integer, required: true, minimum: 0}      # in cents
       # The sales of all nodes add up. Each node judges the minimum by the sales that it knows.
       stock: {type: counter, minimum: 0}
-    # Keeps old versions, and lists a price that has lost to another as a conflict.
+    # Keeps old versions.
     history: 7d
     access: {read: [public], write: [staff]}
 

@@ -25,7 +25,8 @@ struct RequestExamples: Sendable {
         } else if operation.id == Operation.batch.id {
             proposeBatch(in: &example)
         } else if operation.tag == Operation.collectionsTag {
-            let kept: CollectionDeclaration? = withHistory ?? (operation.path.contains("/_conflicts") ? ranked.first : nil)
+            let kept: CollectionDeclaration? =
+                withHistory ?? (operation.path.contains("/_conflicts") ? ranked.first : nil)
             example.parameters["collection"] = kept.map { .string($0.name) }
             example.body = kept.map { ["collection": .string($0.name), "id": .string(RecordExample($0).id)] }
         }

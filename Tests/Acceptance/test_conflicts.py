@@ -66,14 +66,14 @@ def test_the_defaults_list_what_loses_to_a_write_or_a_delete() -> None:
 
 def test_overwrites_are_no_conflicts_for_a_node_that_has_missed_them() -> None:
     with stopped(3) as [a, b, late]:
-        meet(a, b)
+        for node in [a, b]:
+            node.start_ready()
         for price, node in enumerate([a, b, a, b]):
             Client(node).expect(200, f"PATCH {TEA}?w=2", {"price": price, "stock": 5})
             Client(node).expect(200, f"PATCH {TEA}?w=2", {"stock": {"$add": 1}})
-        with_late = [a, b, late]
         late.start()
-        await_settled(with_late)
-        assert [listed(Client(node)) for node in with_late] == [[], [], []]
+        await_settled([a, b, late])
+        assert [listed(Client(node)) for node in [a, b, late]] == [[], [], []]
 
 
 def test_a_conflict_lasts_as_long_as_the_history_or_a_week_and_no_longer_than_the_ttl() -> None:
@@ -135,7 +135,7 @@ def test_repeats_make_no_conflict_with_a_count_but_lose_no_other_write_unseen() 
 def test_owners_see_and_dismiss_only_their_own_conflicts() -> None:
     access = {"read": ["owner"], "write": ["owner"]}
     notes = {"fields": {"text": "string", "author": "string"}, "owner": "author", "access": access}
-    with serving({"notes": notes}, 2) as nodes:
+    with serving({"notes": notes}, count=2) as nodes:
         key = user(nodes[0], "ann").expect(201, "POST /api/notes?w=all", {"text": "start"}).json["id"]
         for node in nodes:
             node.settings["cluster"]["join_timeout"] = 0.3

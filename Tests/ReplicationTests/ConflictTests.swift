@@ -72,7 +72,9 @@ struct ConflictTests {
         #expect(versions[0].marks.isEmpty && lost(versions[0], versions[1]) == [])
     }
 
-    @Test("an assignment conflicts with the increments that it has not seen", arguments: [2, 4] as [Int64], [7, 10] as [Int64])
+    @Test(
+        "an assignment conflicts with the increments that it has not seen", arguments: [2, 4] as [Int64],
+        [7, 10] as [Int64])
     func assignment(saleTime: Int64, count: Int64) throws {
         let start: UserRecord = try Self.writer(1, at: 1).create(.stock(10))
         let sold: UserRecord = try write(.add(-4), to: start, on: 2, at: saleTime)

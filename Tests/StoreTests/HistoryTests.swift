@@ -302,7 +302,8 @@ struct StoreHistoryTests {
         #expect(Conflict(records[0].merged(with: records[1])) == found[isOwnedFirst ? 1 : 0])
     }
 
-    @Test("a node lists conflicts for a week if it declares no history, or not the collection", arguments: [false, true])
+    @Test(
+        "a node lists conflicts for a week if it declares no history, or not the collection", arguments: [false, true])
     func bystander(declares: Bool) async throws {
         let (winner, loser) = try await race()
         let third = try shop(nil)

@@ -121,7 +121,8 @@ extension Operation {
     static let listConflicts: Operation = Operation(
         id: "list-conflicts", method: .get, path: "/api/_conflicts", tag: collectionsTag,
         summary: "List the values that have lost to concurrent writes",
-        note: "For the collections to which the caller has the rights to read and to write. A conflict stays for as long "
+        note:
+            "For the collections to which the caller has the rights to read and to write. A conflict stays for as long "
             + "as `history`, or else for a week, and never for longer than `ttl`. The assignment of a counter is listed "
             + "if increments that it had not seen count on top of it.",
         parameters: [

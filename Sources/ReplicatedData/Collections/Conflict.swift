@@ -36,7 +36,10 @@ package struct Conflict: Hashable, Sendable {
     /// The stored names of the fields that `ownership` comes from, as strings. A finder of 0.5.0 leaves them null.
     private var ownershipFields = Ownership()
 
-    package init(key: RowKey, field: ArraySlice<UInt8>, lost: FieldValue, kept: FieldValue, stamp: Stamp, isAssignment: Bool = false) {
+    package init(
+        key: RowKey, field: ArraySlice<UInt8>, lost: FieldValue, kept: FieldValue, stamp: Stamp,
+        isAssignment: Bool = false
+    ) {
         (self.key, self.field, self.lost, self.kept, self.stamp) = (key, field, lost, kept, stamp)
         self.isAssignment = isAssignment
     }

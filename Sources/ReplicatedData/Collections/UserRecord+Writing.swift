@@ -61,7 +61,8 @@ extension UserRecord {
             fields: defaults.map {
                 Field(name: $0.name, value: $0.value, stamp: .least, life: stamp)
             },
-            marks: old?.marksAfterEnd(by: stamp) ?? (terms.keepsHistory ? [Stamp(time: .zero, origin: stamp.origin)] : []))
+            marks: old?.marksAfterEnd(by: stamp)
+                ?? (terms.keepsHistory ? [Stamp(time: .zero, origin: stamp.origin)] : []))
     }
 
     /// The tombstone that ends this record.

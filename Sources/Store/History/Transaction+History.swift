@@ -40,7 +40,9 @@ extension Transaction {
     }
 
     /// See `RowMerger`.
-    mutating func keep(_ conflicts: [Conflict], of sides: [UserRecord], at wall: WallReading) throws(StoreError) -> [Conflict] {
+    mutating func keep(_ conflicts: [Conflict], of sides: [UserRecord], at wall: WallReading) throws(StoreError)
+        -> [Conflict]
+    {
         guard let name = sides.first?.key.collection else { return [] }
         // A node that does not declare the collection may be the only one that meets the conflict.
         let layout: CollectionLayout? = collections.first { $0.name == name }

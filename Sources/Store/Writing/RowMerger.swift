@@ -105,7 +105,9 @@ extension RowMerger {
         let isOutlived: Bool = gc.isOutlived(row, by: stored, trust)
         guard isNews else { return isOutlived ? .outlived(isNews: false) : .known }
         noteMerge(of: row, over: stored, trust, at: wall)
-        if let old, let stored, losesUnlisted || gc.rescues(stored, endedBy: plan.theirs, in: merged, on: nodeID, at: wall) {
+        if let old, let stored,
+            losesUnlisted || gc.rescues(stored, endedBy: plan.theirs, in: merged, on: nodeID, at: wall)
+        {
             try rescue(old)
         }
         try store(merged: merged, over: old, from: header.latestStamp.origin, broadcasts: isWritten)

@@ -37,7 +37,8 @@ package enum Excuse: String, Sendable, CaseIterable {
         case .evictedRenewal: ("docs/collections.md", "The cluster does not wait for an evicted node")
         case .secondCreate:
             ("docs/concurrent-writes.md", "the later create stays, and the earlier record is")
-        case .collectedDelete: ("docs/rare-cases.md", "An evicted node's write to a record that the cluster has deleted")
+        case .collectedDelete:
+            ("docs/rare-cases.md", "An evicted node's write to a record that the cluster has deleted")
         case .replicaCount:
             ("docs/concurrent-writes.md", "can count too many replicas, or take too few for a majority")
         case .forgottenWrite: ("docs/rare-cases.md", "can replace a write that it has forgotten without a conflict")

@@ -119,7 +119,8 @@ extension RepeatCorrector {
         let counters: Set<ArraySlice<UInt8>> = Set(effects.flatMap { $0.increments.map(\.field) })
         for name in counters.sorted(by: { $0.lexicographicallyPrecedes($1) }) {
             guard let stamp = corrected.undisturbedAssignment(of: name) else { continue }
-            let found: [RowKey] = try keys(startingWith: Conflict.keyPrefix(of: corrected.key.collection, at: stamp.time))
+            let found: [RowKey] = try keys(
+                startingWith: Conflict.keyPrefix(of: corrected.key.collection, at: stamp.time))
             try dismiss(found) { $0.isAssignment && $0.key == corrected.key && $0.field == name }
         }
     }
