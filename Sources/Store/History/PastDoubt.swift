@@ -52,7 +52,7 @@ struct PastDoubt {
     /// Takes the own record of each conflict, after all changes. A write that was found to be lost after that time may have
     /// left no other trace here. `state` is what the changes give for that time, and `shown` what the node showed then.
     mutating func note(conflict own: UserRecord, state: UserRecord?, shown: UserRecord?) {
-        guard !own.presence.stamp.isUpTo(time), let conflict = Conflict(own) else { return }
+        guard !own.presence.stamp.isUpTo(time), let conflict = Conflict(own), !conflict.isAssignment else { return }
         let isChosen: Bool = fields?.contains(conflict.field) != false
         if !isChosen { strayMarks.removeAll { $0 < conflict.stamp } }
         if !conflict.stamp.isUpTo(time) {
