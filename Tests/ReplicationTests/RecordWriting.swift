@@ -54,7 +54,7 @@ struct Writer {
         try record.applying(changes, at: stamp, terms) ?? record
     }
 
-    func delete(_ record: UserRecord) -> UserRecord { record.deleted(at: stamp, terms) }
+    func delete(_ record: UserRecord) -> UserRecord { record.deleted(at: stamp) }
 }
 
 extension UserRecord {

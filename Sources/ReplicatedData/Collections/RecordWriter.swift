@@ -251,7 +251,7 @@ extension RecordWriter {
     }
 
     private func tombstone(of record: UserRecord, by deleter: String? = nil) throws(Failure) -> EncodedRow {
-        let ended: UserRecord = record.deleted(at: try stamp(after: record.latestStamp.time), terms(for: record.key))
+        let ended: UserRecord = record.deleted(at: try stamp(after: record.latestStamp.time))
         return EncodedRow(deleter.map(ended.naming(deleter:)) ?? ended)
     }
 

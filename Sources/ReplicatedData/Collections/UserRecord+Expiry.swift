@@ -66,7 +66,7 @@ extension UserRecord {
 
     /// The tombstone of an expired record. It has the least stamp that ends the record, so it ends no later create.
     package func swept(by node: NodeID) -> UserRecord {
-        deleted(at: Stamp(time: latestStamp.time.successor, origin: node), WriteTerms(writer: node.rawValue))
+        deleted(at: Stamp(time: latestStamp.time.successor, origin: node))
     }
 
     /// The time that a create has to follow which takes the place of this tombstone, or of this expired record.

@@ -66,7 +66,7 @@ extension UserRecord {
     }
 
     /// The tombstone that ends this record.
-    package func deleted(at stamp: Stamp, _ terms: WriteTerms) -> UserRecord {
+    package func deleted(at stamp: Stamp) -> UserRecord {
         UserRecord(key: key, presence: Register(.deleted, stamp), marks: marksAfterEnd(by: stamp))
     }
 

@@ -89,8 +89,7 @@ extension Transaction {
         terms.limits = terms.limits.lifted(to: .max)
         guard let row = edit.row else {
             guard let living else { return nil }
-            return living.deleted(
-                at: try stamp(ofEditAt: edit.times.deleted, after: living.latestStamp.time, at: wall), terms)
+            return living.deleted(at: try stamp(ofEditAt: edit.times.deleted, after: living.latestStamp.time, at: wall))
         }
         let record: UserRecord
         if let living, edit.times.deleted == nil {

@@ -132,7 +132,7 @@ extension Transaction {
         try takeEdit(of: key)
         guard let old = try row(key), let record = old.encoded.record else { return }
         let stamp: Stamp = try stamp(after: record.latestStamp.time)
-        try writeLocal(EncodedRow(finish(record.deleted(at: stamp, terms(for: key)))), over: old)
+        try writeLocal(EncodedRow(finish(record.deleted(at: stamp))), over: old)
     }
 }
 
