@@ -30,7 +30,8 @@ def test_an_absent_replica_stops_only_an_undo_that_writes():
             has(errors, depot.name, "--force")
             assert "may be undone" not in errors
         has(undo(office, then)[0], depot.name, "--force")
-        assert causes(Client(office).expect(409, ROUTE, {"to": then}).json) == ["absent_replicas"]
+        for page in [{}, {"after": "b"}]:
+            assert causes(Client(office).expect(409, ROUTE, {"to": then} | page).json) == ["absent_replicas"]
         idle = json.loads(undo(office, then, "--field", "stock", "--yes", "--json")[0])
         assert (causes(idle), idle["not_asked"]) == ([], [depot.name])
         assert office.info()["fingerprint"] == before

@@ -124,11 +124,25 @@ extension Node {
             guard let next = page.next else { break }
             last = next
         }
+        let absent: [Loss] = Self.lossOfUndo(without: count > 0 ? notAsked : [], fields: fields)
+        return absent + (exceedsHistory ? possible : [])
+    }
+
+    /// The same for one of the later pages, since a replica may have gone away after the first.
+    package func losses(
+        ofUndoing rules: RecordRules, to time: Int64, fields: [String]?, after last: String, notAsked: [String]
+    ) async throws(NodeError) -> [Loss] {
+        guard !notAsked.isEmpty else { return [] }
+        let page: UndonePage = try await undo(rules, to: time, fields: fields, after: last, isDryRun: true, as: "")
+        return Self.lossOfUndo(without: page.changes.isEmpty ? [] : notAsked, fields: fields)
+    }
+
+    private static func lossOfUndo(without absent: [String], fields: [String]?) -> [Loss] {
         let effect: String =
             fields == nil
             ? "their changes to the records that the undo deletes, brings back or changes can be lost"
             : "their changes of the fields that the undo sets can be lost"
-        return Loss.ofAbsent(count > 0 ? notAsked : [], effect) + (exceedsHistory ? possible : [])
+        return Loss.ofAbsent(absent, effect)
     }
 
     /// With the stored names of `fields`, only their past has to be known, and none of a record that is gone.

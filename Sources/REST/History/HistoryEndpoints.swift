@@ -303,17 +303,22 @@ struct HistoryEndpoints: Sendable {
     private func undoCollection(_ arguments: Arguments) async throws -> Response {
         let rules: RecordRules = try resource(named: arguments.text("collection"), for: arguments.caller).rules
         let time: Int64 = try time(in: arguments.body)
+        let fields: [String]? = arguments.body.undoFields
+        let after: String? = arguments.body.string("after")
+        let consent = Consent(arguments.body)
         var notAsked: [String] = []
         var losses: [Loss] = []
-        if arguments.body.string("after") == nil {
+        if after == nil {
             notAsked = try await node.catchUp(on: rules.declaration.name)
-            losses = try await node.losses(
-                ofUndoing: rules, to: time, fields: arguments.body.undoFields, notAsked: notAsked)
-            try Consent(arguments.body).check(losses)
+            losses = try await node.losses(ofUndoing: rules, to: time, fields: fields, notAsked: notAsked)
+        } else if let after, !consent.isForced, !consent.isDryRun {
+            notAsked = try await node.catchUp(on: rules.declaration.name)
+            losses = try await node.losses(ofUndoing: rules, to: time, fields: fields, after: after, notAsked: notAsked)
         }
+        try consent.check(losses)
         let page: Node.UndonePage = try await node.undo(
-            rules, to: time, fields: arguments.body.undoFields, after: arguments.body.string("after"),
-            isDryRun: arguments.body.boolean("dry_run") == true, as: arguments.caller.name(in: rules.declaration))
+            rules, to: time, fields: fields, after: after, isDryRun: consent.isDryRun,
+            as: arguments.caller.name(in: rules.declaration))
         let increments: [JSONValue] = page.increments.map {
             ["field": .string($0.field), "records": .integer($0.recordCount), "change": .integer($0.change)]
         }

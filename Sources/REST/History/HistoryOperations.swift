@@ -201,9 +201,7 @@ extension Operation {
                                 "The records that get back an earlier end than the declared `ttl` gives.")),
                         .optional("after", .string()), .notAsked, .losses,
                     ])),
-            errors: [
-                .noSuchCollection, .beyondHistory, Problem(status: .conflict, detail: "the undo would lose data"),
-            ], isAdmin: true
+            errors: [.noSuchCollection, .beyondHistory, .lacksConsent], isAdmin: true
         ).onRecords()
     }
 
