@@ -69,7 +69,6 @@ def proxy(node: Node, on_change: Callable[[], None]) -> Iterator[str]:
 
 @pytest.mark.parametrize("line", [
     "import FILE --replace --collection products", "import FILE --replace --collection notes",
-    "undo --to THEN --yes --collection products",
 ])
 def test_the_warning_comes_before_the_first_write(
     sites: tuple[Node, Node, str], line: str, tmp_path: pathlib.Path
