@@ -29,7 +29,8 @@ extension UserRecord {
 extension UserRecord.Field {
     /// Whether a client has written this register for its value. The others are defaults, or follow from such writes.
     fileprivate var isClientValue: Bool {
-        stamp != .least && name != UserRecord.expiryName && name != UserRecord.expiryPinName && entryKind != .offset
+        stamp != .least && name != UserRecord.expiryName && !ExpiryNote.allCases.contains { $0.register.name == name }
+            && entryKind != .offset
             && !isNote && !isCorrection
     }
 }
