@@ -106,11 +106,12 @@ struct CollectionTests {
         #expect(
             try run("a,A,1\nb,B,2\nc,C,3\nd,D,-4\n", "", on: 0, status: 1).contains(
                 "line 5, price: expected number >= 0"))
+        #expect(try run("a,A,1\nb,B,2\nc,C,3\n", "", on: 0).contains("Created 3 records"))
         try await cluster.converged(count: 0)
         cluster.crash(0)
         #expect(try run("", "--replace", on: 1, status: 1).contains("would delete all"))
-        let replaced = try run("a,A,1\nb,B,\ne,E,5\n", "--replace", on: 1)
-        #expect(replaced.contains("will delete 1 of the 3 records"), "\(replaced)")
+        let replaced = try run("a,A,1\nb,B,\ne,E,5\n", "--replace --force", on: 1)
+        #expect(replaced.contains("would delete 1 of the 3 records"), "\(replaced)")
         #expect(replaced.hasSuffix("\nCreated 1 record, updated 1, deleted 1, skipped 1 that were equal\n"))
         try cluster.start(0)
         try await cluster.ready(0)
@@ -152,10 +153,10 @@ struct CollectionTests {
                 "import p.csv \(option) --token-file token \(proxy.client.urlOption)", status: status)
         }
         let refusal = try run("id,name", [1, 30_000, 1], "--collection products", status: 1)
-        #expect(refusal.contains("line 3: this record alone") && refusal.contains("Created 1 record,"))
+        #expect(refusal.contains("line 3: this record alone") && refusal.contains("Nothing is changed"))
         let lengths = Array(repeating: 400, count: 4_000)
-        #expect(try run("id,name", lengths, "--collection products").contains("Created 3999 records, skipped 1 "))
-        #expect(try run("id,name", [1], "--collection products --replace").contains("updated 0, deleted 3999,"))
+        #expect(try run("id,name", lengths, "--collection products").contains("Created 4000 records, skipped 0 "))
+        #expect(try run("id,name", [1], "--collection products --replace --force").contains("updated 1, deleted 3999,"))
         #expect(try run("extern_id,todo", lengths, "").contains("Created 4000 todos, skipped 0 "))
     }
 

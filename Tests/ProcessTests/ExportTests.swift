@@ -51,7 +51,7 @@ struct ExportTests {
         for _ in 0..<2 { #expect(try await mebibytes() == 1) }
     }
 
-    @Test("an import stops at the first wrong line, and names it")
+    @Test("an import names the first wrong line, and writes nothing")
     func wrongLines() async throws {
         let single = try SingleNode()
         let node = try await single.run(single.http())
@@ -65,7 +65,7 @@ struct ExportTests {
                 to: single.directory.appendingPathComponent("in"))
             let message = try single.directory.command("import in \(single.client.urlOption)", status: 1)
             #expect(message.hasPrefix("line 3") && message.contains("Correct this"))
-            #expect(try await REST(client: single.client).info().todo_count == index + 1)
+            #expect(try await REST(client: single.client).info().todo_count == 0)
         }
         node.stop()
     }
@@ -81,10 +81,10 @@ struct ExportTests {
         let sheet = "Extern ID;Todo;Completed;Created at\r\na;Tea;1;\r\nb;Käse;WAHR;02.01.2026 03:04\r\n"
         let saved = try #require(sheet.data(using: .isoLatin1))
         let refusal = try run(saved, status: 1)
-        #expect(refusal.hasPrefix("line 3: the text is not UTF-8") && refusal.contains("Created 1 todo, skipped 0"))
+        #expect(refusal.hasPrefix("line 3: the text is not UTF-8") && refusal.contains("Nothing is changed"))
         #expect(
             try run(saved, "--encoding Windows-1252 --date-order dmy")
-                == "Read times without an offset as UTC.\nCreated 1 todo, skipped 1 that existed\n")
+                == "Read times without an offset as UTC.\nCreated 2 todos, skipped 0 that existed\n")
         let body = #"{"todos":[{"extern_id":"c","todo":"Jam","created_at":"2026-01-02T04:04:05+01:00"}]}"#
         #expect(try await single.client.send("POST", "/admin/import", body).status == 200)
         let export = try single.directory.command("export \(single.client.urlOption)")

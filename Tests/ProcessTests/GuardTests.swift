@@ -112,7 +112,7 @@ final class GuardTests: SingleNode {
         try write("id,text\n" + (0..<1_100).map { "a+b \($0),old\n" }.joined(), to: "first.csv")
         try write("id,text\na+b 7,new\n", to: "second.csv")
         try directory.command("import first.csv \(options) admin")
-        #expect(try directory.command("import second.csv --replace \(options) admin").contains("deleted 1099"))
+        #expect(try directory.command("import second.csv --replace --force \(options) admin").contains("deleted 1099"))
         let lines = try directory.command("export \(options) admin").split(separator: "\n")
         #expect(lines.count == 1 && lines[0].contains("new"))
         try directory.command("export \(options) office", status: 1)

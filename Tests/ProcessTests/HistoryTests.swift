@@ -81,7 +81,7 @@ final class HistoryTests: SingleNode {
         func replace(with rows: [String]) throws {
             let text = (["id,name,price,stock"] + rows).joined(separator: "\n")
             try text.write(to: directory.appendingPathComponent("p.csv"), atomically: true, encoding: .utf8)
-            try command("import p.csv --replace")
+            try command("import p.csv --replace --force")
         }
         // More than two pages of an undo.
         try replace(with: (0..<2_500).map { "p\($0),Product \($0),\($0),10" })

@@ -89,21 +89,21 @@ struct RoundTripTests {
         try run("backup before.db")
         try await redeclare(Self.old, as: Self.new)
         try run("backup after.db")
-        try run("export live.jsonl --collection items")
+        try run("export live.jsonl --collection items --hidden keep")
         for name in ["before", "after"] {
-            try cluster.directory.command("export \(name).jsonl --from \(name).db --collection items")
+            try cluster.directory.command("export \(name).jsonl --from \(name).db --collection items --hidden keep")
         }
-        let whole = try run("export --collection items")
+        let whole = try run("export --collection items --hidden keep")
         for name in ["before", "after", "live"] {
             #expect(try await client.send("DELETE", "/api/items/tea").status == 204)
             let output = try run("import \(name).jsonl --collection items")
             #expect(output.contains("Kept values") && output.contains("size") && output.contains("gone"), "\(output)")
-            #expect(try run("export --collection items") == whole)
+            #expect(try run("export --collection items --hidden keep") == whole)
             #expect(try run("import \(name).jsonl --collection items --update").contains("skipped 1 that were equal"))
         }
         #expect(try await client.send("PATCH", "/api/items/tea", #"{"n": 3, "title": "T"}"#).status == 200)
         try run("import before.jsonl --collection items --replace")
-        #expect(try run("export --collection items") == whole)
+        #expect(try run("export --collection items --hidden keep") == whole)
         try await redeclare(Self.new, as: Self.old)
         #expect(try await client.send("DELETE", "/api/items/tea").status == 204)
         #expect(try run("import after.jsonl --collection items") == "Created 1 record, skipped 0 that existed\n")
@@ -113,14 +113,14 @@ struct RoundTripTests {
     @Test("an edited line, or one of another collection, is new input, and the import names what it leaves out")
     func newInput() async throws {
         try await redeclare(Self.old, as: Self.new)
-        let line = try run("export --collection items")
+        let line = try run("export --collection items --hidden keep")
         try write(line.replacing(#""Tea""#, with: #""Teas""#), to: "edited.jsonl")
         #expect(try run("import edited.jsonl --collection items --update", status: 1).contains("line 1, title"))
         let request = #"{"records": [\#(line.replacing("tea", with: "mate"))]}"#
         #expect(
             try await client.send("POST", "/admin/import/items", request).locations.contains("body.records[0]._stored"))
         try write(line, to: "whole.jsonl")
-        let output = try run("import whole.jsonl --collection copies")
+        let output = try run("import whole.jsonl --collection copies --force")
         #expect(output.contains("Left out the hidden values") && output.contains("gone"), "\(output)")
         #expect(try await client.get("/api/copies/tea").json?["title"]?.text == "Tea")
         try write("id,name,m\nmate,M,true\n", to: "old.csv")

@@ -85,9 +85,10 @@ struct ImportCommand: AsyncParsableCommand {
             try await importer.check(todosOf: input, reading: options.reading)
             verdict = try await importer.judge(isForced: force.isGiven)
         } catch {
-            let mayBeRecords: Bool = error is RecordFault && importer.todoCount == 0
+            guard error is RecordFault else { throw CommandFailure("\(error)\nNothing is changed.") }
             throw CommandFailure(
-                "\(error)\nNothing is changed." + (mayBeRecords ? "\nA file of records needs --collection." : ""))
+                "\(error)\nNothing is changed. Correct this, and run it again."
+                    + (importer.todoCount == 0 ? "\nA file of records needs --collection." : ""))
         }
         do { try await write(importer, after: verdict) } catch {
             throw CommandFailure(
