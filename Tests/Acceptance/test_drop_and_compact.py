@@ -92,7 +92,8 @@ def test_a_forced_compaction_leaves_the_unseen_writes(sites: list[Node]) -> None
 
 def test_a_shop_rescues_what_a_drop_at_another_shop_ends(tmp_path: pathlib.Path) -> None:
     with contextlib.ExitStack() as ends:
-        office, north, south = nodes = [ends.enter_context(Node(tmp_path, name)) for name in ["office", "north", "south"]]
+        nodes = [ends.enter_context(Node(tmp_path, name)) for name in ["office", "north", "south"]]
+        office, north, south = nodes
         for node in nodes:
             node.settings["collections"] = COLLECTIONS
             node.settings["cluster"]["hub"] = "office"

@@ -52,6 +52,7 @@ STAND_INS: dict[str, str] = {
 
 def make_host(folder: pathlib.Path, options: str = "--hub office --hosts south") -> Desk:
     desk = Desk(folder)
+    run("ip", "link", "set", "lo", "up")
     desk.type(f"{NAME} init firm {options}")
     run("mount", "-t", "tmpfs", "tmpfs", "/run")
     pathlib.Path("/run", NAME).symlink_to(executable())
@@ -186,12 +187,16 @@ def test_only_the_first_installation_of_the_first_host_takes_founder_db(tmp_path
 
 def leave_database(desk: Desk, cluster: str | None, has_data: bool, source: str | None = None) -> None:
     """The host has only the database of a node that has run there. Without `cluster`, the node stood alone."""
-    desk.type(f"rm -rf /etc/{NAME} {DATA}; mkdir /etc/{NAME} {DATA}" + (f"; cp {source} {DATA}/todos.db" if source else ""))
+    desk.type(f"rm -rf /etc/{NAME} {DATA}; mkdir /etc/{NAME} {DATA}")
+    if source:
+        desk.type(f"cp {source} {DATA}/todos.db")
     node = Node(desk.folder, "a")
     node.settings["node"]["database"]["path"] = f"{DATA}/todos.db"
     node.settings["collections"] = {"notes": {"fields": {}}}
     if cluster:
         node.settings["cluster"] |= {"name": cluster, "seeds": [node.address], "bootstrap": True}
+    else:
+        del node.settings["cluster"], node.settings["node"]["transport"]
     with node.running():
         if has_data:
             node.ask("PUT", "/api/notes/own", {})
@@ -207,7 +212,10 @@ def test_the_data_of_a_host_enters_the_cluster_only_by_force(tmp_path: pathlib.P
     output = install(desk, "firm/a", "new.deb", status=1)
     assert "records: 1" in output and "move" in output and "--force" in output
     assert desk.type(listing) == before and CALLS.read_text() == ""
-    install(desk, "firm/a", "--force")
+    # This ssh runs its command here.
+    desk.type("""printf '#!/bin/sh\\nfor last; do :; done; exec sh -c "$last"' >bin/ssh; chmod +x bin/ssh""")
+    assert "records: 1" in desk.type("firm/a/install", status=1)
+    desk.type("firm/a/install --force")
     assert '"record_count":1' in desk.type(f"{NAME} check {DATA}/todos.db --json")
     install(desk, "firm/a")
 
