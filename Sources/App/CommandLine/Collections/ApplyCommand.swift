@@ -59,7 +59,7 @@ struct ApplyCommand: AsyncParsableCommand {
             lines += [terminal.paint(text, .warning), terminal.paint("  \(effect.string("advice") ?? "")")]
         }
         lines += answer.strings("warnings").map { terminal.paint("Warning: \($0)", .warning) }
-        if let warning = AbsentReplicas.newerFileWarning(in: answer) { lines.append(terminal.paint(warning, .warning)) }
+        if let warning = Self.newerFileWarning(in: answer) { lines.append(terminal.paint(warning, .warning)) }
         let laggards: [String] = answer.objects("not_followed").map {
             terminal.paint("  \($0.string("name") ?? ""): \($0.string("reason") ?? "")")
         }
@@ -72,5 +72,13 @@ struct ApplyCommand: AsyncParsableCommand {
         let outcome: String =
             laggards.isEmpty ? "Applied. All replicas have followed." : "Applied. These replicas have not followed yet:"
         return lines + [terminal.paint(outcome, .strong)] + laggards
+    }
+
+    /// For an answer about the declarations; `nil` unless its node has never had the cluster's data.
+    static func newerFileWarning(in answer: JSONObject) -> String? {
+        let names: [String] = answer.strings("never_met")
+        guard !names.isEmpty else { return nil }
+        return "Warning: this node has never had the data of \(names.joined(separator: ", ")). A newer file may exist "
+            + "there, which an apply here would replace. Unless the cluster is new, wait until this node is synced."
     }
 }

@@ -34,7 +34,7 @@ struct MigrateCommand: AsyncParsableCommand {
         var readCount: Int64 = 0
         var changedCount: Int64 = 0
         var tally = MigrationTally()
-        var absent = AbsentReplicas()
+        var absent = NotAsked()
         var notFollowed: [String] = []
     }
 

@@ -43,7 +43,7 @@ struct UndoCommand: AsyncParsableCommand {
 
     func run() async throws {
         var outcome: Outcome = .init(time: self.time)
-        var absent = AbsentReplicas()
+        var absent = NotAsked()
         try await NodeClient.with(node) { client in
             let declaration: CollectionDeclaration = try await client.declaration(of: collection)
             let declared: [String] = declaration.fields.map(\.name)
@@ -112,7 +112,7 @@ struct UndoCommand: AsyncParsableCommand {
     }
 
     /// Goes through all pages.
-    private func pass(to time: String, isDryRun: Bool, _ absent: inout AbsentReplicas, _ client: NodeClient)
+    private func pass(to time: String, isDryRun: Bool, _ absent: inout NotAsked, _ client: NodeClient)
         async throws -> Outcome
     {
         var (outcome, after): (Outcome, String?) = (Outcome(time: time), nil)

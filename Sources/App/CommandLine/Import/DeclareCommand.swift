@@ -47,7 +47,7 @@ struct DeclareCommand: AsyncParsableCommand {
     func run() async throws {
         guard !asksNode else {
             let answer: JSONObject = try await NodeClient.with(node) { try await $0.call(.showDeclarations, nil) }
-            if let warning = AbsentReplicas.newerFileWarning(in: answer) {
+            if let warning = ApplyCommand.newerFileWarning(in: answer) {
                 TerminalProgress.warn(Terminal.errors.paint(warning, .warning))
             }
             return try ResultOptions.write(answer.string("yaml") ?? "")

@@ -114,9 +114,7 @@ struct ExportCommand: AsyncParsableCommand {
                     }
                     try begin(nil)
                 }
-                var absent = AbsentReplicas()
-                await absent.find(inHealthOf: client)
-                absent.warn("The export lacks the writes that only they have.")
+                await client.warnOfAbsentReplicas()
                 let operation = collection.map { Operation.exportRecords(of: $0, hidden: hidden) } ?? .exportTodos
                 do { return try await client.export(operation, take) } catch let refusal as NodeRefusal
                     where refusal.body[HiddenValues.member] != nil
@@ -186,3 +184,15 @@ struct ExportCommand: AsyncParsableCommand {
 }
 
 extension HiddenValues.Choice: ExpressibleByArgument {}
+
+extension NodeClient {
+    /// A caller who may not read the node's health gets no warning.
+    fileprivate func warnOfAbsentReplicas() async {
+        guard let info = try? await call(.healthInfo(transport: nil), nil) else { return }
+        let down: [JSONObject] = info.object("collection").objects("held_up_by").filter { $0.string("cause") == "down" }
+        guard !down.isEmpty else { return }
+        let names: String = down.compactMap { $0.string("name") }.sorted().joined(separator: ", ")
+        let text: String = "Warning: the node could not ask \(names). The export lacks the writes that only they have."
+        TerminalProgress.warn(Terminal.errors.paint(text, .warning))
+    }
+}
