@@ -15,13 +15,14 @@ extension UserRecord {
     /// Whether a command in `winner` ends a write that its node had not seen. This version is stored on `node`.
     func losesWrite(toCommandIn winner: UserRecord, on node: NodeID) -> Bool {
         guard let command = winner.commandMark, command > commandMark ?? .least, !isDeleted else { return false }
-        // A full list has lost its oldest marks. Every replica would take the writes of former nodes for unseen ones.
+        // A full list has lost its oldest marks.
         let oldest: Stamp = winner.marks.count < Self.maxMarkCount ? .least : winner.marks.min() ?? .least
         return (fields.shown + entries.shown).contains { field in
             guard field.life < winner.since, field.life.time <= command.time.successor, field.isClientValue,
-                let stamp = writeStamp(of: field, among: []), stamp > oldest || stamp.origin == node
+                let stamp = writeStamp(of: field, among: []), !winner.hasMark(for: stamp)
             else { return false }
-            return !winner.marks.contains { $0.origin == stamp.origin && $0 >= stamp }
+            // Where a mark may be missing, only the writer rescues. Otherwise every replica would keep the record.
+            return stamp.origin == node || stamp > oldest && !winner.mayHaveReplacedUnmarked(field, of: self)
         }
     }
 }
