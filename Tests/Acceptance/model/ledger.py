@@ -1,6 +1,6 @@
 """No acknowledged value goes without a trace.
 
-Each one is shown, or was replaced by a write that had seen it, or is listed as a conflict or as rescued, or has expired.
+Each is shown, or was replaced by a write that had seen it, or is listed as a conflict or as rescued, or has expired.
 The ledger knows only what clients were told, and which requests had reached each node. A write on a lost disk reaches
 none. `--force` excuses nothing here, since even a forced command leaves conflicts or rescued records.
 

@@ -36,6 +36,8 @@ STEPS_IN_A_PHASE = 30
 # A run goes on until each step has succeeded, but for no more than so many further clusters.
 FURTHER_CLUSTERS = 12
 LAST_STEPS = 6
+# After each past, in a run with only some steps.
+CUTS_IN_A_NARROW_RUN = 2
 # The steps that write the key of their cue.
 RIVALS = ["patch"] * 5 + ["put", "put", "post", "delete", "sql", "undo_to_time"]
 RIVAL_ATTEMPTS = 4
@@ -121,7 +123,7 @@ class Run:
                 for name in sorted(PASTS, key=lambda name: (self.results[name, "done"] > 0, self.chance.random())):
                     yield from self.live_through(name)
                     # A node that was down only catches up, so cuts have to make up for those pasts.
-                    if self.tally.is_thin:
+                    for _ in range(self.tally.is_thin if self.steps == STEPS else CUTS_IN_A_NARROW_RUN):
                         yield from self.live_through("cut_off")
                     if time.monotonic() >= self.deadline and not self.unproved() and not self.tally.is_thin:
                         return
