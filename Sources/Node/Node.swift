@@ -181,7 +181,7 @@ public final class Node: Sendable {
     package func close() async {
         do throws(StoreError) { try await store?.repair(after: nil) } catch {
             logger.log(
-                .error, "The node stops with a fault of its database: writes may be lost here", [.reason: "\(error)"])
+                .error, "The node stops with a fault of its database", [.reason: "\(error)"])
         }
         if await driver?.hasLateEdits == true {
             logger.warning("Another program has written during the stop, which other nodes may lack: keep the database")

@@ -1,4 +1,5 @@
 internal import CACSSQLite
+internal import Glibc
 
 /// Makes one connection the only one that can checkpoint its log. All others get SQLITE_BUSY, which SQLite ignores in an
 /// automatic checkpoint. See DESIGN.md, "Checkpoints of other programs".
@@ -9,6 +10,8 @@ final class CheckpointLock {
     /// Slots of the log's index: https://sqlite.org/walformat.html#wal_locks.
     private static let writeSlot: Int32 = 0
     private static let checkpointSlot: Int32 = 1
+    /// A quarter of a second in all.
+    private static let maxPauseCount: Int = 500
 
     /// Takes the place of the file's methods, so `methods` has to be the first property.
     private struct Overlay {
@@ -61,13 +64,22 @@ final class CheckpointLock {
     func checkpoint(_ connection: borrowing Connection, emptiesLog: Bool) throws(StoreError) -> Bool {
         guard take() else { return false }
         // Without the write lock, SQLite would fall back to a passive checkpoint, even of a log that is all copied.
-        if emptiesLog, hold(Self.writeSlot) {
+        if emptiesLog, holdWriteLock(waits: connection.committedLogBytes > WriterConnection.maxUsualLogBytes) {
             defer { letGo(Self.writeSlot) }
             return try connection.checkpoint(emptiesLog: true)
         }
         // No writer restarts a log that has pages to copy.
         if connection.logPages.uncopiedCount > 0 { _ = try connection.checkpoint(emptiesLog: false) }
         return !emptiesLog
+    }
+
+    /// A program that writes without a pause never finds the log all copied, so only the node can keep it from growing.
+    private func holdWriteLock(waits: Bool) -> Bool {
+        for _ in 0..<(waits ? Self.maxPauseCount : 0) {
+            if hold(Self.writeSlot) { return true }
+            usleep(500)
+        }
+        return hold(Self.writeSlot)
     }
 
     /// Does not wait.
