@@ -55,6 +55,16 @@ extension Transaction {
         while let key = changes.shortLived.popLast() { try extendLife(of: key) }
     }
 
+    /// While the pass is under way, a write must not take a record for expired that the pass has yet to reach.
+    mutating func extendLives(before writes: [RecordWrite]) throws(StoreError) {
+        guard context.lives.update({ $0.place != nil }) else { return }
+        for write in writes where log(for: write.key)?.earliestEnd != nil {
+            // The record's tag stays, as long as it shows.
+            guard try row(write.key)?.encoded.record?.isAlive(at: wallReading.milliseconds) == false else { continue }
+            try extendLife(of: write.key)
+        }
+    }
+
     private mutating func extendLife(of key: RowKey) throws(StoreError) {
         try takeEdit(of: key)
         guard let old = try row(key), let new = old.encoded.record.flatMap({ extended($0) }) else { return }

@@ -52,6 +52,7 @@ extension Transaction: RecordWriter {
         if state.tableWork.editCount > 0, mode != .dryRun || !isShortOfRoom {
             for index in asked.indices { try takeEdit(of: asked[index].key) }
         }
+        if mode != .dryRun { try extendLives(before: asked) }
         return try addingKeyCandidates(to: asked, mode: mode)
     }
 
