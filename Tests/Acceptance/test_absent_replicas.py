@@ -70,7 +70,7 @@ def proxy(node: Node, on_change: Callable[[], None]) -> Iterator[str]:
 @pytest.mark.parametrize("line", [
     "import FILE --replace --collection products", "import FILE --replace --collection notes",
 ])
-def test_the_warning_comes_before_the_first_write(
+def test_a_forced_import_names_its_loss_before_the_first_write(
     sites: tuple[Node, Node, str], line: str, tmp_path: pathlib.Path
 ) -> None:
     office, depot, then = sites
@@ -80,7 +80,7 @@ def test_the_warning_comes_before_the_first_write(
     warnings: list[str] = []
     with proxy(office, lambda: warnings.append(log.read_text())) as url, log.open("w") as errors:
         output = subprocess.check_output(
-            [executable(), *words, "--json", "--url", url], stdin=subprocess.DEVNULL, stderr=errors,
+            [executable(), *words, "--force", "--json", "--url", url], stdin=subprocess.DEVNULL, stderr=errors,
             timeout=PATIENCE_SECONDS)
     assert warnings[0].count(depot.name) == 1 and ("lost" in warnings[0] or "loses" in warnings[0])
     assert log.read_text() == warnings[0] and "on top" not in warnings[0]
@@ -94,10 +94,11 @@ def test_a_person_can_save_the_sales_that_a_replace_would_lose(
     file = tmp_path / "list.csv"
     file.write_text(WITHOUT_TEA)
     words = ["import", str(file), "--replace", "--collection", "products"]
-    has(command(office, *words, "--dry-run")[1], depot.name, "delete 1 of the 3 records", "lost")
+    has(command(office, *words, "--dry-run")[0], depot.name, "delete 1 of the 3 records", "lost")
+    has(command(office, *words, "--yes", status=1)[1], "409", depot.name, "--force")
     keys, terminal = pty.openpty()
     with open(keys, "wb"), open(terminal, "rb"):
-        os.write(keys, b"n\n")
+        os.write(keys, b"y\n")
         line = [executable(), *words, "--url", office.url]
         assert subprocess.run(line, stdin=terminal, stderr=terminal, timeout=PATIENCE_SECONDS).returncode == 1
     depot.start()

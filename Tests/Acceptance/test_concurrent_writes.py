@@ -338,7 +338,7 @@ def replaced_and_undone(a, b):
     then = moment()
     yield
     b.add(stock=-5)
-    assert '"not_asked":["b"]' in a.command("import", "--replace", "--yes", "-", text="id\nmate\n")
+    assert '"not_asked":["b"]' in a.command("import", "--replace", "--force", "-", text="id\nmate\n")
     assert '"not_asked":["b"]' in a.command("undo", "--to", then, "--yes", "--force")
     yield
     a.shows(stock=100)

@@ -330,7 +330,7 @@ def test_no_table_stands_in_for_a_view_or_a_virtual_table(tmp_path: pathlib.Path
     has(command(None, "declare", file, "--collection", "people")[1], "'users' becomes the collection people")
     for refusal in [command(None, "declare", file, "--collection", n, status=1)[1] for n in ["pages", "ann_s_view"]]:
         execute(file, re.findall("CREATE TABLE.*;", refusal)[0])
-    records, notes = imported(command(None, "declare", file)[0], file)
+    records, notes = imported(command(None, "declare", file)[0], file, "--force")
     same((records["pages_rows"][0][1], records["ann_s_view_rows"][0][1]), ("the only copy", "Ann"), "the copies")
     has(notes, "the virtual table 'pages'")
 
@@ -344,10 +344,11 @@ def test_a_wide_table_stops_no_other(tmp_path: pathlib.Path) -> None:
     """)
     declarations, notes = command(None, "declare", file)
     has(notes, "Declare the collection wide with the columns")
-    records, notes = imported(declarations, file)
+    records, notes = imported(declarations, file, "--force")
     same(records, {"narrow": [["2", "1"]]}, "the records")
     has(notes, "Table 'wide': Left out")
-    same(imported(declarations + "  wide: {fields: {c128: integer}}\n", file)[0]["wide"], [["1", 5]], "the wide table")
+    records = imported(declarations + "  wide: {fields: {c128: integer}}\n", file, "--force")[0]
+    same(records["wide"], [["1", 5]], "the wide table")
 
 
 def test_the_advice_on_keys_and_encodings_works(tmp_path: pathlib.Path) -> None:
@@ -388,6 +389,6 @@ def test_the_proposal_of_0_4_0_still_imports(tmp_path: pathlib.Path) -> None:
     """)
     orders = {"user": "integer", "paid": "string", "specs": "string", "mixed": "json"}
     old = {"collections": {"orders": {"fields": orders}, "users": {"fields": {"name": "string"}}}}
-    records, notes = imported(json.dumps(old), file)
+    records, notes = imported(json.dumps(old), file, "--force")
     same(records["orders"], [["1", 1, "2025-03-01 09:05:00.123456", '{"a": 2}', [1]], ["2", 1, None, '"x"', 5]], "all")
     has(notes, "Table 'pages_stat': Left out")

@@ -74,14 +74,16 @@ def test_a_database_is_declared_and_imported() -> None:
         has(notes, "unique constraint on 'email'", "Left out 'scan'", "index 'by_domain'", "view 'paid'", "rowids")
         has(notes, "references the ids of orders", "CHECK", "Left out 1 value of 'note', the first in row 2")
         with node_with(declarations) as (node, _):
-            has(command(node, "import", file)[0], "order_lines: Created 2 records", "unused: Created 0 records")
+            output = command(node, "import", file, "--force")[0]
+            has(output, "order_lines: Created 2 records", "unused: Created 0 records")
             same(values(node, "order_lines"), [["1:a%3Ab", "1", "a:b", 3.3], ["2:tea", "2", "tea", 5]], "the lines")
             same(values(node, "members_2"), [["0000000001", "007", 0.1 + 0.2], ["0000000002", None, None]], "members")
             same(values(node, "orders"), [["1", "a@b.c", True], ["2", "d@e.f", False]], "the orders")
             same(Client(node).get("/api/orders/1").json["created_at"], "2026-01-02T03:04:05.000Z", "the time")
-            again = [json.loads(line) for line in command(node, "import", file, "--replace", "--json")[0].splitlines()]
+            output = command(node, "import", file, "--replace", "--force", "--json")[0]
+            again = [json.loads(line) for line in output.splitlines()]
             same([each["skipped"] for each in again], [2, 2, 2, 0], "the equal records of a second import")
-            has(command(node, "import", file, "--collection", "orders")[0], "Created 0 records, skipped 2")
+            has(command(node, "import", file, "--collection", "orders", "--force")[0], "Created 0 records, skipped 2")
             has(command(None, "declare", node.database, status=1)[1], "only a backup carries declarations")
             has(command(node, "import", node.database, status=1)[1], "export --from")
         with node_with("collections: {order_lines: {fields: {sku: string}}}") as (node, _):
@@ -102,10 +104,10 @@ def test_a_dry_run_tells_what_the_import_does_and_the_node_logs_that() -> None:
         todos = "extern_id,todo\na,x\na,y\n"
         has(command(node, "import", "--dry-run", text=todos)[0], "Would create 1 todo, skip 1")
         same(node.info()["fingerprint"], fingerprint, "the fingerprint after dry runs")
-        done = json.loads(command(node, *arguments, "--json", text=text)[0])
+        done = json.loads(command(node, *arguments, "--force", "--json", text=text)[0])
         same({**done, "dry_run": True}, foreseen, "the counts of the import")
         has(command(node, *arguments, text="id,name\nk0,\n", status=1)[1], "line 2, name: the value is empty")
-        command(node, "import", text=todos)
+        command(node, "import", "--force", text=todos)
 
         def logged() -> list[str]:
             return [line for line in node.log.read_text().splitlines() if "import.created" in line]
@@ -117,7 +119,7 @@ def test_a_dry_run_tells_what_the_import_does_and_the_node_logs_that() -> None:
         has(third, "collection=todos", "import.skipped=1")
 
 
-def test_replace_asks_on_a_terminal() -> None:
+def test_replace_refuses_on_a_terminal_too() -> None:
     with node_with(ITEMS) as (node, folder):
         file = folder / "items.csv"
 
@@ -138,15 +140,15 @@ def test_replace_asks_on_a_terminal() -> None:
                     shown += piece
             return status, shown.decode(), "".join(Client(node).get("/api/items").ids)
 
-        for ids, answer, options, status, asks, after in [
+        for ids, answer, options, status, tells, after in [
             ("abcd", "n", [], 0, False, "abcd"),
             ("az", "", [], 1, True, "abcd"),
             ("abxy", "n", [], 0, False, "abxy"),
-            ("az", "y", [], 0, True, "az"),
-            ("q", "n", ["--yes"], 0, False, "q"),
+            ("az", "y", ["--yes"], 1, True, "abxy"),
+            ("az", "n", ["--force"], 0, True, "az"),
         ]:
             found = replace(ids, answer, *options)
-            same((found[0], "delete 3 of the 4 records" in found[1], found[2]), (status, asks, after), found[1])
+            same((found[0], "delete 3 of the 4 records" in found[1], found[2]), (status, tells, after), found[1])
 
 
 def test_the_deepest_and_the_largest_records_are_imported() -> None:

@@ -95,7 +95,7 @@ def test_a_dry_run_names_the_first_faulty_rows_and_counts_all(node: Node, form: 
     first = 2 if form in ["csv", "tsv"] else 1
     places = re.findall(r"(?:line|record|row) (\d+), (?:name|price): ", errors)
     assert [int(place) - first for place in places] == faulty[:10]
-    has(errors, '-unknown" does not exist', "and 290 more", "faults in 300 rows", f"update {faulty[0]},")
+    has(errors, '-unknown" does not exist', "and 290 more", "faults in 300 rows", "Nothing is changed")
 
 
 def test_a_dry_run_counts_the_faults_of_keys(node: Node) -> None:
@@ -112,7 +112,7 @@ def test_a_dry_run_reads_on_after_a_wide_row_and_says_where_it_had_to_stop(node:
 
 def test_a_dry_run_counts_faulty_todos(node: Node) -> None:
     _, errors = command(node, "import", "--dry-run", text="extern_id,todo\na,Milk\nb,\nc,Tea\nd,\n", status=1)
-    has(errors, "line 3, todo", "line 5, todo", "faults in 2 rows", "create 1 todo,")
+    has(errors, "line 3, todo", "line 5, todo", "faults in 2 rows", "Nothing is changed")
 
 
 @pytest.mark.parametrize("cell", ["red", '"red,green"', "5"])

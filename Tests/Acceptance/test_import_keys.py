@@ -72,7 +72,7 @@ def test_a_row_without_an_id_finds_a_record_from_before_the_key(node):
     assert take(node, HEADER + "ann,1,no\n") == {"skipped": 1}
     text = HEADER + "ann,1,no\ncat,1,yes\ndan,1,no\n"
     assert take(node, text, "--update") == {"created": 1, "updated": 1, "skipped": 1}
-    assert take(node, HEADER + "ann,1,no\nbob,1,no\n", "--replace") == {"created": 2, "deleted": 5}
+    assert take(node, HEADER + "ann,1,no\nbob,1,no\n", "--replace", "--force") == {"created": 2, "deleted": 5}
     assert sorted(row[1:] for row in values(node, "votes")) == [["ann", 1, "no"], ["bob", 1, "no"]]
 
 
@@ -86,7 +86,7 @@ def test_only_replace_gives_a_key_to_another_id(node):
     has(refusal(node, text + "c,cat,many,no\n", "--replace"), "line 4")
     assert take(node, text, "--replace") == {"created": 1, "deleted": 1, "skipped": 1}
     assert values(node, "votes") == [["b", "bob", 1, "no"], ["z", "ann", 1, "no"]]
-    assert take(node, export, "--replace") == {"created": 1, "deleted": 2}
+    assert take(node, export, "--replace", "--force") == {"created": 1, "deleted": 2}
     assert command(node, "export", "--collection", "votes")[0] == export
 
 

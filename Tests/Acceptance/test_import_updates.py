@@ -43,9 +43,9 @@ def test_a_row_that_fits_no_record_stops_the_import_at_its_line(fault: str, word
         Client(node).load("products", [{"id": f"p{number}", "name": "P"} for number in range(20_000)])
         rows = [fault if number == 7_000 else f"p{number},1" for number in range(20_000)]
         text = "\n".join(["id,price", *rows, ""])
-        has(update(node, text, "--dry-run", status=1)[1], words, "update 7000")
-        has(update(node, text, status=1)[1], words, "updated 7000")
-        assert Client(node).get("/api/products?price=1&count=true&limit=1").headers["X-Total-Count"] == "7000"
+        has(update(node, text, "--dry-run", status=1)[1], words, "Nothing is changed")
+        has(update(node, text, status=1)[1], words, "Nothing is changed")
+        assert Client(node).get("/api/products?price=1&count=true&limit=1").headers["X-Total-Count"] == "0"
         Client(node).expect(404, "GET /api/products/new")
 
 
@@ -124,6 +124,8 @@ def test_an_edited_export_may_keep_an_old_value_but_not_spread_it(tmp_path: path
         node.start_ready()
         table, _ = command(node, "export", "--collection", "products", "--format", "csv")
         has(update(node, table.replace(",1\n", ",2\n").replace("live", "draft"), status=1)[1], "line 3, status: ")
+        assert values(node, "products") == [["mate", "draft", 1], ["tea", "live", 1]]
+        update(node, table.replace(",1\n", ",2\n", 1))
         assert values(node, "products") == [["mate", "draft", 2], ["tea", "live", 1]]
 
 

@@ -347,7 +347,7 @@ def test_an_import_of_marked_lines_only_converts():
     with items({"code": "integer", "price": "integer", "stock": "counter"}) as [node]:
         node.ask("PUT", "/api/items/a", {"code": 7, "price": 1, "stock": 100})
         declare([node], {"code": "string", "price": "integer", "stock": "counter"})
-        line = json.loads(command(node, "export", "--collection", "items")[0])
+        line = json.loads(command(node, "export", "--collection", "items", "--hidden", "keep")[0])
         line["_stored"]["check"] = None
         node.ask("PATCH", "/api/items/a", {"price": 2, "stock": {"$add": -1}})
         text = "\n".join(json.dumps(line | {"id": name}) for name in "ab")

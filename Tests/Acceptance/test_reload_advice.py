@@ -57,9 +57,9 @@ def test_values_of_a_former_type_are_converted():
 def test_the_command_that_an_import_advises_converts():
     with cluster(1, {"collections": {"items": {"fields": {"maker": "integer"}}}}) as [node]:
         node.ask("PUT", "/api/items/a", {"maker": 7})
-        exports = [command(node, "export", "--collection", "items")[0]]
+        exports = [command(node, "export", "--collection", "items", "--hidden", "keep")[0]]
         change(node, "items", fields={"maker": "string"})
-        exports.append(command(node, "export", "--collection", "items")[0])
+        exports.append(command(node, "export", "--collection", "items", "--hidden", "keep")[0])
         for export in exports:
             notes = command(node, "import", "--collection", "items", "--update", text=export)[1]
             assert values(node, "items") == [["a", None]]

@@ -198,6 +198,12 @@ package struct CollectionFile {
         else { return }
         // An option has put the file's own ids aside.
         if column.name.lowercased() == "id", reading.makesNewIDs || reading.idColumn != nil { return }
+        // R and pandas number the rows in a first column without a heading.
+        if column.name == "column 1", reading.dialect.headerLine != 0, let number = Int(column.cell),
+            (0...count).contains(number)
+        {
+            return
+        }
         omittedColumns.append(column.name)
     }
 

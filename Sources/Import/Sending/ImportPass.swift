@@ -48,7 +48,7 @@ final class ImportPass {
     func begin(first count: Int, of batch: ImportBatch) async throws {
         // Todos get their numbers in the order of the file.
         try await finishRequests(leaving: sender.target.collection == nil || sender.isDryRun ? 0 : 1)
-        progress.replace(with: tally.summary)
+        progress.replace(with: (sender.isDryRun ? "Checking. " : "") + tally.summary)
         requests.append(Task { [sender] in try await ImportPass.send(0..<count, of: batch, by: sender) })
     }
 
