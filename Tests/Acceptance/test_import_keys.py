@@ -26,7 +26,7 @@ def take(node, text, *options):
     assert values(node, "votes") == before
     counts = json.loads(command(node, *words, text=text)[0])
     assert foreseen == counts | {"dry_run": True}
-    return {name: count for name, count in counts.items() if count}
+    return {name: count for name, count in counts.items() if count and name != "losses"}
 
 
 def refusal(node, text, *options):

@@ -97,7 +97,8 @@ def test_a_record_with_very_many_members_is_refused_soon():
 def test_a_short_row_clears_the_fields_that_it_lacks():
     with node_with(DECLARATIONS) as (node, _):
         Client(node).load("items", [{"id": name, "n": 1, "text": "old"} for name in "abc"])
-        command(node, "import", "--collection", "items", "--update", text="id,n,other,Text\na,2,x,new\nb,3\nc\n")
+        text = "id,n,other,Text\na,2,x,new\nb,3\nc\n"
+        command(node, "import", "--collection", "items", "--update", "--force", text=text)
         assert values(node, "items") == [["a", 2, "new", None], ["b", 3, None, None], ["c", None, None, None]]
 
 

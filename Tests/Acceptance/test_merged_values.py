@@ -79,7 +79,7 @@ def test_a_large_set_survives_another_declaration(merged: pathlib.Path, members:
     with cluster(1, {"collections": {"lists": {"fields": {"title": "string"} | members}}}) as [node]:
         assert load(node, merged / "jsonl") == [3, 0, 0]
         node.ask("PUT", PATH, shown(node))
-        lines, _ = command(node, "export", "--collection", "lists")
+        lines, _ = command(node, "export", "--collection", "lists", "--hidden", "keep")
     with cluster(1, {"collections": {"lists": LISTS}}) as [node]:
         command(node, "import", "--collection", "lists", text=lines)
         assert shown(node) == json.loads((merged / "record").read_text())

@@ -160,10 +160,10 @@ def test_converted_ids_and_keys_get_a_warning(table: Table) -> None:
     cells = {"Łodz": "?odz", "1-2": "2-Jan", "2026-03-01": "3/1/26", "5%": "5.00%", "old": "new-1"}
     table.fill([{"id": text} for text in cells])
     text = "id,text\n" + "".join(f"{cell},a\n" for cell in cells.values())
-    assert "4 cells of 'id', first '?odz'" in table.take(text, "--replace")[1]
+    assert "4 cells of 'id', first '?odz'" in table.take(text, "--replace", "--force")[1]
     towns = Table(table.node, "towns")
     assert "spreadsheet" not in towns.take("zip\n01581\n", "--replace")[1]
-    assert "1 cell of 'zip', first '1581'" in towns.take("zip\n1581\n", "--replace")[1]
+    assert "1 cell of 'zip', first '1581'" in towns.take("zip\n1581\n", "--replace", "--force")[1]
 
 
 def test_cut_times_and_fractions_stay_with_a_warning(table: Table) -> None:
@@ -227,5 +227,5 @@ def test_a_file_without_ids_gets_those_of_the_key(table: Table) -> None:
     assert "line 4: an earlier record has the key user 'bob'" in likes.take(text + "bob,1,3\n", status=1)[1]
     assert "line 2, article" in likes.take("user,article\nann,\n", status=1)[1]
     assert likes.take(saved(likes.export()) + ",,eve,2,3\n", "--update")[0] == [1, 0, 0]
-    assert likes.take('[{"user": "ann", "article": 1, "stars": 4}]', "--replace") == ([0, 1, 2], "")
+    assert likes.take('[{"user": "ann", "article": 1, "stars": 4}]', "--replace", "--force")[0] == [0, 1, 2]
     assert likes.values("stars") == {made: 4}

@@ -193,7 +193,7 @@ class Observer:
         seen.statuses["admin", "expand"] = status
         seen.found["expand"] = set(re.findall(r"of-\w+", text))
         seen.statuses["admin", "history"] = self.send("admin", "GET", f"{self.path}/first/history")[0]
-        status, text = self.send("admin", "GET", f"/admin/export/{self.pair.name}")
+        status, text = self.send("admin", "GET", f"/admin/export/{self.pair.name}?hidden=keep")
         for line in text.splitlines() if status == 200 else []:
             row = json.loads(line)
             end = row.get("expires_at") or row.get("_stored", {}).get("hidden", {}).get("_expires")
