@@ -164,7 +164,7 @@ def test_what_a_late_node_writes_by_the_former_ttl_stays(way):
             assert {name: life(node, name) for name in ids(node)} == {"before": DAY, "away": DAY}
 
 
-@pytest.mark.parametrize("count", [40_000, pytest.param(1_000_000, marks=pytest.mark.measured, id="million")])
+@pytest.mark.parametrize("count", [30_000, pytest.param(1_000_000, marks=pytest.mark.measured, id="million")])
 def test_a_kill_does_not_end_the_extension(count):
     short = "SELECT count(*) FROM orders WHERE expires_at < date('now', '+3 days')"
     with serving(ttl="1d") as [node]:

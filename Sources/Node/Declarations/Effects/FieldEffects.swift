@@ -92,6 +92,7 @@ struct FieldEffects {
             }
         guard !takesFormerValues else { return [] }
         let isMisread: Bool = field.typeName == "json"
+        let name: ArraySlice<UInt8> = field.column.storedName
         return [
             new.effect(
                 isMisread ? .loses : .refuses, field: field.name,
@@ -99,8 +100,9 @@ struct FieldEffects {
                     ? "A write with $add will replace the value of a former counter or set"
                     : "Writes of a field's former type will be refused",
                 advice:
-                    "Each client has to write \(field.name) as \(field.typeName), and no longer as \(before.typeName)"
-            )
+                    "Each client has to write \(field.name) as \(field.typeName), and no longer as \(before.typeName)",
+                counted: isMisread ? "stored values" : nil,
+                tally: isMisread ? .certain { $0[name] == .null ? 0 : 1 } : .uncounted)
         ]
     }
 
