@@ -111,6 +111,13 @@ extension Node {
         return own + end.notAsked
     }
 
+    /// `catchUp(on:)` for the later pages of a command. It asks only if a replica is known to be away, since a comparison
+    /// would wait for the command's own rows, and so take a slow replica for an absent one.
+    package func catchUpIfApart(on collection: String?) async throws(NodeError) -> [String] {
+        let isHeldUp: Bool? = await look { core, moment in !core.replication.holdups(at: moment.time).isEmpty }
+        return isHeldUp == false && missingReplicas.isEmpty ? [] : try await catchUp(on: collection)
+    }
+
     /// Gives `take` up to 5 s for what other programs have written so far, and returns its result. A full disk is no reason
     /// to refuse, and gives `false`.
     @discardableResult

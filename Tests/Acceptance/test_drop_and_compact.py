@@ -16,11 +16,12 @@ DROP: list[str] = ["drop", "--collection", "products", "--yes"]
 COMPACT: list[str] = ["compact", "--collection", "products", "--id", "tea"]
 
 
-def part(office: Node, depot: Node) -> None:
+def part(office: Node, depot: Node, *others: Node) -> None:
     """The depot stops with a sale of `tea` that no other node has. It also lacks the office's new price of `mate`."""
     for key in ["mate", "tea"]:
         office.ask("PUT", f"/api/products/{key}?w=all", {"price": 1, "stock": 100})
-    office.stop()
+    for node in [office, *others]:
+        node.stop()
     depot.ask("PATCH", TEA, {"stock": {"$add": -5}})
     depot.stop()
     office.start_ready()
@@ -98,7 +99,8 @@ def test_a_shop_rescues_what_a_drop_at_another_shop_ends(tmp_path: pathlib.Path)
             node.settings["collections"] = COLLECTIONS
             node.settings["cluster"]["hub"] = "office"
         start_cluster(nodes, executable())
-        part(office, south)
+        part(office, south, north)
+        north.start_ready()
         eventually("the hub is back", lambda: north.ask("GET", "/api/products/mate")["price"] == 2)
         has(command(north, *DROP, status=1)[1], south.name)
         command(north, *DROP, "--force")
@@ -115,6 +117,7 @@ def test_a_replica_that_goes_away_between_two_pages_stops_the_command() -> None:
         client.expect(201, f"PUT {TEA}", {"tags": [str(number) for number in range(1_100)]})
         page = client.expect(200, "POST /admin/collections/products/drop", {}).json
         depot.stop()
+        eventually("the depot is missed", lambda: office.info()["collection"]["held_up_by"])
         before = office.info()["fingerprint"]
         for route in ["drop", "compact"]:
             client.expect(409, f"POST /admin/collections/products/{route}", {"after": page["after"]})

@@ -77,8 +77,8 @@ extension Node {
         return try await compact(exists ? [key] : [], by: rules, without: notAsked, consent)
     }
 
-    /// Compacts the crowded ones of some records after `last`. Each page that has some asks the replicas anew, since one
-    /// may have gone away.
+    /// Compacts the crowded ones of some records after `last`. A later page is refused too if a replica has gone
+    /// away.
     package func compact(after last: String?, by rules: RecordRules, _ consent: Consent) async throws(NodeError)
         -> CompactedPage
     {
@@ -87,7 +87,7 @@ extension Node {
         var notAsked: [String] = last == nil ? try await catchUp(on: name) : []
         let items: [Item] = try await records(of: name, after: last, maxBytes: 4 << 20)
         let keys: [RowKey] = items.filter { $0.record?.entryCount ?? 0 >= Self.crowdedEntryCount }.map(\.key)
-        if last != nil, !keys.isEmpty { notAsked = try await catchUp(on: name) }
+        if last != nil, !keys.isEmpty { notAsked = try await catchUpIfApart(on: name) }
         var page: CompactedPage = try await compact(keys, by: rules, without: notAsked, consent)
         page.next = items.last?.key.id
         return page

@@ -15,7 +15,7 @@ extension Node {
     }
 
     /// Deletes some records of a collection after this id: see `Store.drop`. A dry run counts all records at once. The
-    /// collection needs no declaration. Each page asks the replicas anew, since one may have gone away.
+    /// collection needs no declaration. A later page is refused too if a replica has gone away.
     package func drop(_ collection: String, after id: String?, _ consent: Consent) async throws(NodeError)
         -> DroppedPage
     {
@@ -26,7 +26,11 @@ extension Node {
         }
         let store: Store = try servingStore
         var page = DroppedPage()
-        if id == nil || !consent.isForced { page.notAsked = try await catchUp(on: nil) }
+        if id == nil {
+            page.notAsked = try await catchUp(on: nil)
+        } else if !consent.isForced {
+            page.notAsked = try await catchUpIfApart(on: nil)
+        }
         if consent.isDryRun || !page.notAsked.isEmpty {
             do { page.count = try await store.recordCount(of: collection) } catch { throw NodeError(error) }
         }
