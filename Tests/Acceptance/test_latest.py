@@ -218,7 +218,7 @@ def test_a_node_that_is_cut_off_or_not_synced_says_so_in_each_answer_about_data(
         eventually("the office is cut off", lambda: named() == {"north, south"})
         assert "Sync-Missing" not in Client(office).get("/health/live").headers
         office.stop()
-        office.start(executable())
+        office.start_ready()
         south.start(executable())
         eventually("the office has met south, and is not synced", lambda: named() == {"north"})
         north.start(executable())
