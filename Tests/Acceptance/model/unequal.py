@@ -101,5 +101,5 @@ def read_as_each_user(turn: Turn) -> None:
 
 @step()
 def exceed_record_size(turn: Turn) -> None:
-    key, record = turn.pick([(key, record) for key, record in turn.ideal.observed.items() if record])
+    key, record = turn.pick([(key, record) for key in UNEQUAL_KEYS if (record := turn.ideal.observed.get(key))])
     forbid(attempt(turn, record["author"], "PATCH", key, {"text": "x" * 1_025}), f"{key} exceeds its record_size")
