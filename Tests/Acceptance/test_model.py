@@ -13,6 +13,7 @@ from harness.nodes import ROOT, Node
 from model import differences, surface
 from model.hosts import DECLARATIONS, RETENTIONS, make_network, protect
 from model.invariants import Caveat
+from model.ledger import RareCase
 from model.loss_scripts import LOSSES
 from model.machine import Run
 from model.repeat_scripts import REPEATS
@@ -51,6 +52,7 @@ def test_a_lost_value_leaves_a_trace_when(name: str) -> None:
     with scene() as played:
         LOSSES[name](played, *played.world.hosts)
         assert played.world.tally.fates, "no value has lost"
+        assert not played.world.tally.rare_cases
 
 
 @pytest.mark.isolated("net")
@@ -96,5 +98,5 @@ def test_the_excuses_are_the_rows_of_the_table() -> None:
 
 
 def test_the_manual_warns_of_each_exception_from_the_invariants() -> None:
-    for page, words in (caveat.value for caveat in Caveat):
+    for page, words in [*(caveat.value for caveat in Caveat), *(("rare-cases.md", case.value) for case in RareCase)]:
         assert words in " ".join((ROOT / "docs" / page).read_text().split()), f"docs/{page} no longer says: {words}"

@@ -31,6 +31,12 @@ class Fate(enum.Enum):
     EXPIRED = "expired"
 
 
+class RareCase(enum.Enum):
+    """The only exceptions, in the words of docs/rare-cases.md."""
+
+    SECOND_RESCUE = "A node rescues one copy of each record"
+
+
 @dataclasses.dataclass(frozen=True)
 class Value:
     """What a request has changed in a field, or in one element of the set."""
@@ -85,6 +91,10 @@ def standing(requests: frozenset[Request]) -> list[Value]:
     for value in values:
         if not value.is_increment:
             replaced[value.field, value.element] |= value.request.seen
+    # A repeat may name the value that its node shows. That value then goes with the other execution.
+    for repeat in [one for one in requests if len(executions_of(one, requests)) > 1]:
+        for field in repeat.named:
+            replaced[field, None] |= repeat.seen
 
     def is_replaced(value: Value) -> bool:
         executions = executions_of(value.request, requests)

@@ -26,7 +26,7 @@ from . import (  # noqa: F401 (they add steps)
 from .differences import Row
 from .hosts import Host
 from .invariants import Caveat
-from .ledger import Fate
+from .ledger import Fate, RareCase
 from .pasts import PASTS
 from .records import KEYS, PRODUCT_KEYS, UNEQUAL_KEYS, Key
 from .steps import STEPS, Cue, Refused, Skipped, Turn, Unknown
@@ -180,5 +180,6 @@ class Run:
             f"pages of changes: {tally.pages}, lost cursors: {tally.lost_cursors}",
             "excused: " + ", ".join(f"{row.value} {tally.excused[row]}" for row in Row),
             "values that have lost: " + ", ".join(f"{fate.value} {tally.fates[fate]}" for fate in Fate),
+            "rare cases: " + ", ".join(f"{case.name.lower()} {tally.rare_cases[case]}" for case in RareCase),
             "caveats: " + ", ".join(f"{caveat.name.lower()} {tally.caveats[caveat]}" for caveat in Caveat),
         ])

@@ -18,7 +18,7 @@ from .differences import Row
 from .hosts import ENTRIES, ENTRY, NUMBERS, PRODUCTS, TRANSFERS, WORK, Host
 from .ideal import Change, Ideal, Receipt, Write
 from .invariants import Audit, Caveat, Request
-from .ledger import Fate, Ledger
+from .ledger import Fate, Ledger, RareCase
 from .merging import Outcome, outcomes
 from .records import KEYS, PRODUCT_KEYS, TRANSFER_KEYS, UNEQUAL_KEYS, Key, by_key, collection_of, now, unexpired
 from .rights import reaches
@@ -74,6 +74,7 @@ class Tally:
     excused: collections.Counter[Row] = dataclasses.field(default_factory=collections.Counter)
     caveats: collections.Counter[Caveat] = dataclasses.field(default_factory=collections.Counter)
     fates: collections.Counter[Fate] = dataclasses.field(default_factory=collections.Counter)
+    rare_cases: collections.Counter[RareCase] = dataclasses.field(default_factory=collections.Counter)
     # A merge is one record on nodes that meet with different writes. In a concurrent one, no node has all of them.
     merges: int = 0
     concurrent_merges: int = 0
@@ -254,8 +255,9 @@ class World:
             copies = rescued_copies(host)
             for key, record in copies:
                 self.ledger.note_rescued(number, key, record)
-            gone = [copy for copy in host.rescued_copies if copy not in copies]
-            require(not gone, f"{host.name} no longer lists these rescued records: {gone}. It has {copies}")
+            for key, record in [copy for copy in host.rescued_copies if copy not in copies]:
+                require(key in dict(copies), f"{host.name} no longer lists {key} as rescued: {record}")
+                self.tally.rare_cases[RareCase.SECOND_RESCUE] += 1
             host.rescued_copies = copies
         for key, requests in merged.requests.items():
             self.ledger.judge(key, requests, found.get(key))
