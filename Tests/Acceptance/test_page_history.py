@@ -187,6 +187,30 @@ def test_many_conflicts_hide_neither_those_of_another_collection_nor_those_of_a_
         page.check_quiet()
 
 
+def test_a_collection_without_history_settles_its_conflicts(stage: Any) -> None:
+    north = new_node(stage, "north", seeds=[])
+    south = new_node(stage, "south", seeds=[north])
+    for node in [north, south]:
+        node.settings["collections"] = {"products": {"fields": FIELDS}}
+    with north.running(), south.running():
+        await_settled([north, south])
+        north.kill()
+        south.ask("PUT", CAKE, {"name": "Cake"})
+        south.kill()
+        north.start_ready()
+        north.ask("PUT", CAKE, {"name": "By mistake"})
+        north.ask("DELETE", CAKE)
+        south.start_ready()
+        page = LivePage(stage, north, tab="#/products")
+        page.expect("the collection counts the conflict", "#page-conflicts-open", "1 conflict")
+        page.click("#page-conflicts-open")
+        page.expect("and offers no versions", DISPUTES, "name of Cake cake deleted")
+        page.click(choice("cake", "name", 3))
+        expect("the record is back", lambda: values(south, CAKE, "name"), ["Cake"])
+        expect("and the conflict is gone", lambda: south.ask("GET", "/api/_conflicts"), [])
+        page.check_quiet("status of 404")
+
+
 def test_recent_changes_and_deleted_records_open_without_an_id(stage: Any) -> None:
     with declared(stage, {"products": {"fields": FIELDS, "history": "7d"}}).running() as node:
         for number in range(25):
