@@ -144,7 +144,7 @@ def test_imported_lives_are_extended_and_never_shortened(ttl):
         now = datetime.datetime.now(datetime.timezone.utc)
         ends = {"plain": now + datetime.timedelta(hours=1), "long": now + datetime.timedelta(days=900)}
         lines = [{"id": name, "expires_at": end.isoformat(timespec="milliseconds")} for name, end in ends.items()]
-        command(node, "import", "-", "--collection", "items", "--format", "jsonl", text="\n".join(map(json.dumps, lines)))
+        command(node, "import", "-", "--collection", "items", text="\n".join(map(json.dumps, lines)))
         for name, query in [("lasting", "?ttl=never"), ("past", "?ttl=1ms")]:
             node.ask("PUT", f"/api/items/{name}{query}", {"total": 1})
         plain, long = end_of(node, "plain"), end_of(node, "long")

@@ -47,7 +47,7 @@ extension CollectionDeclaration {
         return clauses
     }
 
-    /// Any other change of a type only hides values.
+    /// Any other change of a type only hides values. While values are hidden, `json` may be the way back to their type.
     fileprivate mutating func keepFields(of old: FormerCollection) -> [String] {
         var clauses: [String] = []
         for (index, field) in fields.enumerated() {
@@ -56,7 +56,7 @@ extension CollectionDeclaration {
             if field.isAutomatic, old.automatic?.contains(stored) == false {
                 fields[index].isAutomatic = false
                 clauses.append("keeps the field \(field.name) without auto")
-            } else if field.typeName == "json", former.kind != .plain,
+            } else if field.typeName == "json", former.kind != .plain, !old.hasMistypedValues,
                 let column = CollectionLayout.Column(
                     field.name, former.type, storedAs: String(decoding: stored, as: UTF8.self), kind: former.kind)
             {

@@ -4,6 +4,8 @@ package import ACSReplicatedData
 package struct FormerCollection: Sendable {
     /// Those of its table. Empty if it has none, or no records.
     package var fields: [CollectionLayout.Column] = []
+    /// Whether that table hides values of another type.
+    package var hasMistypedValues: Bool = false
     /// The stored names of the fields that each write has set; `nil`: they are not known.
     package var automatic: Set<ArraySlice<UInt8>>?
     /// `nil`: it is not known, or the collection has no records.
@@ -17,10 +19,12 @@ extension Connection {
     func formerCollections(_ lives: DeclaredLives) throws(StoreError) -> [String: FormerCollection] {
         var all: [String: FormerCollection] = [:]
         let automatic: [String: Set<ArraySlice<UInt8>>] = try automaticFields()
+        let mistyped: [String: Int] = try mistypedCounts()
         for name in try texts(RecordTable.collectionNames) where RowKey.isCollectionName(name.utf8) {
             let table: CollectionLayout? = try layout(of: name)
             all[name] = FormerCollection(
-                fields: table?.fields ?? [], automatic: automatic[name],
+                fields: table?.fields ?? [], hasMistypedValues: mistyped[name, default: 0] > 0,
+                automatic: automatic[name],
                 timeToLive: lives.logs[name]?.present ?? (table?.hasExpiry == false ? .never : nil))
         }
         for (name, retention) in try HistoryRetention.read(self) where RowKey.isCollectionName(name.utf8) {
