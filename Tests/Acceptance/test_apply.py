@@ -400,7 +400,8 @@ def test_a_change_says_what_it_does_and_its_advice_works(nodes):
         ("refuses", "gone", 2),
         ("refuses", "size", None),
         *[("mismatch", name, 3) for name in fields],
-        ("loses", None, None),
+        ("hides", None, None),
+        ("refuses", None, None),
         ("hides", None, 1),
         ("refuses", None, None),
     ]

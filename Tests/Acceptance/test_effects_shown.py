@@ -92,7 +92,9 @@ def test_an_old_name_brings_its_values_back(node):
     assert effects(node, {"sales": SALES | {"history": "1h"}}) == [("reveals", 5)]
     apply(node, {}, "--yes")
     assert effects(node, bare) == [("reveals", 5)]
-    assert effects(node, {"sales": SALES}) == [("reveals", 5), ("loses", None)]
+    assert effects(node, {"sales": SALES}) == [("reveals", 5)]
+    for history in ["0s", "1m"]:
+        assert effects(node, {"sales": SALES | {"history": history}}) == [("reveals", 5), ("loses", None)]
     assert effects(node, {"other": SALES}) == []
 
 
