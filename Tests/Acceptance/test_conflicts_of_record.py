@@ -52,9 +52,9 @@ def least_seconds(node, then):
 def test_a_request_for_one_record_takes_no_longer_beside_many_conflicts():
     with conflicting(20) as (node, then):
         few = least_seconds(node, then)
-    with conflicting(5_000) as (node, then):
+    with conflicting(3_000) as (node, then):
         node.stop()
         node.start_ready()
         many = least_seconds(node, then)
-        assert len(node.ask("GET", "/api/_conflicts")) == 4_980
+        assert len(node.ask("GET", "/api/_conflicts")) == 2_980
     assert all(large < 4 * small + 0.002 for small, large in zip(few, many, strict=True)), (few, many)

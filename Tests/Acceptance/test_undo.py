@@ -37,7 +37,7 @@ def undo(node, to, *options):
 
 
 def compact(node, name):
-    run(executable(), "compact", "--collection", "products", "--id", name, "--url", node.url)
+    run(executable(), "compact", "--collection", "products", "--id", name, "--force", "--url", node.url)
 
 
 def write_apart(nodes, path, bodies, token=None):
