@@ -130,7 +130,8 @@ def test_the_command_of_the_next_start_brings_all_writes_back(tmp_path, change, 
         node.start_ready()
         same(ids(node), IDS, "the records")
         if has_other:
-            require(pathlib.Path(f"{node.database}.other").read_bytes() == backup.read_bytes(), "the other file changed")
+            other = pathlib.Path(f"{node.database}.other")
+            require(other.read_bytes() == backup.read_bytes(), "the other file changed")
         same(list(tmp_path.rglob("*-acs-*")), [], "the node's copies")
 
 
@@ -243,15 +244,12 @@ def test_a_full_disk_delays_the_copy(tmp_path, change):
         node.settings["collections"] = COLLECTIONS
         node.start_ready()
         backup = pathlib.Path(shutil.copy(fill(node), node.database.with_name("backup")))
-        # More than the ballast.
-        execute(node.database, "CREATE TABLE large AS SELECT zeroblob(5 << 20)")
-        files.await_copied_log(node)
+        node.stop()
+        # More than the node can free by emptying its log and removing its ballast.
+        execute(node.database, "CREATE TABLE large AS SELECT zeroblob(6 << 20)")
+        node.start_ready()
         filler = files.leave_free(node, 0)
-        with paused(node):
-            rename(node, backup) if change is rename else backup.rename(node.database)
-            with filler.open("ab", buffering=0) as more, contextlib.suppress(OSError):
-                os.truncate(f"{node.database}-ballast", 0)
-                more.write(bytes(8 << 20))
+        rename(node, backup) if change is rename else backup.rename(node.database)
         await_log(node, "cannot save its data")
         if change is replace:
             filler.unlink()

@@ -64,7 +64,8 @@ def await_taken_over(node: Node) -> None:
 
 def await_copied_log(node: Node) -> None:
     """Brings all pages of a running node's log into its file. Only the node can, and it waits for a megabyte."""
-    execute(node.database, "CREATE TABLE padding AS SELECT zeroblob(1200000); DROP TABLE padding")
+    # The padding stays, since free pages would make the node vacuum the file.
+    execute(node.database, "CREATE TABLE IF NOT EXISTS padding (bytes); INSERT INTO padding VALUES (zeroblob(1200000))")
 
     def is_copied() -> bool:
         # mxFrame and nBackfill: https://sqlite.org/walformat.html. Closing the file here would end this process's locks.
