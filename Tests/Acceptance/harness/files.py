@@ -68,7 +68,7 @@ def await_copied_log(node: Node) -> None:
     execute(node.database, "CREATE TABLE IF NOT EXISTS padding (bytes); INSERT INTO padding VALUES (zeroblob(1200000))")
 
     def is_copied() -> bool:
-        # mxFrame and nBackfill: https://sqlite.org/walformat.html. Closing the file here would end this process's locks.
+        # mxFrame and nBackfill: https://sqlite.org/walformat.html. A close in this process would end its locks.
         words = run("od", "-An", "-v", "-tu4", "-N100", f"{node.database}-shm").split()
         return words[4] == words[24]
 
