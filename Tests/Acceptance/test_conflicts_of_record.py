@@ -11,7 +11,8 @@ from test_undo import bring_back, products
 
 def patch_all(node, names, body):
     for start in range(0, len(names), 500):
-        part = [{"method": "PATCH", "url": f"/api/products/{name}", "body": body} for name in names[start : start + 500]]
+        urls = [f"/api/products/{name}" for name in names[start : start + 500]]
+        part = [{"method": "PATCH", "url": url, "body": body} for url in urls]
         node.ask("POST", "/api/_batch", {"requests": part})
 
 

@@ -86,7 +86,7 @@ def test_fields_give_a_user_no_further_right():
 
 
 def outage(nodes, steps):
-    """Each step is a node and its patch of tea, made while no other node runs, or `None` for the time that is returned."""
+    """Each step is a node and its patch of tea, made while no other node runs. `None` takes the returned time."""
     for node in nodes:
         node.stop()
     for step in steps:
