@@ -45,7 +45,7 @@ def test_a_drop_reaches_nodes_that_were_down_and_those_without_the_declaration()
         drop: list[str] = ["drop", "--collection", "staff", "--json"]
         same(json.loads(command(first, *drop))["records"], 2_500, "the count")
         same(first.info()["undeclared"], ["staff"], "the undeclared collections without --yes")
-        same(json.loads(command(first, *drop, "--yes"))["records"], 2_500, "the dropped records")
+        same(json.loads(command(first, *drop, "--yes", "--force"))["records"], 2_500, "the dropped records")
         require("undeclared" not in first.info(), "status names the dropped collection")
         third.start()
         await_settled(nodes)
