@@ -312,7 +312,7 @@ struct HistoryEndpoints: Sendable {
             notAsked = try await node.catchUp(on: rules.declaration.name)
             losses = try await node.losses(ofUndoing: rules, to: time, fields: fields, notAsked: notAsked)
         } else if let after, !consent.isForced, !consent.isDryRun {
-            notAsked = try await node.catchUp(on: rules.declaration.name)
+            notAsked = try await node.catchUpIfApart(on: rules.declaration.name)
             losses = try await node.losses(ofUndoing: rules, to: time, fields: fields, after: after, notAsked: notAsked)
         }
         try consent.check(losses)
