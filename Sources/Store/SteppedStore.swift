@@ -161,7 +161,7 @@ package final class SteppedStore {
             })
     }
 
-    /// See `Store.note(timesToLive:changedAt:)`. No pass over the stored records follows.
+    /// See `Store.note(timesToLive:wanted:changedAt:)`. No pass over the stored records follows.
     package func note(_ life: TimeToLive, of collection: String, at time: Int64) {
         opened.rows.shared.lives.update { $0.change(collection, to: life, at: time, now: time) }
     }

@@ -54,12 +54,15 @@ extension Store {
 
     /// Notes the declared times to live of these collections, and returns at once. `changedAt`: a record that had ended by
     /// then gets no longer life. From now on no other record is swept by a shorter, former time to live.
-    package func note(timesToLive: [String: TimeToLive], changedAt: Int64) {
+    /// `wanted`: the shorter ones that the node has not taken.
+    package func note(timesToLive: [String: TimeToLive], wanted: [String: TimeToLive] = [:], changedAt: Int64) {
         let wall: WallReading = wallClock()
         // A clock that has leapt ahead must end no record.
         let time: Int64 = min(changedAt, wall.confirmedMilliseconds)
         rows.shared.lives.update { lives in
-            for (name, life) in timesToLive { lives.change(name, to: life, at: time, now: wall.milliseconds) }
+            for (name, life) in timesToLive {
+                lives.change(name, to: life, wanted: wanted[name], at: time, now: wall.milliseconds)
+            }
         }
     }
 

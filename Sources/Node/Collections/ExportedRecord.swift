@@ -15,6 +15,7 @@ internal import Transport
 /// - `types`: by stored name, each type that JSON does not tell.
 /// - `hidden`: by stored name, the values that the line does not show. One of the type `json` is its text.
 /// - `increments`: see `LastIncrements`.
+/// - `expiry`: the `ExpiryNote`, if a write has chosen the record's end.
 /// - `check`: a hash of the collection's name and of all that comes before. A line that was edited is new input. The hash
 ///   has no key, so it guards against mistakes only.
 package struct ExportedRecord: Sendable {
@@ -32,6 +33,8 @@ package struct ExportedRecord: Sendable {
     package var values: [RecordWrite.Value]
     /// What the totals of its counters include.
     package let increments: LastIncrements
+    /// `nil`: its end comes from a declaration.
+    let expiryNote: ExpiryNote?
 
     /// `nil` for a tombstone.
     package init?(_ record: UserRecord) {
@@ -39,6 +42,7 @@ package struct ExportedRecord: Sendable {
         (key, createdAtMilliseconds) = (record.key, time)
         values = record.values
         increments = LastIncrements(of: record)
+        expiryNote = record.expiryNote
     }
 
     /// `nil` unless the line is as an export of this collection has written it.
@@ -53,6 +57,7 @@ package struct ExportedRecord: Sendable {
         else { return nil }
         (self.key, createdAtMilliseconds, values) = (key, time, [])
         increments = LastIncrements(line: line)
+        expiryNote = stored.string("expiry").flatMap(ExpiryNote.init)
         let (names, types, hidden) = (stored.object("names"), stored.object("types"), stored.object("hidden"))
         for member in shown.members where !["id", "created_at", UserRecord.collectionMember].contains(member.name) {
             let name: String = names.string(member.name) ?? member.name
@@ -90,7 +95,8 @@ package struct ExportedRecord: Sendable {
         let parts: [(String, JSONObject)] = [
             ("names", names), ("types", types), ("hidden", hidden), (LastIncrements.member, increments.json),
         ]
-        let stored: JSONObject = JSONObject(parts.filter { !$1.members.isEmpty }.map { ($0, JSONValue.object($1)) })
+        var stored: JSONObject = JSONObject(parts.filter { !$1.members.isEmpty }.map { ($0, JSONValue.object($1)) })
+        if let expiryNote { stored.append("expiry", .string(expiryNote.rawValue)) }
         let check: String = Self.write(line, stored, of: key.collection, to: &text)
         text.writeString("\"check\":\"\(check)\"}}")
     }

@@ -201,6 +201,8 @@ package final class RecordRules: Sendable {
         write.createdAtMilliseconds = Self.createdAt(in: record)
         write.isCopy = write.createdAtMilliseconds != nil
         if expiry.isEmpty { write.timeToLive = declaration.timeToLive }
+        // A copy of a list has the ends that the declaration gave. Any other file chooses them.
+        if !expiry.isEmpty, !write.isCopy { write.expiryNote = .chosen }
         write.uniqueKey = uniqueKey(of: write, selectsRecord: record["id"]?.recordID == nil)
         write.lacking = partial?.obstacle
         guard updates else { return write }
@@ -239,6 +241,7 @@ package final class RecordRules: Sendable {
         var write = RecordWrite(updates ? .sync : .create, record.key, Self.withoutNulls(record.values))
         (write.createdAtMilliseconds, write.changes.sets) = (record.createdAtMilliseconds, sets)
         write.isCopy = true
+        write.expiryNote = record.expiryNote
         write.uniqueKey = uniqueKey(of: write)
         guard updates else { return write }
         let declared: [ArraySlice<UInt8>] = declaration.layout.fields.map(\.storedName)

@@ -76,7 +76,7 @@ extension Node {
             let (file, kept): (CollectionsFile, [String]) =
                 isForced ? (own.file, []) : own.file.keepingData(of: try await store.formerCollections())
             let new = Declarations(file)
-            store.note(timesToLive: new.timesToLive, changedAt: store.wallMilliseconds)
+            store.note(timesToLive: new.timesToLive, wanted: own.timesToLive, changedAt: store.wallMilliseconds)
             try await declare(new, source: nil, kept: kept, serve: serve)
         } catch { throw NodeError(ofDeclaring: error) }
     }
@@ -84,7 +84,10 @@ extension Node {
     /// Call this once the store is open, and before the node serves.
     func takeDeclarations(atStartOf store: Store, isStopping: () -> Bool) async {
         // Nobody has seen a record end here since the node last ran.
-        store.note(timesToLive: keeper.ofTables.timesToLive, changedAt: store.gc.state.time.confirmed)
+        store.note(
+            timesToLive: keeper.ofTables.timesToLive,
+            wanted: keeper.kept.value.isEmpty ? [:] : Declarations(configuration).timesToLive,
+            changedAt: store.gc.state.time.confirmed)
         await readDeclarations(from: store)
         reshapeCollections()
         logKeptDeclarations()

@@ -116,7 +116,10 @@ extension Node {
         var bytes: Int64 = 0
         var exceedsHistory: Bool = false
         var last: String?
+        let deadline: ContinuousClock.Instant = .now + .seconds(20)
         while !possible.isEmpty && !exceedsHistory || !notAsked.isEmpty && count == 0 {
+            // The client's patience ends, so all that may be lost counts.
+            guard .now < deadline else { return Self.lossOfUndo(without: notAsked, fields: fields) + possible }
             let page: UndonePage = try await undo(rules, to: time, fields: fields, after: last, isDryRun: true, as: "")
             count += page.changes.count
             for record in page.replaced { bytes += Int64(EncodedRow(record).bytes.count) }

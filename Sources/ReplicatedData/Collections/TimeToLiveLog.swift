@@ -61,6 +61,14 @@ package struct TimeToLiveLog: Hashable, Sendable {
         since = now
     }
 
+    /// Extends no life that is as long as `wanted`. A node that only keeps `present` for its own writes has to leave the
+    /// records of nodes with the wanted time to live alone.
+    package mutating func respect(_ wanted: TimeToLive) {
+        for index in periods.indices where periods[index].milliseconds >= wanted.length {
+            periods[index].outgrownAt = nil
+        }
+    }
+
     /// The amendment that gives the record its life by the present time to live; `nil`: its end stays.
     package func amendment(for record: UserRecord) -> Amendment? {
         guard !periods.isEmpty, let end = record.expiresAtMilliseconds,

@@ -22,7 +22,7 @@ package enum TimeToLive: Hashable, Sendable {
 /// What a write tells of the expiry that it sets. An expiry without a note comes from the declaration.
 ///
 /// A note is a register that is always null, so that no read shows it, on a node of any release. Only its stamp counts.
-package enum ExpiryNote: CaseIterable, Sendable {
+package enum ExpiryNote: String, CaseIterable, Sendable {
     /// The write has chosen the expiry, and has asked that users' writes leave it alone.
     case pinned
     /// The write has chosen the expiry, so no change of the declaration moves it.
@@ -45,6 +45,15 @@ extension UserRecord {
         let written: Stamp = fields.shown(Self.expiryName)?.stamp ?? .least
         return ExpiryNote.allCases.first { note in fields.shown(note.register.name).map { $0.stamp >= written } == true
         }
+    }
+
+    /// Whether an amendment of the expiry is all that tells this version from `old`.
+    package func onlyExtends(_ old: UserRecord) -> Bool {
+        guard fields.shown(Self.expiryName)?.stamp.origin.isOfAmendments == true, presence == old.presence else {
+            return false
+        }
+        let isOther: (Field) -> Bool = { $0.name != Self.expiryName }
+        return entries == old.entries && fields.filter(isOther) == old.fields.filter(isOther)
     }
 
     /// The time of expiry in these plain registers.

@@ -19,12 +19,15 @@ struct DeclaredLives: Sendable {
     /// `nil` if no record of any collection gets a longer life.
     func log(for key: RowKey) -> TimeToLiveLog? { earliestEnd == nil ? nil : logs[key.collection] }
 
-    /// See `TimeToLiveLog.change`.
-    mutating func change(_ collection: String, to new: TimeToLive, at time: Int64, now: Int64) {
+    /// See `TimeToLiveLog.change` and `TimeToLiveLog.respect`.
+    mutating func change(
+        _ collection: String, to new: TimeToLive, wanted: TimeToLive? = nil, at time: Int64, now: Int64
+    ) {
         let old: TimeToLiveLog? = logs[collection]
-        guard new != old?.present else { return }
         var log: TimeToLiveLog = old ?? TimeToLiveLog(new, since: now)
         log.change(to: new, at: time, now: now)
+        if let wanted { log.respect(wanted) }
+        guard log != old else { return }
         logs[collection] = log
         isSaved = false
         earliestEnd = logs.values.compactMap(\.earliestEnd).min()

@@ -230,6 +230,13 @@ struct HistoryTables {
         caughtUp[key.collection] = note.caughtUp
     }
 
+    /// Whether the history of the record's collection takes over half of its size.
+    func isHalfFull(for key: RowKey) throws(StoreError) -> Bool {
+        guard let table = tables[key.collection] else { return false }
+        defer { table.ends.reset() }
+        return try table.ends.step() && table.ends.integer(2) - table.ends.integer(0) > table.limits.bytes / 2
+    }
+
     /// For each collection with versions beyond its limits, the last place to remove. `isHeld`: an undo is under way,
     /// which needs the old versions and adds new ones. Only twice the size is a limit then.
     func excess(at now: Int64, isHeld: Bool, _ connection: borrowing Connection) throws(StoreError) -> [String: Int64] {

@@ -24,6 +24,12 @@ extension Transaction {
             }
             return
         }
+        // A longer time to live rewrites every record, and must not push the versions of users out.
+        if let after, let old = before?.record, after.expiresAtMilliseconds != old.expiresAtMilliseconds,
+            after.onlyExtends(old), try state.history.isHalfFull(for: key)
+        {
+            return try state.history.noteOmission(of: key)
+        }
         let note: HistoryTables.Note = HistoryTables.Note(
             isOwn: origin == nil && new != nil, caughtUp: context.configuration.caughtUpTo(), tombstone: tombstone,
             isNeeded: after == nil || origin == nodeID)

@@ -26,7 +26,7 @@ final class SharedIndex: @unchecked Sendable {
     let isBackfillAbandoned: AtomicFlag = AtomicFlag()
     /// For `Store.rebuild`.
     let replaced = LockedBox(ReplacedRegisters())
-    /// See `Store.note(timesToLive:changedAt:)`.
+    /// See `Store.note(timesToLive:wanted:changedAt:)`.
     let lives: LockedBox<DeclaredLives> = LockedBox(DeclaredLives())
     /// See `Store.committedRowCount`.
     let committedRows = AtomicCount()
