@@ -164,6 +164,44 @@ def test_what_a_late_node_writes_by_the_former_ttl_stays(way):
             assert {name: life(node, name) for name in ids(node)} == {"before": DAY, "away": DAY}
 
 
+def test_a_node_that_keeps_its_ttl_leaves_the_records_of_a_forced_one_alone():
+    with serving(2, ttl="1h") as nodes:
+        office, shop = nodes
+        office.ask("PUT", "/api/orders/old?w=all", {})
+        for node in nodes:
+            change(node, "reload", orders())
+        office.settings["node"]["database"]["force_declarations"] = True
+        for node in nodes:
+            change(node, "reload", orders(ttl="1h"))
+        assert kept(shop)
+        office.ask("PUT", "/api/orders/new?w=all", {})
+        await_equal(nodes)
+        assert [life(node, "new") for node in nodes] == [3_600, 3_600]
+
+
+def test_longer_lives_push_no_version_out_of_the_history():
+    members = {"fields": FIELDS | {"text": "string"}, "history": "1h", "history_size": "1MiB"}
+    with serving(**members, ttl="1h") as [node]:
+        write(node, 1, 2)
+        Client(node).load("orders", [{"id": f"n{number}", "text": "x" * 10_000} for number in range(300)])
+        change(node, "reload", orders(**members))
+        change(node, "start", orders(**members, ttl="never"))
+        eventually("no record ends", lambda: not sql(node, "SELECT 1 FROM orders WHERE expires_at NOTNULL"))
+        time.sleep(2)
+        assert versions(node)[-2:] == [2, 1]
+
+
+def test_an_import_keeps_which_ends_were_chosen():
+    with serving(ttl="1h") as [source], serving(ttl="1h") as [node]:
+        for name in ["plain", "chosen?ttl=10m"]:
+            source.ask("PUT", f"/api/orders/{name}", {})
+        voucher = json.dumps({"id": "voucher", "expires_at": "2099-01-01T00:00:00Z"})
+        for text in [command(source, "export", "--collection", "orders")[0], voucher]:
+            command(node, "import", "-", "--collection", "orders", text=text)
+        change(node, "reload", orders(ttl="never"))
+        assert [name for name in ids(node) if life(node, name)] == ["chosen", "voucher"]
+
+
 @pytest.mark.parametrize("count", [30_000, pytest.param(1_000_000, marks=pytest.mark.measured, id="million")])
 def test_a_kill_does_not_end_the_extension(count):
     short = "SELECT count(*) FROM orders WHERE expires_at < date('now', '+3 days')"
