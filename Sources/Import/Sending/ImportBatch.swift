@@ -85,6 +85,7 @@ struct ImportBatch: Sendable {
     func isWithin(_ size: ImportRequestSize) -> Bool { kind == .parts || fits(indices, size) }
 
     func fits(_ range: Range<Int>, _ size: ImportRequestSize) -> Bool {
+        guard kind != .deletes || range.count <= Operation.maximumIDCount else { return false }
         let (start, end) = (ends[range.lowerBound], ends[range.upperBound])
         return size.allows(rowCount: range.count, bytes: end.bytes - start.bytes, valueCount: end.values - start.values)
     }

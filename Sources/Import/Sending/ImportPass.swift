@@ -125,7 +125,7 @@ final class ImportPass {
             try ImportTally.check(answer, rowCount: range.count)
             sender.state.update { state in
                 state.hasAnswer = true
-                state.tally.note(answer)
+                state.tally.note(answer, to: batch.kind)
             }
             return answer
         } catch let refusal as NodeRefusal {

@@ -65,11 +65,11 @@ package struct ImportTally: Sendable {
         else { throw CommandFailure("the node's answer does not tell how many rows it has written") }
     }
 
-    /// Takes all but the counts from an answer.
-    mutating func note(_ answer: JSONObject) {
+    /// Takes all but the counts from an answer. The losses of deletes are judged by their sum.
+    mutating func note(_ answer: JSONObject, to kind: ImportBatch.Kind) {
         notAsked.note(answer)
         replacedBytes += Int64(UInt32(clamping: answer.integer("replaced_bytes") ?? 0))
-        loss = loss ?? answer.objects("losses").first
+        if kind != .deletes { loss = loss ?? answer.objects("losses").first }
     }
 
     /// Takes the counts from an answer that has passed `check`. `rowCount`: the rows of its request that are no deletes.
