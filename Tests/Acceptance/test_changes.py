@@ -210,7 +210,7 @@ def test_a_drop_and_a_record_that_has_escaped_it_are_not_missed():
         office.start_ready()
         job = Job(office)
         job.run()
-        drop(office, "products")
+        run(executable(), "drop", "--collection", "products", "--yes", "--force", "--url", office.url)
         job.begin_anew("does not reach")
         bring_back([office, depot], depot)
         job.begin_anew("does not reach")
