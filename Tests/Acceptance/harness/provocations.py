@@ -207,10 +207,9 @@ def bad_file(sites: Sites) -> Iterator[None]:
 def shorter_ttl(sites: Sites) -> Iterator[None]:
     sites.till.ask("PUT", "/api/carts/a", {})
     sites.till.settings["collections"] = COLLECTIONS | {"carts": COLLECTIONS["carts"] | {"ttl": "1m"}}
-    reload(sites.till)
-    yield
+    with restarted([sites.till], "cluster", {"declarations": "local"}):
+        yield
     sites.till.settings["collections"] = COLLECTIONS
-    reload(sites.till)
 
 
 @provokes("clock", of_office="member_clock")
