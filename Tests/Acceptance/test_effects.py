@@ -34,7 +34,8 @@ def put(node, files, is_dry=True):
     for file in files:
         for part, declared in whole.items():
             declared |= file.get(part, {})
-    return Client(node, ADMIN).send("PUT /admin/declarations", {"yaml": json.dumps(whole), "dry_run": is_dry, "force": True})
+    body = {"yaml": json.dumps(whole), "dry_run": is_dry, "force": True}
+    return Client(node, ADMIN).send("PUT /admin/declarations", body)
 
 
 def apply(node, files):
