@@ -134,8 +134,8 @@ def test_values_of_a_file_are_not_left_out(node: Node, text: str, part: str) -> 
 
 
 @pytest.mark.parametrize("text", [
-    "id,name,colour\na,A,\n", "id,weight\na,3.50\nb,3.5\nc,3.10\nd,3\ne,3.90\n", "id,weight\na,9007199254740992\nb,NA\n",
-    "id,weight\na,0.12345678901234567891\n",
+    "id,name,colour\na,A,\n", "id,weight\na,3.50\nb,3.5\nc,3.10\nd,3\ne,3.90\n",
+    "id,weight\na,9007199254740992\nb,NA\n", "id,weight\na,0.12345678901234567891\n",
 ])
 def test_empty_columns_and_prices_are_no_loss(node: Node, text: str) -> None:
     assert "losses" not in command(node, "import", "--collection", "empty", "--dry-run", "--json", text=text)[0]
