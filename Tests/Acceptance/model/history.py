@@ -18,9 +18,10 @@ from .world import COLLECTIONS, World, read, shown
 from .writes import check_writer
 
 
-def is_name(world: World, origin: str) -> bool:
-    """A node keeps its name after it was replaced or has left."""
-    return origin in [host.name for host in world.hosts]
+def names_its_node(world: World, entry: Record) -> bool:
+    """A node keeps its name after it was replaced or has left. The writes from before a `detach` have only an id."""
+    is_detached = any(start <= entry["at"] <= end for start, end in world.detached)
+    return is_detached or entry["origin"] in [host.name for host in world.hosts]
 
 
 def admitted(turn: Turn) -> list[int]:
@@ -45,7 +46,7 @@ def history(turn: Turn) -> None:
     found = [fields(entry["record"]) for entry in entries]
     for record in found:
         judge_version(turn, record)
-    require(all(is_name(turn.world, entry["origin"]) for entry in entries), f"a version names no node: {entries}")
+    require(all(names_its_node(turn.world, entry) for entry in entries), f"a version names no node: {entries}")
     same(unexpired(found[0]) if found else None, turn.record, f"the newest version of {turn.key}")
     turn.world.outputs["versions"] += [(turn.key, entry) for entry in turn.chance.sample(entries, min(3, len(entries)))]
     kept = turn.ideal.kept(turn.key)
@@ -243,7 +244,7 @@ def judge_conflicts(world: World, host: Host, caller: str) -> None:
         is_dropped = conflict["field"] in TEXTS and conflict["lost"] not in {None, *host.ideal.kept_texts(key)}
         require(not is_dropped, complaint % "was dropped")
         require(host.ideal.concurrent(key), complaint % "has no rival")
-        require(is_name(world, conflict["origin"]), complaint % "names no node")
+        require(names_its_node(world, conflict), complaint % "names no node")
 
 
 def require_conflicts(host: Host) -> None:

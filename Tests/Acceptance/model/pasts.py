@@ -17,6 +17,7 @@ from .changes import catch_up_all
 from .history import judge_conflicts, require_conflicts
 from .hosts import Host
 from .ideal import Ideal
+from .records import now
 from .rights import USERS
 from .steps import Cue, Skipped, Step
 from .transfers import toggle_weight
@@ -260,7 +261,7 @@ def joined_from_outside(world: World, host: Host, chance: random.Random) -> Iter
     operate(world, host, "leave")
     host.await_end()
     host.wipe()
-    settings = host.settings["cluster"]
+    settings, began = host.settings["cluster"], now()
     host.settings["cluster"] = {**settings, "name": "outside", "seeds": []}
     cut(world, host)
     start(world, host)
@@ -268,6 +269,6 @@ def joined_from_outside(world: World, host: Host, chance: random.Random) -> Iter
     stop(world, host)
     run(executable(), "detach", host.database)
     host.identity += 1
-    world.has_detached = True
+    world.detached.append((began, now()))
     host.settings["cluster"] = settings
     rejoin(world, host)

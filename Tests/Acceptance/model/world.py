@@ -102,7 +102,8 @@ class World:
         self.counted: set[tuple[Row, object]] = set()
         # The key, field and time of those that a node has listed.
         self.conflicts: set[tuple[str, ...]] = set()
-        self.has_detached = False
+        # The times in which a node was in another cluster.
+        self.detached: list[tuple[str, str]] = []
         self.story: list[str] = []
         self.numbers = itertools.count(1)
         self.outputs: dict[object, list[Any]] = collections.defaultdict(list)
@@ -208,7 +209,7 @@ class World:
         """Within the retention, and without a drop or a compaction, only `detach` and a renewal can cause that."""
         can_expire = "ttl" in self.hosts[0].settings["collections"][collection_of(key)]
         is_detached = any(write.is_beyond for host in self.hosts for write in host.ideal.writes.get(key, []))
-        is_detached |= key in PRODUCT_KEYS and self.has_detached
+        is_detached |= key in PRODUCT_KEYS and bool(self.detached)
         return self.forgets or can_expire or is_detached
 
     def excuse_rescued_entries(self, host: Host, merged: Ideal) -> None:
