@@ -33,11 +33,11 @@ from .steps import STEPS, Cue, Refused, Skipped, Turn, Unknown
 from .world import COLLECTIONS, Tally, World
 
 STEPS_IN_A_PHASE = 30
+# A narrow run takes only some kinds of steps. It spends its time on merges.
+STEPS_IN_A_NARROW_PHASE = 8
 # A run goes on until each step has succeeded, but for no more than so many further clusters.
 FURTHER_CLUSTERS = 12
 LAST_STEPS = 6
-# After each past, in a run with only some steps.
-CUTS_IN_A_NARROW_RUN = 2
 # The steps that write the key of their cue.
 RIVALS = ["patch"] * 5 + ["put", "put", "post", "delete", "sql", "undo_to_time"]
 RIVAL_ATTEMPTS = 4
@@ -51,6 +51,7 @@ class Run:
     ) -> None:
         """`only` names the steps of a run that does not take all."""
         self.steps = {name: STEPS[name] for name in only or STEPS}
+        self.is_narrow = bool(only)
         self.retention = retention
         self.transport, self.seed, self.deadline = transport, seed, time.monotonic() + minutes * 60
         self.results: collections.Counter[tuple[str, str]] = collections.Counter()
@@ -76,7 +77,7 @@ class Run:
     def report(self, error: Exception) -> str:
         """The cause and the last steps come first, since the summary of a run shows only the start of a failure."""
         story, trace = self.world.story, "".join(traceback.format_exception(error, limit=-4))
-        kind = "ideal" if self.steps == STEPS else "alone"
+        kind = "alone" if self.is_narrow else "ideal"
         options = f"--seed {self.seed} -k '{kind} and {self.transport} and {self.retention}'"
         head = [f"{type(error).__name__}: {error}", f"{options}; the last steps:"]
         return "\n".join([*head, *story[-LAST_STEPS:], "", "All steps of this cluster:", *story, "", trace])
@@ -120,10 +121,12 @@ class Run:
             try:
                 self.world.open()
                 yield from self.phase(self.world.hosts[0])
+                if self.is_narrow:
+                    yield from self.live_through("cut_off")
                 for name in sorted(PASTS, key=lambda name: (self.results[name, "done"] > 0, self.chance.random())):
                     yield from self.live_through(name)
                     # A node that was down only catches up, so cuts have to make up for those pasts.
-                    for _ in range(self.tally.is_thin if self.steps == STEPS else CUTS_IN_A_NARROW_RUN):
+                    if self.tally.is_thin or self.is_narrow:
                         yield from self.live_through("cut_off")
                     if time.monotonic() >= self.deadline and not self.unproved() and not self.tally.is_thin:
                         return
@@ -143,7 +146,7 @@ class Run:
 
     def phase(self, special: Host) -> Iterator[Cue]:
         """The node with the special past takes half of the steps."""
-        for _ in range(STEPS_IN_A_PHASE):
+        for _ in range(STEPS_IN_A_NARROW_PHASE if self.is_narrow else STEPS_IN_A_PHASE):
             yield Cue(self.chance.choice(self.world.running + [special] * special.is_up))
         if special.is_up and special.is_cut:
             yield from self.contend(special)
