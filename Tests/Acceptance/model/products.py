@@ -9,7 +9,7 @@ from .admin import Backup
 from .consent import Result, consent_to, require_consent
 from .hosts import PRODUCTS
 from .ideal import Change, Ideal
-from .records import PRODUCT_KEYS, TEXTS, Key, fields
+from .records import EMPTY, PRODUCT_KEYS, TEXTS, Key, fields
 from .steps import Refused, Skipped, Turn, step
 from .world import patiently, shown
 from .writes import TAGS, run_sql
@@ -104,10 +104,11 @@ def lines_of(rows: dict[Key, Record]) -> str:
 
 
 def replace_all(turn: Turn, rows: dict[Key, Record]) -> Result:
+    """A row of JSON clears the fields that it lacks."""
     turn.world.tell(f"-- the next input is {rows}")
     result = consent_to(turn, PRODUCTS, "import", "--replace", text=lines_of(rows))
     deletes = {key: Change(deletes=True) for key in stored(turn) if key not in rows}
-    note(turn, deletes | {key: Change(row) for key, row in rows.items()})
+    note(turn, deletes | {key: Change(EMPTY | row) for key, row in rows.items()})
     return result
 
 
