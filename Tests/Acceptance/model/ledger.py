@@ -117,7 +117,10 @@ def is_total_of(total: int, base: Request | None, values: list[Value], requests:
         if name in increments and past.isdisjoint(executions_of(increments[name], requests))
     ]
     for value in [value for value in values if not value.is_increment]:
-        if value.request not in past or sum(one.add for one in needed if value.request not in one.seen):
+        # Another node may have assigned the same value.
+        others = past - value.request.seen
+        equal = [one for one in others if one.after and one.after[COUNTER] - one.add == value.content]
+        if all(sum(one.add for one in needed if assignment not in one.seen) for assignment in equal):
             return False
     totals = {(base.after[COUNTER] if base else 0) + sum(one.add for one in needed)}
     for request in increments.values():
