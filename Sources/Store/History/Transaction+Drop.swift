@@ -110,6 +110,9 @@ extension Transaction {
     /// Purges history and derived data of each collection whose marker has arrived, and deletes its older conflicts.
     /// Call this after all writes of a transaction.
     mutating func finishDrops() throws(StoreError) {
+        guard changes.drops.missedUpTo != nil || !changes.drops.purged.isEmpty || !changes.drops.arrived.isEmpty else {
+            return
+        }
         if let time = changes.drops.missedUpTo {
             try state.history.noteCollectedDeletes(upTo: time, at: wallReading.milliseconds, database.connection)
             changes.drops.purged.formUnion(collections.map(\.name))

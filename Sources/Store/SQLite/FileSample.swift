@@ -1,4 +1,5 @@
 internal import CACSSQLite
+internal import Glibc
 
 /// A few bytes of the database file itself, which only a checkpoint changes. They reveal that another database was copied
 /// over the file, which keeps its identity then.
@@ -32,8 +33,9 @@ struct FileSample {
     var hasChanged: Bool { differs(header, at: Self.headerOffset) || differs(row, at: rowOffset) }
 
     private func differs(_ known: SIMD64<UInt8>?, at offset: Int64) -> Bool {
-        guard let known, let found = read(at: offset) else { return false }
-        return known != found
+        guard var known, var found = read(at: offset) else { return false }
+        // The operator `!=` compares byte by byte, before each transaction.
+        return memcmp(&known, &found, MemoryLayout.size(ofValue: found)) != 0
     }
 
     /// Beyond the end of the file, the bytes are zeros.
