@@ -22,7 +22,12 @@ extension CollectionDeclaration {
     }
 
     /// Who may do this over the REST API.
-    package func access(to verb: Verb) -> Access { verb == .read ? readers : verbWriters[verb] ?? writers }
+    package func access(to verb: Verb) -> Access {
+        // Each write asks this six times, and `??` would copy the whole declaration.
+        if verb == .read { return readers }
+        if !verbWriters.isEmpty, let own = verbWriters[verb] { return own }
+        return writers
+    }
 
     /// Admits each caller that may do one of these to some record. Any JWT may turn out to be in a team.
     package func admission(to verbs: [Verb]) -> Access {
