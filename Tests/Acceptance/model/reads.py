@@ -15,11 +15,11 @@ from .world import COLLECTIONS, UNEQUAL_COLLECTIONS, patiently, read
 
 def searched(host: Host, collection: str) -> list[str]:
     declared = host.settings["collections"][collection].get("search")
-    return declared if isinstance(declared, list) else [*TEXTS, "author", "board", "link"]
+    return declared if isinstance(declared, list) else [*TEXTS, "author", "board", "link", "changed_by"]
 
 
 def is_found(turn: Turn, record: Record, word: str) -> bool:
-    values = [record[name] or "" for name in searched(turn.host, turn.collection)]
+    values = [record.get(name) or "" for name in searched(turn.host, turn.collection)]
     return any(word in text for value in values for text in (value if isinstance(value, list) else [value]))
 
 
@@ -34,7 +34,11 @@ def some_query(turn: Turn) -> tuple[str, dict[Key, Record]]:
         ("q=BEN", lambda record: is_found(turn, record, "ben")),
         ("q=c", lambda record: is_found(turn, record, "c")),
     ])
-    return query, {key: one for key, one in turn.ideal.records(turn.collection, turn.caller).items() if holds(one)}
+    # The ideal node lacks `changed_by`, which a search reads too.
+    listed = read(turn.host, f"/api/{turn.collection}").json
+    writers = {f"{turn.collection}/{one['id']}": one.get("changed_by") for one in listed}
+    records = turn.ideal.records(turn.collection, turn.caller)
+    return query, {key: one for key, one in records.items() if holds(one | {"changed_by": writers.get(key)})}
 
 
 def scores(turn: Turn, collection: str) -> dict[str, int]:
