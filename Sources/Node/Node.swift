@@ -95,7 +95,10 @@ public final class Node: Sendable {
     /// The passes of the scrub that have ended.
     package var scrubPassCount: Int { scrubPasses.value }
     /// Whether clients may read and write the store.
-    package var isServing: Bool { parts.map { $0.member?.gate.isOpen ?? true } == true && !awaitsFirstTables.isSet }
+    package var isServing: Bool {
+        guard let parts, parts.member?.gate.isOpen != false else { return false }
+        return !awaitsFirstTables.isSet && !parts.store.isOverwritten
+    }
 
     /// The replicas whose writes this node may lack, since it is not synced or is cut off from most of them. Empty
     /// otherwise. It is the `Sync-Missing` of the REST API, and has `unknown members` if the node cannot name them all.
@@ -108,6 +111,7 @@ public final class Node: Sendable {
     package var readiness: NodeReadiness {
         if life.isStopping { return .stopping }
         guard let parts else { return isOpening.isSet ? .opening : .starting }
+        if parts.store.isOverwritten { return .overwritten }
         let readiness: NodeReadiness =
             parts.store.diskFault == .hanging ? .diskHangs : parts.member?.readiness ?? .ready
         return readiness == .ready && awaitsFirstTables.isSet ? .opening : readiness

@@ -27,6 +27,7 @@ extension NodeReadiness {
         case .stale: "the node has heard nothing of the others for longer than cluster.max_staleness"
         case .catchingUp: "the node is still fetching what it has missed, and cluster.max_staleness is set"
         case .diskHangs: "the disk does not answer: a commit has hung for seconds"
+        case .overwritten: "another program has overwritten the database: restart the node, which tells how to go on"
         case .stopping: "the node is stopping"
         }
     }

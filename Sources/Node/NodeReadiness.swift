@@ -19,12 +19,14 @@ package enum NodeReadiness: Sendable, Equatable, CaseIterable {
     case catchingUp
     /// A call to the disk has not returned for seconds. Writes fail; reads are still tried.
     case diskHangs
+    /// Another file was copied over the database. The node serves no data.
+    case overwritten
     /// The node was told to stop. It may still serve data.
     case stopping
 
     /// In the order of the declaration.
     package static var allCases: [Self] {
         [.ready, .starting, .opening, .awaitingAddress] + Unavailability.allCases.map(closed)
-            + [.unreachable, .stale, .catchingUp, .diskHangs, .stopping]
+            + [.unreachable, .stale, .catchingUp, .diskHangs, .overwritten, .stopping]
     }
 }

@@ -24,7 +24,8 @@ extension Endpoint {
             response.headers[MissingReplicas.name] = MissingReplicas.text(of: missing)
             return response
         } catch {
-            guard var problem = error as? Problem ?? Problem(failure: error) else { throw error }
+            // The log needs the cause of a fault.
+            guard var problem = error as? Problem ?? Problem(failure: error), !problem.isFault else { throw error }
             problem.headers[MissingReplicas.name] = MissingReplicas.text(of: missing)
             throw problem
         }

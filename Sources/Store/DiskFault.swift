@@ -22,7 +22,7 @@ package enum DiskFault: String, Hashable, Sendable, CaseIterable {
         switch self {
         case .hanging: "the disk does not answer"
         case .full: "the disk is full"
-        case .failing: "the disk is read-only, or fails"
+        case .failing: "the disk is read-only or fails, or the database was moved; the log has the cause"
         }
     }
 }

@@ -13,6 +13,9 @@ extension Store {
     /// Why the disk takes no writes; `nil`: no fault is known. Read from memory.
     package var diskFault: DiskFault? { writer.queue.diskFault }
 
+    /// Whether another file was copied over the database, so that reads could show its rows.
+    package var isOverwritten: Bool { writer.queue.vitals.isOverwritten.isSet }
+
     /// Whether the writer stands still for good. As of the last `watchDisk`.
     package var isWriterStuck: Bool { writer.queue.isStuck || writer.queue.vitals.isLogLost.isSet }
 

@@ -60,8 +60,8 @@ final class HistoryTests: SingleNode {
             GET /api/_conflicts?collection=none -> 404
             GET /api/_conflicts -> 200 []
             """)
-        // A start without `history` is the purge.
-        for (history, count) in [(", history: 7d", 11), ("", nil), (", history: 7d", 1)] {
+        // A start with `history: 0s` is the purge.
+        for (history, count) in [(", history: 7d", 11), (", history: 0s", nil), (", history: 7d", 1)] {
             node.stop()
             node = try await run(http() + Self.collections.replacing(", history: 7d", with: history))
             let answer = try await client.get("/api/products/tea/history")

@@ -75,6 +75,9 @@ struct RecordReader {
         }
     }
 
+    /// See `TableReader.endsOpen`.
+    var endsOpen: Bool { if case .table(let table) = format { table.endsOpen } else { false } }
+
     /// See `CollectionFile.omissions`.
     var omissions: [String] { if case .database(let rows) = format { rows.omissions } else { [] } }
 

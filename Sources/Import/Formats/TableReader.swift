@@ -58,6 +58,8 @@ struct TableReader {
     let headerNotes: [String]
     /// Each name occurs once in the table of a collection.
     private(set) var columns: [String] = []
+    /// Whether neither a quote nor a line end shows that the last cell so far is whole.
+    private(set) var endsOpen: Bool = false
     private let input: TextInput
     private let names: FieldNames
     /// The cells of the header as they are written. Empty where the user has ruled out a second header.
@@ -169,6 +171,7 @@ struct TableReader {
                 }
                 note(.short, line)
             }
+            endsOpen = !row.hasLineEnd && row.quoted.last != row.cells.count - 1
             if input.line > line + (row.hasLineEnd ? 1 : 0) { note(.multiline, line) }
             (lastRow, hasRecords) = (hasRecords ? (cells, line) : nil, true)
             var fields = zip(columns, row.cells).map { Record.Field(name: $0, value: value(of: $1, line: line)) }

@@ -107,6 +107,9 @@ package struct CollectionFile {
         return notes + exported.notes + reader.notes + valueNotes + reader.doubts
     }
 
+    /// See `TableReader.endsOpen`.
+    var endsOpen: Bool { reader.endsOpen }
+
     /// The values so far that the records lack, as clauses for a `Loss`.
     var omissions: [String] {
         let undeclared: String =

@@ -60,6 +60,7 @@ package final class Importer {
     /// Checks all records of a source. For `--replace` it also finds the stored records that the source lacks.
     package func check(_ records: inout CollectionFile, of source: RecordSource) async throws {
         var missing = MissingTimes()
+        var openEnd = ImportBatch(.rows)
         defer {
             let notes: [String] = (source.table?.notes ?? []) + records.notes + missing.notes
             notes.map(source.locate).forEach(TerminalProgress.warn)
@@ -67,6 +68,7 @@ package final class Importer {
         try await check(.rows) {
             guard let next = try records.next() else { return nil }
             missing.note(next.json, from: next.source)
+            if records.endsOpen, case .object = next.json { openEnd.append(next.json, from: next.source) }
             return next
         }
         omissions = (source.table?.omissions ?? []) + records.omissions
@@ -86,6 +88,11 @@ package final class Importer {
         try await target.client.eachPageOfIDs(of: source.collection) { stored in
             var lacking: ArraySlice<String> = try stored.filter { try !records.ids.contains($0) }[...]
             try await check(.deletes) { lacking.popFirst().map { (.string($0), Record(fields: [], line: 0)) } }
+        }
+        if trial.tally.deleted > 0, try await updatesRecord(openEnd) {
+            omissions.append(
+                "the file seems cut off: it lacks records, and its last row has no line end and would change its record "
+                    + "(if the row is whole, add a line end)")
         }
         if trial.tally.created > 0, trial.tally.deleted > 0 {
             records.keyNotes.map(source.locate).forEach(TerminalProgress.warn)
@@ -142,6 +149,14 @@ package final class Importer {
             throw error
         }
         await writes.endRun()
+    }
+
+    private func updatesRecord(_ batch: ImportBatch) async throws -> Bool {
+        guard !batch.indices.isEmpty else { return false }
+        let pass = ImportPass(to: target, isDryRun: true)
+        try await pass.begin(first: batch.indices.count, of: batch)
+        try await pass.finish()
+        return pass.tally.updated > 0
     }
 
     /// `next` returns an array for the parts of a very large record.

@@ -75,6 +75,12 @@ package final class ForeignDatabase {
         } else {
             connection = try Connection.snapshot(of: path, mode: .inspection(isImmutable: false))
         }
+        // SQLite takes the missing end of a last page for zeros.
+        let pageBytes: Int64 = max(1, try connection.integer("PRAGMA page_size"))
+        let bytes = Int64(status.st_size)
+        if bytes % pageBytes != 0, try bytes / pageBytes < connection.integer("PRAGMA page_count") {
+            throw .corrupt(path: path, reason: "the file is cut off within a page")
+        }
         isOfNode = try Schema.version(of: connection, path: path) != nil
         self.connection = connection
     }

@@ -59,12 +59,13 @@ struct LeftCopy {
     private func refusal(partial: String) -> StoreError {
         let remains: String =
             system.size(of: partial) == 0
-            ? "" : "Otherwise 'auto-cluster-sync restore' makes a database from the intact rows of \(partial). "
+            ? "" : "Otherwise let 'auto-cluster-sync restore' make a database from the intact rows of \(partial), "
+                + "and move that into place. "
         return .cannotOpen(
             path: path,
             reason: "it was moved, removed or overwritten while the node ran, and the node could not save all of its "
-                + "data. If the former file still exists, move it back. \(remains)To go on with what is at \(path) "
-                + "then, run: \(Self.move(partial, to: system.unusedName(like: path + ".partial")))")
+                + "data. If the former file still exists, move it back. \(remains)Only then, to go on with what is at "
+                + "\(path), run: \(Self.move(partial, to: system.unusedName(like: path + ".partial")))")
     }
 
     /// The command that gives the file at the path, and its log, an unused name.

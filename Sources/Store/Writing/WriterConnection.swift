@@ -352,6 +352,7 @@ final class WriterConnection {
             if checkpointLock.take() { sample?.renew() }
         } else if sample?.hasChanged == true {
             files.isOverwritten.set(true)
+            vitals.isOverwritten.set(true)
             connection.keepLogOnClose()
         }
     }

@@ -207,10 +207,17 @@ final class WriterCore {
 
     /// See `FileRecovery`.
     func recoverFiles() throws(StoreError) {
-        guard let new = try recovery.recover(database, moving: &state) else { return }
+        let recovered: WriterConnection?
+        do { recovered = try recovery.recover(database, moving: &state) } catch {
+            // An idle node tells of it too. A simulated one meets it in its writes.
+            if database.files.system.vfsName == nil, database.files.fault != nil { noteFailure(error) }
+            throw error
+        }
+        guard let new = recovered else { return }
         let wasRemoved: Bool = !database.files.isFrozen || database.files.fault != nil
         database = new
         database.vitals.syncFailure.value = nil
+        database.vitals.isOverwritten.set(false)
         if wasRemoved { news.publish(OutsideChanges(recoveredFiles: 1)) }
     }
 }

@@ -31,6 +31,8 @@ final class WriterVitals: Sendable {
     let isLogOversized = AtomicFlag()
     /// Whether the log cannot be read back after a failed sync. Only a restart lets the writer go on.
     let isLogLost = AtomicFlag()
+    /// See `Store.isOverwritten`.
+    let isOverwritten = AtomicFlag()
     /// The size of the log when the writer last looked.
     let logBytes: LockedBox<Int64> = LockedBox(0)
     /// `nil` without a writer thread, so the simulator does not depend on the processor.

@@ -92,7 +92,9 @@ struct RescuedCommand: ParsableCommand {
             let (count, remaining) = (answer.integer("count") ?? 0, answer.integer("remaining") ?? 0)
             try result.show("\(verb): \(count). Still rescued: \(remaining).", .object(answer))
             guard all ? remaining == 0 : count == Set(externIDs.map { Array($0.utf8) }).count else {
-                throw CommandFailure("some of the chosen \(collection == nil ? "todos" : "records") \(otherwise)")
+                let advice: String = collection == nil && !all ? ". For records, name their --collection" : ""
+                throw CommandFailure(
+                    "some of the chosen \(collection == nil ? "todos" : "records") \(otherwise)\(advice)")
             }
         }
     }

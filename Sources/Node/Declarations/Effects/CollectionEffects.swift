@@ -19,10 +19,11 @@ struct CollectionEffects {
 
     static func removal(of old: CollectionDeclaration) -> [PossibleEffect] {
         let history: String = old.layout.history == nil ? "" : ". Its history ages out meanwhile"
+        let expiry: String = old.timeToLive == nil ? "" : ". Its records go on expiring"
         return [
             old.effect(
                 .hides, "The records of a removed collection are hidden, and stay stored",
-                advice: "To see them, declare the collection again\(history)", tally: .ifAny { _ in 1 }),
+                advice: "To see them, declare the collection again\(history)\(expiry)", tally: .ifAny { _ in 1 }),
             old.effect(
                 .refuses, "All requests for a removed collection will be refused",
                 advice: "Check that no client uses it"),
