@@ -75,6 +75,23 @@ def test_a_pipe_that_is_cut_off_writes_nothing(node: Node, options: list[str]) -
     has(refused(node, *options, text=text[:-20]), "cut off")
 
 
+@pytest.mark.parametrize("cut", [1, 10, 1_000])
+def test_a_database_that_is_cut_off_in_its_last_page_writes_nothing(
+    node: Node, cut: int, tmp_path: pathlib.Path
+) -> None:
+    script = "CREATE TABLE empty (id TEXT, name, price); INSERT INTO empty VALUES ('a', 'A', 1872)"
+    file = database(tmp_path / "a.db", script)
+    file.write_bytes(file.read_bytes()[:-cut])
+    has(refused(node, file, "--force"), "cut off")
+
+
+def test_a_table_that_is_cut_off_in_its_last_cell_needs_force(node: Node) -> None:
+    words = ["--collection", "products", "--replace"]
+    text = "id,name,price\n" + "".join(f"{row['id']},P,1\n" for row in PRODUCTS[:2_000])
+    has(loses(node, "omitted_values", *words, text=text[:-2]), "seems cut off")
+    assert "losses" not in json.loads(command(node, "import", *words, "--dry-run", "--json", text=text[:-1])[0])
+
+
 def test_a_fault_in_a_later_table_keeps_the_first_out(node: Node, tmp_path: pathlib.Path) -> None:
     file = database(tmp_path / "a.db", """
         CREATE TABLE empty (id TEXT PRIMARY KEY, name); INSERT INTO empty VALUES ('a', 'A');

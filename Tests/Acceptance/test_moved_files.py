@@ -197,6 +197,9 @@ def test_a_large_database_that_is_overwritten_is_named_as_lost(tmp_path):
         node.start_ready()
         node.ask("PUT", "/api/notes/last", {})
         overwrite(node, backup)
+        eventually("the idle node warns", lambda: "cannot_store" in str(node.info()["warnings"]))
+        for request in ["GET /api/notes/last", "GET /api/notes", "GET /health/ready"]:
+            Client(node).expect(503, request)
         Client(node).expect(503, "PUT /api/notes/refused", {})
         node.stop()
         require(node.database.read_bytes() == backup.read_bytes(), "the other file changed")

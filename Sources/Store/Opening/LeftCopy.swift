@@ -59,7 +59,8 @@ struct LeftCopy {
     private func refusal(partial: String) -> StoreError {
         let remains: String =
             system.size(of: partial) == 0
-            ? "" : "Otherwise let 'auto-cluster-sync restore' make a database from the intact rows of \(partial), "
+            ? ""
+            : "Otherwise let 'auto-cluster-sync restore' make a database from the intact rows of \(partial), "
                 + "and move that into place. "
         return .cannotOpen(
             path: path,
