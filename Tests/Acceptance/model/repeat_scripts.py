@@ -119,7 +119,8 @@ def a_restored_node_takes_the_repeat(scene: Scene, a: Host, b: Host, c: Host) ->
     cut(scene.world, c)
     start(scene.world, c)
     scene.repeat(c)
-    meet(scene, c, hits=205)
+    # The repeat has not seen the assignment, and counts on top until the nodes take it back.
+    meet(scene, c, lost=(200,), hits=205)
 
 
 @repeated
