@@ -50,7 +50,8 @@ private func records(
     try await products.put(tea, ifVersion: entry.version, concern: .majority)
     try await products.withIdempotencyKey(sale.id).update("tea") { $0.stock -= 2 }  // a counter: sends the difference
     try await otherNode.wait(for: node.syncToken())
-    _ = cheap
+    let mayBeStale = !node.missingReplicas.isEmpty  // the node is cut off, or not synced
+    _ = (cheap, mayBeStale)
 }
 
 private func routes(configuration: inout Node.Configuration) async throws {

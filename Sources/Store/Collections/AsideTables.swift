@@ -32,10 +32,7 @@ enum AsideTables {
     static func removeDeletedRecords(from aside: String, _ connection: borrowing Connection) throws(StoreError) {
         let hasID = try Statement("SELECT 1 FROM temp.pragma_table_info(?1) WHERE lower(name) = 'id'", on: connection)
         guard try hasID.run(aside) else { return }
-        let delete: String = """
-            DELETE FROM \(aside.quotedForSQL) AS aside WHERE EXISTS (SELECT 1 FROM acs_tombstones
-              WHERE extern_id = ?1 || '/' || aside.id)
-            """
+        let delete: String = "DELETE FROM \(aside.quotedForSQL) AS aside WHERE \(RecordTable.isDeleted)"
         try Statement(delete, on: connection).run(String(aside.prefix { $0 != " " }))
     }
 

@@ -219,6 +219,17 @@ extension RecordTable {
         "(SELECT bytes FROM acs_records _r WHERE _r.extern_id = '\(layout.name)/' || \(layout.quoted).id)"
     }
 
+    /// The size of the encoded record whose id in its collection is in the column `_id`.
+    static func size(in collection: String) -> String {
+        "(SELECT length(bytes) FROM acs_records WHERE extern_id = '\(collection)/' || _id)"
+    }
+
+    /// Whether the collection ?1 has a tombstone for the `id` of the present row of `aside`.
+    static let isDeleted: String = "EXISTS (SELECT 1 FROM acs_tombstones WHERE extern_id = ?1 || '/' || aside.id)"
+    /// At most ?3 keys of tombstones between ?1 and ?2.
+    static let deletedKeys: String =
+        "SELECT extern_id FROM acs_tombstones WHERE extern_id > ?1 AND extern_id < ?2 ORDER BY extern_id LIMIT ?3"
+
     /// The ids in their collection of the records that `select` names in its column `_id`. `substr` would end a text at a
     /// NUL.
     static func ids(of select: String, in collection: String) -> String {

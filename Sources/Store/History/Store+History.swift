@@ -130,7 +130,7 @@ extension Store {
                 }
                 let sums = try Statement(
                     """
-                    SELECT count(*), sum((SELECT length(bytes) FROM acs_records WHERE extern_id = '\(collection)/' || _id))
+                    SELECT count(*), sum(\(RecordTable.size(in: collection)))
                       FROM (SELECT DISTINCT id AS _id FROM \(HistoryTables.table(of: collection))
                         WHERE +place > \(try reader.connection.lastPlace(in: collection, upTo: time)) ORDER BY id)
                     """, on: reader.connection)

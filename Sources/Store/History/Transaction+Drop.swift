@@ -54,9 +54,7 @@ extension Transaction {
 
     /// One page of `Store.markDeletes`. Returns its last key; `nil` at the end.
     mutating func markDeletes(of collection: String, after last: String?) throws(StoreError) -> String? {
-        let next = try Statement(
-            "SELECT extern_id FROM acs_tombstones WHERE extern_id > ?1 AND extern_id < ?2 ORDER BY extern_id LIMIT ?3",
-            on: database.connection)
+        let next = try Statement(RecordTable.deletedKeys, on: database.connection)
         // The digit follows the slash.
         try next.bind([last ?? collection + "/", collection + "0"])
         try next.bind(Int64(max(1, dropPageBytes / 128)), at: 3)
