@@ -36,7 +36,7 @@ struct ConfigurationFaultTests {
                 "log_level (line 1): expected one of debug, info, warn, error, found \"loud\"",
                 "node.nmae (line 3): unknown key; expected one of name, site, transport, serf, http, database, backup",
                 "node.http.port (line 5): expected a port from 0 to 65535 (0: any free one), found \"eighty\"",
-                "node.database (line 6): expected a mapping with path, synchronous, collection_interval, tombstone_retention, query_timeout, found a single value",
+                "node.database (line 6): expected a mapping with path, synchronous, collection_interval, tombstone_retention, query_timeout, force_declarations, found a single value",
                 "cluster.seeds[0] (line 8): expected host:port or [address]:port with a port from 1 to 65535, "
                     + "found \"nowhere\"",
                 "cluster.seeds[1] (line 8): expected host:port or [address]:port with a port from 1 to 65535, found \"a:0\"",
