@@ -145,6 +145,10 @@ def test_other_fields_bring_all_records_and_a_time_without_history_ends_the_curs
         node.ask("DELETE", "/api/products/b")
         declaration["history"] = "1d"
         reload(node)
+        assert job.run() == ["b"]
+        for history in ["0s", "1d"]:
+            declaration["history"] = history
+            reload(node)
         job.begin_anew("does not reach")
 
 

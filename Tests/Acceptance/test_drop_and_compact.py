@@ -54,8 +54,9 @@ def test_a_refusal_names_the_replica_and_writes_nothing(sites: list[Node]) -> No
     # No record is crowded.
     assert command(office, *COMPACT[:-2]) == ("Compacted 0 records.\n", "")
     Client(office).expect(404, "POST /admin/collections/products/compact", {"id": "none"})
+    # Only the depot may have such records, whose history and conflicts would go.
+    has(command(office, "drop", "--collection", "notes", "--yes", status=1)[1], depot.name, "--force")
     assert office.info()["fingerprint"] == before
-    assert "losses" not in command(office, "drop", "--collection", "notes", "--yes", "--json")[0]
 
 
 @pytest.mark.parametrize("steps", ["drop", "drop create", "delete drop"])

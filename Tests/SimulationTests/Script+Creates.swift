@@ -15,15 +15,15 @@ extension Script {
         },
         Script(.presumedEnds, nodes: 3, "a write that a compaction has not seen is rescued") { world in
             let key: RowKey = Things.key(ByteString(World.recordKey))
-            func write(_ action: RecordWrite.Action, _ count: Int64, on index: Int) {
-                world.write(RecordWrite(action, key, [(Things.count, FieldValue(.integer(count)))]), on: index) { _ in }
+            func write(_ action: RecordWrite.Action, _ values: [RecordWrite.Value], on index: Int) {
+                world.write(RecordWrite(action, key, values), on: index) { _ in }
                 world.run(seconds: 1)
             }
             world.found(0..<3)
-            write(.create, 100, on: 0)
+            world.create(on: 0)
             world.cut([2])
-            write(.patch, 95, on: 2)
-            write(.compact, 100, on: 0)
+            write(.patch, [(Things.count, FieldValue(.integer(95)))], on: 2)
+            write(.compact, [], on: 0)
             world.mend([2])
             world.require("equal replicas") { $0.isWhole && $0.areEqual }
             return world.nodes.map { $0.replica.rescued(key)?[Things.count].count } == [nil, nil, 95]

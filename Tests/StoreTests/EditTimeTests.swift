@@ -53,6 +53,11 @@ struct EditTimeTests {
                     _ = try await to.merge(rows.compactMap { $0?.encoded })
                 }
             }
+            for (from, to) in [(store, peer), (peer, store)] {
+                let conflicts = try await from.items(
+                    of: .collection(Conflict.collection), after: nil, maxBytes: 1 << 20)
+                _ = try await to.merge(conflicts.compactMap(\.record).map { EncodedRow($0) })
+            }
         }
 
         /// The todos and the records that both stores end with.

@@ -113,7 +113,9 @@ struct ExportedLines {
         guard case .object(let stored) = record[ExportedRecord.member] else { return nil }
         var exported: ExportedRecord = unchanged
         noteUnshown(exported)
-        if stored["hidden"] == nil, let plain = plain(record, exported), ImportBatch.canSend(plain, from: record) {
+        if stored["hidden"] == nil, stored["expiry"] == nil, let plain = plain(record, exported),
+            ImportBatch.canSend(plain, from: record)
+        {
             return plain
         }
         for field in layout.fields where clearsMissingFields && field != .expiresAt {

@@ -31,14 +31,12 @@ extension Node {
         } else if !consent.isForced {
             page.notAsked = try await catchUpIfApart(on: nil)
         }
-        if consent.isDryRun || !page.notAsked.isEmpty {
+        if consent.isDryRun {
             do { page.count = try await store.recordCount(of: collection) } catch { throw NodeError(error) }
         }
-        if page.count > 0 {
-            page.losses = Loss.ofAbsent(
-                page.notAsked, "their changes to the dropped records are lost, except as rescued records on those nodes"
-            )
-        }
+        // Also without records here, a drop erases the history and the conflicts of all replicas.
+        page.losses = Loss.ofAbsent(
+            page.notAsked, "their changes to the dropped records are lost, except as rescued records on those nodes")
         try consent.check(page.losses)
         guard !consent.isDryRun else { return page }
         do {

@@ -105,8 +105,8 @@ def back_up(node: Node) -> pathlib.Path:
     return file
 
 
-def drop(node: Node, collection: str = "notes") -> None:
-    run(executable(), "drop", "--collection", collection, "--yes", "--url", node.url)
+def drop(node: Node, *flags: str, collection: str = "notes") -> None:
+    run(executable(), "drop", "--collection", collection, "--yes", *flags, "--url", node.url)
     same(node.ask("GET", f"/api/{collection}"), [], "the records after the drop")
 
 

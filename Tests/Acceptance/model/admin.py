@@ -121,7 +121,7 @@ def drop(turn: Turn) -> None:
     turn.world.note_drop(turn.collection)
     for key in turn.reach:
         turn.wrote(Change(deletes=True, by="drop"), key)
-    require_consent(turn, result, bool(result.deleted))
+    require_consent(turn, result, ends_records=True)
     require_named(turn, result.output)
 
 

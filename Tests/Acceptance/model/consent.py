@@ -42,6 +42,8 @@ def consent_to(turn: Turn, collection: str, *words: object, text: str = "", refu
             raise
         output = turn.command(*words, "--collection", collection, "--force", text=text, refusal=refusal)
         is_forced = True
+    if words[0] == "drop":
+        turn.world.ledger.drops[collection].append((next(turn.world.numbers), set(before)))
     return Result(output, is_forced, len(before), len(before.keys() - shown(turn.host, collection).keys()))
 
 

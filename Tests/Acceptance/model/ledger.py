@@ -2,7 +2,7 @@
 
 Each is shown, or was replaced by a write that had seen it, or is listed as a conflict or as rescued, or has expired.
 The ledger knows only what clients were told, and which requests had reached each node. A write on a lost disk reaches
-none. `--force` excuses nothing here, since even a forced command leaves conflicts or rescued records.
+none. Even a forced command leaves conflicts or rescued records of what it ends.
 
 Like invariants.py, this must import neither the ideal node nor its merge.
 """
@@ -29,12 +29,14 @@ class Fate(enum.Enum):
     CONFLICT = "conflict"
     RESCUED = "rescued"
     EXPIRED = "expired"
+    BEFORE_DROP = "written before a drop that lacked its record"
 
 
 class RareCase(enum.Enum):
     """The only exceptions, in the words of docs/rare-cases.md."""
 
     SECOND_RESCUE = "A node rescues one copy of each record"
+    SURVIVOR = "A record that only an absent node has survives a `drop`"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -135,6 +137,8 @@ class Ledger:
         # What nodes with these requests have shown after they met.
         self.merges: dict[Key, list[tuple[frozenset[Request], Record]]] = collections.defaultdict(list)
         self.gone: set[Value] = set()
+        # For each collection, the numbers of its drops and the records that these have deleted.
+        self.drops: dict[str, list[tuple[int, set[Key]]]] = collections.defaultdict(list)
 
     def note_conflict(self, number: int, conflict: Record) -> None:
         key, field, lost = f"{conflict['collection']}/{conflict['id']}", conflict["field"], conflict["lost"]
@@ -175,6 +179,9 @@ class Ledger:
             if trace.field == value.field and trace.number > first:
                 if (not value.is_increment and value.is_in(trace.content)) or (totals and trace.content in totals):
                     return trace.fate
+        key = value.request.key
+        if any(first < number and key not in ended for number, ended in self.drops[key.partition("/")[0]]):
+            return Fate.BEFORE_DROP
         has_expired = any(one.after and not unexpired(one.after) for one in requests - value.request.seen)
         return Fate.EXPIRED if has_expired else None
 
