@@ -45,7 +45,7 @@ def test_a_drop_purges_the_node_its_peer_and_a_node_that_was_away():
         await_settled(nodes)
         away.stop()
         assert traces(away.database)
-        drop(node, "--force")
+        drop(node, "notes", "--force")
         away.start()
         await_settled(nodes)
         # The index alone had over 300 KiB. The tombstones may still be there.

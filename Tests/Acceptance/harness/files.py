@@ -105,7 +105,7 @@ def back_up(node: Node) -> pathlib.Path:
     return file
 
 
-def drop(node: Node, *flags: str, collection: str = "notes") -> None:
+def drop(node: Node, collection: str = "notes", *flags: str) -> None:
     run(executable(), "drop", "--collection", collection, "--yes", *flags, "--url", node.url)
     same(node.ask("GET", f"/api/{collection}"), [], "the records after the drop")
 
