@@ -18,7 +18,7 @@ from .differences import Row
 from .hosts import ENTRIES, ENTRY, NUMBERS, PRODUCTS, TRANSFERS, WORK, Host
 from .ideal import Change, Ideal, Receipt, Write
 from .invariants import Audit, Caveat, Request
-from .ledger import Fate, Ledger, RareCase
+from .ledger import Fate, Ledger, RareCase, executions_of
 from .merging import Outcome, outcomes
 from .records import KEYS, PRODUCT_KEYS, TRANSFER_KEYS, UNEQUAL_KEYS, Key, by_key, collection_of, now, unexpired
 from .rights import reaches
@@ -266,7 +266,9 @@ class World:
             self.require_kept_conflicts(lists, merged)
 
     def require_kept_conflicts(self, lists: list[list[Record]], merged: Ideal) -> None:
-        """Each node lists a conflict until it is dismissed, or its collection is dropped. No run lasts a day."""
+        """Each node lists a conflict until it is dismissed, or its collection is dropped. No run lasts a day.
+
+        The nodes themselves dismiss the conflict of a request for which a later execution stands."""
         names = [
             {
                 (f"{one['collection']}/{one['id']}", one["field"], one["at"])
@@ -276,6 +278,11 @@ class World:
         ]
         self.conflicts = self.conflicts.union(*names) - {name[:3] for name in merged.dismissed}
         self.conflicts = {name for name in self.conflicts if name[2] > self.ended.get(collection_of(name[0]), "")}
+        repeated = {
+            key for key, requests in merged.requests.items()
+            if any(len(executions_of(one, requests)) > 1 for one in requests)
+        }
+        self.conflicts = {name for name in self.conflicts if name[0] not in repeated or any(name in on for on in names)}
         for host, found in zip(self.hosts, names, strict=True):
             require(self.conflicts <= found, f"{host.name} does not list the conflicts {self.conflicts - found}")
 
