@@ -30,6 +30,7 @@ class Fate(enum.Enum):
     RESCUED = "rescued"
     EXPIRED = "expired"
     BEFORE_DROP = "written before a drop that lacked its record"
+    BESIDE_REPEAT = "assigned beside a repeated increment"
 
 
 class RareCase(enum.Enum):
@@ -37,6 +38,7 @@ class RareCase(enum.Enum):
 
     SECOND_RESCUE = "A node rescues one copy of each record"
     SURVIVOR = "A record that only an absent node has survives a `drop`"
+    LISTED_ONCE = "The assignment of a counter is listed once"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -182,6 +184,11 @@ class Ledger:
         key = value.request.key
         if any(first < number and key not in ended for number, ended in self.drops[key.partition("/")[0]]):
             return Fate.BEFORE_DROP
+        if value.field == COUNTER and not value.is_increment:
+            # The nodes dismiss the conflict while they know only of the repeat.
+            later = requests - value.request.seen
+            if any(one.add and len(executions_of(one, requests)) > 1 for one in later):
+                return Fate.BESIDE_REPEAT
         has_expired = any(one.after and not unexpired(one.after) for one in requests - value.request.seen)
         return Fate.EXPIRED if has_expired else None
 
