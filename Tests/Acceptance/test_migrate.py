@@ -143,7 +143,11 @@ def test_imported_lives_are_extended_and_never_shortened(ttl):
     with items({"total": "integer"}, ttl=ttl or "never") as [node]:
         now = datetime.datetime.now(datetime.timezone.utc)
         ends = {"plain": now + datetime.timedelta(hours=1), "long": now + datetime.timedelta(days=900)}
-        lines = [{"id": name, "expires_at": end.isoformat(timespec="milliseconds")} for name, end in ends.items()]
+        # Without `created_at`, the file would choose the ends.
+        lines = [
+            {"id": name, "created_at": "2026-01-02T03:04:05Z", "expires_at": end.isoformat(timespec="milliseconds")}
+            for name, end in ends.items()
+        ]
         command(node, "import", "-", "--collection", "items", text="\n".join(map(json.dumps, lines)))
         for name, query in [("lasting", "?ttl=never"), ("past", "?ttl=1ms")]:
             node.ask("PUT", f"/api/items/{name}{query}", {"total": 1})

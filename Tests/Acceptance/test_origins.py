@@ -53,6 +53,8 @@ def test_a_restored_node_keeps_its_own_name(options, tmp_path):
             node.stop()
             remove_database(node)
             del node.settings["cluster"]
+            for key in ["serf", "transport"]:
+                node.settings["node"].pop(key, None)
             node.start_ready()
             node.ask("PUT", TEA, {"price": 1})
         run(executable(), "backup", tmp_path / "copy.db", "--url", node.url)
