@@ -108,7 +108,8 @@ def test_long_values_leave_a_full_disk_at_once(tmp_path: pathlib.Path, way: str)
             drop(node)
         else:
             node.stop()
-            node.settings["collections"] = {"notes" if way == "history" else "others": {"fields": {"text": "string"}}}
+            name = "notes" if way == "history" else "others"
+            node.settings["collections"] = {name: {"fields": {"text": "string"}, "history": "0s"}}
             node.start_ready()
         if way == "declaration":
             client.expect(200, "GET /api/others")
