@@ -71,19 +71,21 @@ class Trace:
 
 
 def values_of(request: Request) -> Iterator[Value]:
-    """A write that repeats what its node shows adds no value, and neither does a default."""
+    """A write that repeats what its node shows adds no value, and neither does a default. An undo may create its
+    record anew, so what it leaves out is no value either."""
     before = request.before or EMPTY | {"banned": False}
     for field, content in (request.after or {}).items():
         if field in AUTOMATIC or (field in GUARDED and request.is_of_user):
             continue
         if field == SET:
-            yield from (Value(request, SET, tag in content, tag) for tag in sorted({*content} ^ {*before[SET]}))
+            tags = {*content} - {*before[SET]} if request.restores else {*content} ^ {*before[SET]}
+            yield from (Value(request, SET, tag in content, tag) for tag in sorted(tags))
         elif field == COUNTER:
             if content - request.add != before[COUNTER]:
                 yield Value(request, COUNTER, content - request.add)
             if request.add:
                 yield Value(request, COUNTER, request.add, is_increment=True)
-        elif content != before.get(field):
+        elif content != before.get(field) and not (request.restores and content is None):
             yield Value(request, field, content)
 
 
@@ -185,9 +187,8 @@ class Ledger:
         if any(first < number and key not in ended for number, ended in self.drops[key.partition("/")[0]]):
             return Fate.BEFORE_DROP
         if value.field == COUNTER and not value.is_increment:
-            # The nodes dismiss the conflict while they know only of the repeat.
-            later = requests - value.request.seen
-            if any(one.add and len(executions_of(one, requests)) > 1 for one in later):
+            # A node dismisses the conflict while it knows of no other increment than a repeated one.
+            if any(one.add and len(executions_of(one, requests)) > 1 for one in requests):
                 return Fate.BESIDE_REPEAT
         has_expired = any(one.after and not unexpired(one.after) for one in requests - value.request.seen)
         return Fate.EXPIRED if has_expired else None
