@@ -107,16 +107,18 @@ def test_a_dry_run_tells_what_the_import_does_and_the_node_logs_that() -> None:
         done = json.loads(command(node, *arguments, "--force", "--json", text=text)[0])
         same({**done, "dry_run": True}, foreseen, "the counts of the import")
         has(command(node, *arguments, text="id,name\nk0,\n", status=1)[1], "line 2, name: the value is empty")
-        command(node, "import", "--force", text=todos)
+        for _ in range(2):
+            command(node, "import", "--force", text=todos)
 
         def logged() -> list[str]:
             return [line for line in node.log.read_text().splitlines() if "import.created" in line]
 
-        eventually("the log has three imports", lambda: len(logged()) >= 3)
-        first, second, third = logged()
+        eventually("the log has four imports", lambda: len(logged()) >= 4)
+        first, second, third, fourth = logged()
         has(first, "collection=items", "import.created=2500")
         has(second, "import.created=1", "import.updated=1", "import.deleted=2498", "import.skipped=1")
-        has(third, "collection=todos", "import.skipped=1")
+        has(third, "collection=todos", "import.created=1")
+        has(fourth, "collection=todos", "import.skipped=1")
 
 
 def test_replace_refuses_on_a_terminal_too() -> None:

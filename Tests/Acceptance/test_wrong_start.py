@@ -134,6 +134,7 @@ def test_an_undeclared_history_ages_out_by_its_last_limit() -> None:
     with cluster(1, {"collections": notes("1h")}) as (node,):
         node.ask("PUT", NOTE, {"text": "private"})
         node.ask("DELETE", NOTE)
+        node.settings["node"]["database"]["force_declarations"] = True
         restart(node, notes("1s"))
         restart(node, {})
         tables: str = "SELECT name FROM sqlite_schema WHERE name GLOB 'acs_history:*'"
