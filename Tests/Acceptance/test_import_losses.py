@@ -82,7 +82,8 @@ def test_a_database_that_is_cut_off_in_its_last_page_writes_nothing(
     script = "CREATE TABLE empty (id TEXT, name, price); INSERT INTO empty VALUES ('a', 'A', 1872)"
     file = database(tmp_path / "a.db", script)
     file.write_bytes(file.read_bytes()[:-cut])
-    has(refused(node, file, "--force"), "cut off")
+    has(command(node, "import", file, "--force", status=1)[1], "cut off")
+    assert node.ask("GET", "/api/empty") == []
 
 
 def test_a_table_that_is_cut_off_in_its_last_cell_needs_force(node: Node) -> None:

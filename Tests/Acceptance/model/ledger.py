@@ -56,6 +56,10 @@ class Value:
         verb = "+=" if self.is_increment else "=" if self.element is None else f"has {self.element}:"
         return f"{self.field} {verb} {self.content!s:.20} (request {self.request.number} of {self.request.caller})"
 
+    @property
+    def is_absence(self) -> bool:
+        return self.content is None or (self.element is not None and not self.content)
+
     def is_in(self, content: object) -> bool:
         return content == self.content if self.element is None else (self.element in (content or [])) == self.content
 
@@ -71,21 +75,19 @@ class Trace:
 
 
 def values_of(request: Request) -> Iterator[Value]:
-    """A write that repeats what its node shows adds no value, and neither does a default. An undo may create its
-    record anew, so what it leaves out is no value either."""
+    """A write that repeats what its node shows adds no value, and neither does a default."""
     before = request.before or EMPTY | {"banned": False}
     for field, content in (request.after or {}).items():
         if field in AUTOMATIC or (field in GUARDED and request.is_of_user):
             continue
         if field == SET:
-            tags = {*content} - {*before[SET]} if request.restores else {*content} ^ {*before[SET]}
-            yield from (Value(request, SET, tag in content, tag) for tag in sorted(tags))
+            yield from (Value(request, SET, tag in content, tag) for tag in sorted({*content} ^ {*before[SET]}))
         elif field == COUNTER:
             if content - request.add != before[COUNTER]:
                 yield Value(request, COUNTER, content - request.add)
             if request.add:
                 yield Value(request, COUNTER, request.add, is_increment=True)
-        elif content != before.get(field) and not (request.restores and content is None):
+        elif content != before.get(field):
             yield Value(request, field, content)
 
 
@@ -106,6 +108,8 @@ def standing(requests: frozenset[Request]) -> list[Value]:
         executions = executions_of(value.request, requests)
         return not ended.isdisjoint(executions) or not replaced[value.field, value.element].isdisjoint(executions)
 
+    # An undo may create its record anew, and what a create leaves out is no value.
+    values = [value for value in values if not (value.request.restores and value.is_absence)]
     return [value for value in values if not is_replaced(value)]
 
 
