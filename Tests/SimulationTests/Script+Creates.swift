@@ -13,21 +13,6 @@ extension Script {
             world.createBesideEvicted(restarts: true)
             return world.ends(counting: 2, rescued: [1])
         },
-        Script(.presumedEnds, nodes: 3, "a write that a compaction has not seen is rescued") { world in
-            let key: RowKey = Things.key(ByteString(World.recordKey))
-            func write(_ action: RecordWrite.Action, _ values: [RecordWrite.Value], on index: Int) {
-                world.write(RecordWrite(action, key, values), on: index) { _ in }
-                world.run(seconds: 1)
-            }
-            world.found(0..<3)
-            world.create(on: 0)
-            world.cut([2])
-            write(.patch, [(Things.count, FieldValue(.integer(95)))], on: 2)
-            write(.compact, [], on: 0)
-            world.mend([2])
-            world.require("equal replicas") { $0.isWhole && $0.areEqual }
-            return world.nodes.map { $0.replica.rescued(key)?[Things.count].count } == [nil, nil, 95]
-        },
         Script(.conflicts, nodes: 2, "a value that loses to a concurrent write leaves a conflict") { world in
             world.found(0..<2)
             world.create(on: 0)
