@@ -33,7 +33,7 @@ extension Schema {
     fileprivate static let importRequest = closedObject(
         named: "Import", [.required("todos", array(of: importedTodo)), dryRunOfImport, totalsOfImport, .force])
     private static let total: Schema = integer(0...1 << 50)
-    fileprivate static let totalsOfImport: Property = .optional(
+    fileprivate static let totalsOfImport: Property = .notNull(
         "totals",
         closedObject(
             named: "ImportTotals",
