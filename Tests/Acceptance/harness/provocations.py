@@ -148,9 +148,9 @@ def office_and_till(folder: pathlib.Path, transport: str = "udp", profile: str =
         yield Sites(office, till)
 
 
-def apply(node: Node, collections: dict[str, Any]) -> str:
+def apply(node: Node, collections: dict[str, Any], *flags: str) -> str:
     text = json.dumps({"collections": collections})
-    return run(executable(), "apply", "-", "--yes", "--url", node.url, text=text)
+    return run(executable(), "apply", "-", "--yes", *flags, "--url", node.url, text=text)
 
 
 def restart(*nodes: Node) -> None:
@@ -387,7 +387,7 @@ def large_record(sites: Sites) -> Iterator[None]:
     sites.till.ask("PATCH", "/api/notes/large", {"tags": {"$add": [str(number) for number in range(1_100)]}})
     yield
     sites.till.ask("DELETE", "/api/notes/large")
-    apply(sites.office, COLLECTIONS | {"notes": {"fields": COLLECTIONS["notes"]["fields"]}})
+    apply(sites.office, COLLECTIONS | {"notes": {"fields": COLLECTIONS["notes"]["fields"], "history": "0s"}}, "--force")
 
 
 # This one is the last, since admin commands need a token afterwards.
