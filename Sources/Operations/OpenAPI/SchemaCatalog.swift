@@ -52,8 +52,9 @@ struct SchemaCatalog {
         case .integer(let range):
             object.append("type", type("integer"))
             object.append("format", "int64")
-            object.append("minimum", .number(String(range.lowerBound)))
-            object.append("maximum", .number(String(range.upperBound)))
+            // The format implies the widest bounds. A tool that reads numbers as doubles would round them out of range.
+            if range.lowerBound > .min { object.append("minimum", .number(String(range.lowerBound))) }
+            if range.upperBound < .max { object.append("maximum", .number(String(range.upperBound))) }
         case .number: object.append("type", type("number"))
         case .boolean: object.append("type", type("boolean"))
         case .null: object.append("type", "null")
