@@ -10,7 +10,8 @@ extension EncodedRow {
         guard let other = other?.row, case let life = row.presence.stamp, life != other.presence.stamp,
             other.presence.stamp != .least, !row.isDeleted, !other.isDeleted, watermark.covers(life)
         else { return false }
-        // The fields of a todo name no life. An edit after the watermark's time is none of the deleted values.
+        // The merge drops the edits of the earlier todo. Those up to the watermark's time count all the same, so that their
+        // node rescues its row.
         let edits: [(Stamp?, Stamp?)] = [
             (row.text?.stamp, other.text?.stamp), (row.completed?.stamp, other.completed?.stamp),
         ]

@@ -63,7 +63,10 @@ extension EncodedRow {
     ///
     /// Only the holder of the expired version ends it. An arriving one is left out, since its renewal may come next.
     package func meeting(_ stored: EncodedRow?, at wall: WallReading) -> (row: EncodedRow, isWritten: Bool) {
-        guard let stored, let ours = stored.record, let theirs = record else { return (self, false) }
+        guard let stored else { return (self, false) }
+        guard let ours = stored.record, let theirs = record else {
+            return (row.repairing(stored.row).map { EncodedRow($0) } ?? self, false)
+        }
         if theirs.succeeds(ours, at: wall.confirmedMilliseconds) { return (EncodedRow(theirs.ending(ours)), true) }
         if ours.succeeds(theirs, at: wall.confirmedMilliseconds) { return (stored, false) }
         return theirs.keepingEdits(beside: ours).map { (EncodedRow($0), true) } ?? (self, false)

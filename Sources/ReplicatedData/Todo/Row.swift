@@ -1,13 +1,11 @@
-/// A todo as replicas exchange it: a product of three registers, and so a lattice under `merged(with:)`.
+/// A todo as replicas exchange it. It is a lattice under `merged(with:)`: the row with the later presence wins whole, and
+/// rows with the same presence merge by field. So an edit of a deleted todo never shows in a later one with its key.
 ///
 /// Rules for every row (`isValid`), besides its limits:
 /// - No stamp is later than the year 9999.
 /// - A created row has text and completed, stamped no earlier than presence, since a create stamps all three.
-/// - A deleted row has no register that was stamped before the delete. It keeps a later one, though it is not shown: a
-///   create with an older text may still arrive.
-///
-/// So it makes no difference whether superseded registers are dropped before or after a merge: a create that beats the
-/// delete brings registers that beat the dropped ones.
+/// - A deleted row has no register that was stamped before the delete. Releases up to 0.8.0 kept later ones, which are
+///   not shown, and go with the tombstone.
 package struct Row: Hashable, Sendable {
     /// Longest key that is stored or accepted, in bytes.
     package static let maxKeyBytes = 4 * 1024
@@ -15,6 +13,9 @@ package struct Row: Hashable, Sendable {
     package static let maxTextBytes = 256 * 1024
     /// 0001-01-01 to 9999-12-31: the dates that `created_at` can show.
     package static let createdRange: ClosedRange<Int64> = -62_135_596_800_000...Stamp.maxMilliseconds
+    /// The end of the first day of 2026, before the first start of any node. Todos from a database of the Go service are
+    /// stamped earlier than this.
+    package static let takeOverEnd: HybridTime = HybridTime(milliseconds: 1_767_312_000_000)
 
     /// Identifies the todo on every node: its `extern_id`.
     package let key: ByteString
@@ -89,30 +90,40 @@ package struct Row: Hashable, Sendable {
     /// The least upper bound of both rows. Both must be valid and have the same key. The result is valid.
     package func merged(with other: Row) -> Row {
         precondition(key == other.key, "merging rows of two keys")
-        var row = Row(
-            key: key, presence: presence.merged(with: other.presence),
-            text: Self.merged(text, other.text), completed: Self.merged(completed, other.completed))
-        row.dropSuperseded()
-        return row
+        guard presence.stamp != other.presence.stamp else {
+            var row: Row = takingFields(of: other, from: .zero)
+            row.presence = presence.merged(with: other.presence)
+            return row
+        }
+        let (earlier, later): (Row, Row) = presence.stamp < other.presence.stamp ? (self, other) : (other, self)
+        guard later.presence.stamp.time < Self.takeOverEnd else { return later }
+        // Each node of the Go service had a copy of the todo, and each copy gets a presence of its own. No delete lies
+        // between those, so the edits since the take-over hold for all of them.
+        return later.takingFields(of: earlier, from: Self.takeOverEnd)
+    }
+
+    /// The sound one of two living rows, with the edits that clients have made to the damaged one; `nil`: both are sound,
+    /// or both damaged. A damaged row has lost the stamp of its presence, so a merge would drop those edits.
+    func repairing(_ other: Row) -> Row? {
+        guard (presence.stamp == .least) != (other.presence.stamp == .least), !isDeleted, !other.isDeleted else {
+            return nil
+        }
+        let (damaged, sound): (Row, Row) = presence.stamp == .least ? (self, other) : (other, self)
+        return sound.takingFields(of: damaged, from: .zero)
     }
 
     /// This row, deleted at `stamp`, which must be later than all of its stamps.
     package func deleted(at stamp: Stamp) -> Row {
-        var row = self
-        row.presence = Register(.deleted, stamp)
-        row.dropSuperseded()
-        return row
+        Row(key: key, presence: Register(.deleted, stamp), text: nil, completed: nil)
     }
 
-    private mutating func dropSuperseded() {
-        guard isDeleted else { return }
-        if let text, text.stamp < presence.stamp { self.text = nil }
-        if let completed, completed.stamp < presence.stamp { self.completed = nil }
-    }
-
-    private static func merged<Value>(_ left: Register<Value>?, _ right: Register<Value>?) -> Register<Value>? {
-        guard let left else { return right }
-        guard let right else { return left }
-        return left.merged(with: right)
+    /// This row with the later fields of `other`, among those that are stamped from this time on.
+    package func takingFields(of other: Row, from time: HybridTime) -> Row {
+        func later<Value>(_ own: Register<Value>?, _ theirs: Register<Value>?) -> Register<Value>? {
+            guard let theirs, theirs.stamp.time >= time else { return own }
+            return own?.merged(with: theirs) ?? theirs
+        }
+        return Row(
+            key: key, presence: presence, text: later(text, other.text), completed: later(completed, other.completed))
     }
 }

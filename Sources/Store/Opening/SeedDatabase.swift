@@ -73,7 +73,7 @@ struct ForeignTodo {
     }
 
     /// The beginning of 2026, before the first start of any node. Each millisecond after it becomes a 64th of a unit of
-    /// `HybridTime`, so that the time until the year 9999 becomes 17 hours.
+    /// `HybridTime`, so that the time until the year 9999 becomes 17 hours. They end before `Row.takeOverEnd`.
     static let firstStart: Int64 = 1_767_225_600_000
 }
 

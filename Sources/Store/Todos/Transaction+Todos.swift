@@ -51,6 +51,6 @@ extension Transaction {
         let row: Row = .created(
             key: key.text, text: ByteString(write.text ?? ""), completed: write.isCompleted == true,
             atMilliseconds: shown, stamp: stamp)
-        return EncodedRow(tombstone.map(row.merged) ?? row)
+        return EncodedRow(row)
     }
 }

@@ -104,8 +104,7 @@ package struct MemoryReplica: Replica, Sendable {
         guard visible(key) == nil else { return nil }
         let earlier = max(rows[key]?.row.latestStamp.time ?? .zero, gc.timeBeforeCreate(by: nodeID, at: wall))
         let stamp: Stamp = nextStamp(after: earlier, at: wall)
-        var row = Row.created(key: key, text: text, atMilliseconds: wall.milliseconds, stamp: stamp)
-        if let old = rows[key]?.row { row = old.merged(with: row) }
+        let row = Row.created(key: key, text: text, atMilliseconds: wall.milliseconds, stamp: stamp)
         noteWrite(of: EncodedRow(row), over: nil, at: wall)
         return put(EncodedRow(row))
     }
