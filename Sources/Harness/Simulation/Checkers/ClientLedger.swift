@@ -4,7 +4,8 @@ internal import Transport
 /// What clients did and were told. The checkers of data rely on nothing else.
 ///
 /// The ledger keeps every write to every register, and judges replicas by one rule: the write with the greatest (time,
-/// origin) stands. In a record, only the writes of lives that no delete has ended count. The rule is written out here again, so that a mistake in `Row.merged` does not hide itself.
+/// origin) stands. In a record, only the writes of lives that no delete has ended count, and in a todo those of its latest
+/// create. The rule is written out here again, so that a mistake in `Row.merged` does not hide itself.
 package struct ClientLedger: Sendable {
     /// One write to one register.
     struct Version<Value: Hashable & Sendable>: Sendable {
@@ -15,6 +16,14 @@ package struct ClientLedger: Sendable {
         var isAcknowledged: Bool
         /// For a field of a record, if the outcome is known.
         var field: UserRecord.Field?
+        /// For a write to a todo: the presence that it has met, or made.
+        var life: Stamp?
+
+        /// Whether the row is a later todo than the one that this write has met.
+        func hasEnded(in row: Row?) -> Bool {
+            guard let life, let row else { return false }
+            return life < row.presence.stamp
+        }
 
         func isLater(than other: Stamp) -> Bool {
             (stamp.time.rawValue, stamp.origin.rawValue) > (other.time.rawValue, other.origin.rawValue)
@@ -58,6 +67,23 @@ package struct ClientLedger: Sendable {
             todo.text.removeAll { $0.field.map { $0.life < end } ?? false }
             todo.completed.removeAll { $0.field.map { $0.life < end } ?? false }
             return todo
+        }
+
+        /// Without the writes to the todos that this row has replaced.
+        func since(_ row: Row?) -> Todo {
+            var todo: Todo = self
+            todo.text.removeAll { $0.hasEnded(in: row) }
+            todo.completed.removeAll { $0.hasEnded(in: row) }
+            return todo
+        }
+
+        /// Whether the row has a write to an earlier todo. A damaged row does not tell which todo it was.
+        func hasEarlierWrite(in row: Row) -> Bool {
+            func isEarlier<Value>(_ versions: [Version<Value>], _ stamp: Stamp?) -> Bool {
+                let writes: [Version<Value>] = versions.filter { $0.stamp == stamp }
+                return !writes.isEmpty && writes.allSatisfy { $0.life != .least && $0.hasEnded(in: row) }
+            }
+            return isEarlier(text, row.text?.stamp) || isEarlier(completed, row.completed?.stamp)
         }
 
         /// Without the writes that these rescued records have. A create that never saw them may be later.
@@ -122,7 +148,7 @@ package struct ClientLedger: Sendable {
             guard let register, register.stamp == stamp else { return nil }
             return Version(
                 value: register.value, stamp: stamp, span: span, isAcknowledged: isAcknowledged,
-                field: record?.fields.shown(name))
+                field: record?.fields.shown(name), life: Things.key(row.key).kind == .todo ? row.presence.stamp : nil)
         }
         if !row.isDeleted, row.presence.stamp == stamp, Things.key(row.key).kind == .record {
             let seen: Stamp = before.map { Stamp(time: $0.latestStamp.time.successor, origin: NodeID(0)) } ?? .least
@@ -138,7 +164,7 @@ package struct ClientLedger: Sendable {
     /// Whether `row` shows an acknowledged write, and `held` has neither that write nor a later one that replaces it.
     func isLacking(_ row: EncodedRow, in held: EncodedRow?) -> Bool {
         guard let todo = todos[row.key.text] else { return false }
-        guard let record = row.record else { return isLacking(row.row, todo, in: held?.row) }
+        guard let record = row.record else { return isLacking(row.row, todo.since(held?.row), in: held?.row) }
         let written: [UserRecord.Field] =
             todo.text.filter(\.isAcknowledged).compactMap(\.field)
             + todo.completed.filter(\.isAcknowledged).compactMap(\.field)
@@ -172,6 +198,9 @@ package struct ClientLedger: Sendable {
                         // A later create that never saw a delete does not hold it.
                         if version.value as? Presence == .deleted, let record = row.record {
                             return record.since >= version.stamp
+                        }
+                        if let life = version.life, life != .least, life != row.header.presenceStamp {
+                            return life < row.header.presenceStamp
                         }
                         return version.field.flatMap { row.record?.settles($0) } ?? (stamp(row.todo) >= version.stamp)
                     }
@@ -219,8 +248,11 @@ extension ClientLedger {
                 continue
             }
             if rows[key] == nil, !hasUncollectedCreate(of: key, graveyard) { continue }
-            let expected: Todo = todo.living.without(graveyard.rescued[key] ?? [])
+            let expected: Todo = todo.living.since(rows[key]?.todo).without(graveyard.rescued[key] ?? [])
             if let fault = Self.loss(expected, rows[key]?.todo) { report(fault, "\(key)") }
+            if let row = rows[key]?.todo, todo.hasEarlierWrite(in: row) {
+                report(.resurrection, "\(key) has an edit of an earlier todo")
+            }
             if let record = rows[key]?.record, !record.isDeleted,
                 record.fields.contains(where: {
                     $0.life < todo.ends.certain && $0.life != .least && !graveyard.isContested(key, $0.life)
@@ -239,7 +271,7 @@ extension ClientLedger {
     func contestedLosses(in replica: any Replica, _ graveyard: Graveyard) -> [(ExcuseLedger.Write, Excuse)] {
         let rows: [ByteString: EncodedRow] = replica.rows
         return graveyard.contested.flatMap { key, contest -> [(ExcuseLedger.Write, Excuse)] in
-            guard let todo = todos[key], case let presence = Self.latest(todo.presence)?.stamp ?? .least,
+            guard let todo = todos[key]?.since(rows[key]?.todo), case let presence = Self.latest(todo.presence)?.stamp ?? .least,
                 graveyard.isContested(key, presence) || graveyard.rescued[key] != nil,
                 rows[key]?.todo.isDeleted == false || !graveyard.hasEnded(key, presence),
                 Self.loss(todo.living, rows[key]?.todo) != nil

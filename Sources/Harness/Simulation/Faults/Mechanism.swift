@@ -164,7 +164,7 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case keyRetries
     /// A member that has missed a new key is told its name.
     case keyWatch
-    /// A merge drops the fields that are older than a record's create, with `StoreKind.memory`.
+    /// A merge drops the fields of a deleted record or todo from its successor, with `StoreKind.memory`.
     case fieldDrop
     /// A write keeps the fields that its node does not declare.
     case unknownFields

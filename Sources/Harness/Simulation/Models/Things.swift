@@ -98,8 +98,12 @@ extension EncodedRow {
 }
 
 extension EncodedRow {
-    /// A living record with the fields of its earlier version that it lacks. See `Mechanism.fieldDrop`.
+    /// A living record with the fields of its earlier version that it lacks, or a todo with the later ones. See
+    /// `Mechanism.fieldDrop`.
     func keepingFields(of earlier: EncodedRow?) -> EncodedRow {
+        if let earlier, key.kind == .todo, !header.isDeleted {
+            return EncodedRow(row.takingFields(of: earlier.row, from: .zero))
+        }
         guard let record, !record.isDeleted, let fields = earlier?.record?.fields else { return self }
         let lacking = fields.shown.filter { record[$0.name] == .null }
         return EncodedRow(

@@ -301,8 +301,8 @@ struct PromisedRow {
     /// Whether `row` keeps the promise. A later delete also settles what was promised for text and tick.
     func isHeld(by row: Row) -> Bool {
         guard row.presence.stamp >= presence else { return false }
-        // A later create of a record begins a life with writes of its own.
-        if row.presence.stamp > presence, Things.key(row.key).kind == .record { return true }
+        // A later create begins a life with writes of its own.
+        if row.presence.stamp > presence { return true }
         let end = row.isDeleted ? row.presence.stamp : nil
         func isThere(_ needed: Stamp?, _ held: Stamp?) -> Bool {
             guard let needed else { return true }
