@@ -70,9 +70,10 @@ node:
     # The path under which a proxy shows the API, such as /shop. Links and /docs then have the path, and requests may
     # come with it or without.
     base_path:
-    # true: a balancer spreads the requests of one client over the nodes. Paths, tags and cursors of todos then hold on
-    # every node, and a request by numeric id is refused. Set it on all nodes.
-    balanced: false
+    # true: a balancer spreads the requests of one client over the nodes. Tags and cursors of todos then hold on every
+    # node, and a request by numeric id is refused. Set it on all nodes. Default: true in a cluster, for a request with
+    # a proxy's header such as X-Forwarded-For.
+    balanced:
     # host:port of a second listener for probes and scrapes. It serves only /health/* and /metrics, without TLS and API
     # tokens: bind it where only probes and scrapes reach it. The first listener serves them too.
     admin:

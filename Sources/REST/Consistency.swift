@@ -8,7 +8,6 @@ internal import ACSStore
 internal import AutoClusterSyncNode
 internal import HTTPTypes
 internal import HummingbirdCore
-internal import Logging
 
 /// `Sync-Token` and write concern, around the operations on todos and records. See docs/concurrent-writes.md.
 final class Consistency: Sendable {
@@ -26,15 +25,11 @@ final class Consistency: Sendable {
     let keyedWrites: KeyedWrites
     private let parts: NodeParts
     private let seats: SharedRoom
-    private let logger: Logger
-    /// Set when there is no reason to warn of a balancer, or no longer.
-    private let isBalancerKnown: AtomicFlag = AtomicFlag()
 
-    init(parts: NodeParts, seats: SharedRoom, logger: Logger) {
+    init(parts: NodeParts, seats: SharedRoom) {
         self.seats = seats
         keyedWrites = KeyedWrites(parts.node)
-        (self.parts, self.logger) = (parts, logger)
-        isBalancerKnown.set(parts.isBalanced)
+        self.parts = parts
     }
 
     /// The endpoint with tokens. `concerns`: those of a write without `w`.
@@ -101,8 +96,7 @@ final class Consistency: Sendable {
     }
 
     private func tokenText(in arguments: Arguments) -> String? {
-        if !isBalancerKnown.isSet { lookForBalancer(arguments.headers) }
-        return arguments.asksForLatest ? nil : arguments.text(Operation.Parameter.syncToken.name)
+        arguments.asksForLatest ? nil : arguments.text(Operation.Parameter.syncToken.name)
     }
 
     /// Waits for the concerns, also after a failure that tells of the stored state.
@@ -132,15 +126,6 @@ final class Consistency: Sendable {
     private func add(_ token: SyncToken, _ write: Confirmation, to headers: inout HTTPFields) throws {
         headers.append(HTTPField(name: .syncToken, value: try parts.node.text(of: token, with: write)))
         if let end = write.end { headers.append(HTTPField(name: .syncReplicas, value: String(end.replicaCount))) }
-    }
-
-    private func lookForBalancer(_ headers: HTTPFields) {
-        guard headers.contains(.forwarded) || headers.contains(.forwardedFor), isBalancerKnown.setFirst() else {
-            return
-        }
-        logger.warning(
-            "A request has come through a proxy: if that leads to several nodes, set node.http.balanced: true, since the id of a todo names another todo on each node"
-        )
     }
 }
 
@@ -200,8 +185,6 @@ extension ACSOperations.Operation.Parameter {
 extension HTTPField.Name {
     fileprivate static let syncToken: Self = named("Sync-Token")
     fileprivate static let syncReplicas: Self = named("Sync-Replicas")
-    fileprivate static let forwarded: Self = named("Forwarded")
-    fileprivate static let forwardedFor: Self = named("X-Forwarded-For")
 
     static func named(_ text: String) -> Self {
         guard let name = Self(text) else { preconditionFailure("\(text) is no name of a header") }

@@ -59,7 +59,7 @@ package struct NodeAPI: Sendable {
         let feed: EventFeed = EventFeed(nodeName: settings.nodeName, limits: EventLimits(limits))
         let imports: ImportEndpoints = ImportEndpoints(node, feed: feed)
         var common: API = API.node(
-            TodoEndpoints(service: node, isBalanced: parts.isBalanced, lists: lists, basePath: basePath),
+            TodoEndpoints(service: node, isBalanced: settings.isBalanced, lists: lists, basePath: basePath),
             health: health,
             further: [feed.endpoint] + AdminEndpoints(parts: parts).all + [imports.ofTodos]
                 + RosterEndpoints(parts: parts).all,
@@ -71,7 +71,7 @@ package struct NodeAPI: Sendable {
         }
         common.endpoints =
             parts.isEmbedded ? health.all : common.endpoints + KeyEndpoints(node: node).all + pages(health)
-        let consistency: Consistency = Consistency(parts: parts, seats: feed.seats, logger: logger)
+        let consistency: Consistency = Consistency(parts: parts, seats: feed.seats)
         common.endpoints = common.endpoints.map {
             let isExport: Bool = [Operation.exportTodos.id, Operation.exportRecords().id].contains($0.operation.id)
             return isExport || $0.operation.tag == Operation.todosTag ? consistency.around($0) : $0

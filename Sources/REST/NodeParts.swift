@@ -19,15 +19,13 @@ package final class NodeParts: Sendable {
 
     /// All reads and writes go through it.
     package let node: Node
-    /// See `Settings.HTTP.isBalanced`.
-    let isBalanced: Bool
     private let signals: (any ProcessStop)?
     private let faultsByStep = LockedBox<[ReloadStep: [String]]>([:])
 
     /// `signals` is `nil` for a node in another program, which has a listener of its own.
     package init(_ node: Node, signals: (any ProcessStop)?) {
-        // Only todos mind a balancer, and such a program has none.
-        (self.node, self.signals, isBalanced) = (node, signals, signals == nil || node.configuration.http.isBalanced)
+        self.node = node
+        self.signals = signals
     }
 
     var isEmbedded: Bool { signals == nil }

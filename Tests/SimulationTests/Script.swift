@@ -65,14 +65,17 @@ struct Script: Sendable, CustomStringConvertible {
             world.write(.create(text: "old"), key: "one", on: 0)
             world.run(seconds: 1)
             world.cut([1])
-            for (kind, node) in [(WriteKind.delete, 1), (.create(text: "new"), 1), (.update(text: "late", completed: true), 0)] {
+            for (kind, node) in [
+                (WriteKind.delete, 1), (.create(text: "new"), 1), (.update(text: "late", completed: true), 0),
+            ] {
                 world.write(kind, key: "one", on: node)
                 world.run(seconds: 0.5)
             }
             world.mend([1])
             world.run(seconds: 20)
             world.checkData()
-            return world.violations.isEmpty && world.nodes.allSatisfy { $0.replica.visible("one")?.text?.value == "new" }
+            return world.violations.isEmpty
+                && world.nodes.allSatisfy { $0.replica.visible("one")?.text?.value == "new" }
         },
         Script(.shareWriter, nodes: 3, "a node on an old file overwrites none of its increments behind a cut") {
             world in

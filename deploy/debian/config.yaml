@@ -11,7 +11,8 @@ node:
     # set tokens_file and tls, or let `auto-cluster-sync init` write all files.
     host: 127.0.0.1
     port: 8080
-    # Behind a balancer, set this on all nodes. It refuses /todos/{id}, which names another todo on each node.
+    # Behind a balancer that adds no X-Forwarded-For, set this on all nodes. It refuses /todos/{id}, which names another
+    # todo on each node.
     # balanced: true
   database:
     path: /var/lib/auto-cluster-sync/todos.db

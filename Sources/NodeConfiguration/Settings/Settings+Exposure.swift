@@ -8,6 +8,9 @@ extension Settings {
         http.tokens != nil || (http.jwt != nil || !http.roles.isEmpty) && !isOpenOnPurpose
     }
 
+    /// Whether one client may reach several nodes; `nil`: it may if its request has come through a proxy.
+    package var isBalanced: Bool? { http.isBalanced ?? (cluster == nil ? false : nil) }
+
     /// The clients that the node refuses unless the file has a further line, each with that line.
     package var cutOffs: [ConfigurationFault] {
         var found: [ConfigurationFault] = []
@@ -15,7 +18,7 @@ extension Settings {
             found.append(ConfigurationFault(location: "node.http.\(key)", message: message))
         }
         let hasPublicPage: Bool = http.origins.contains { $0.hasPrefix("https:") }
-        let hasProxy: Bool = !http.hosts.isEmpty || !http.basePath.isEmpty || http.isBalanced || hasPublicPage
+        let hasProxy: Bool = !http.hosts.isEmpty || !http.basePath.isEmpty || http.isBalanced == true || hasPublicPage
         if http.tokens == nil, http.tls?.clientCA == nil, http.allowsOpen == nil, !http.isLoopback || hasProxy {
             add(
                 "allow_open",

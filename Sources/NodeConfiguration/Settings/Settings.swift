@@ -39,7 +39,7 @@ package struct Settings: Sendable, Equatable {
         /// `nil`: no JWT is valid.
         package var jwt: JWT?
         /// Whether a client's next request may reach another node. Todos are then named by `extern_id` alone.
-        package var isBalanced = false
+        package var isBalanced: Bool?
         /// The most that clients may take.
         package var limits = HTTPLimits()
 

@@ -36,9 +36,10 @@ extension SettingsTable {
                     + "with it or without."
             ) { $0.settings.http.basePath = $1 },
             Setting(
-                "node.http.balanced", .flag, default: "false",
-                "true: a balancer spreads the requests of one client over the nodes. Paths, tags and cursors of todos then hold on every "
-                    + "node, and a request by numeric id is refused. Set it on all nodes."
+                "node.http.balanced", .flag,
+                "true: a balancer spreads the requests of one client over the nodes. Tags and cursors of todos then hold on every node, "
+                    + "and a request by numeric id is refused. Set it on all nodes. Default: true in a cluster, for a request with a "
+                    + "proxy's header such as X-Forwarded-For."
             ) { $0.settings.http.isBalanced = $1 },
             Setting(
                 "node.http.admin", .address(ports: 0...UInt16.max, schemes: ["tcp", "http"]),

@@ -1,5 +1,5 @@
 internal import ACSAPIValues
-internal import HTTPTypes
+package import HTTPTypes
 package import NIOCore
 
 /// What the server asks of other machines. By default they need a token, and that counts only over TLS.
@@ -38,22 +38,33 @@ package struct NetworkPolicy: Sendable {
     }
 }
 
-/// What a proxy in front tells of a request (RFC 7239, RFC 9110 §7.6.3, and by custom).
+extension HTTPFields {
+    /// Whether a proxy has added a header to the request (RFC 7239, RFC 9110 §7.6.3, and by custom).
+    package var hasComeThroughProxy: Bool {
+        contains { field in
+            switch field.name.canonicalName {
+            case "forwarded", "via", "x-forwarded-for", "x-real-ip", "x-forwarded-host", "x-forwarded-proto": true
+            default: false
+            }
+        }
+    }
+}
+
+/// What a proxy in front tells of a request.
 extension HTTPRequest {
     /// Whether the request comes from this machine. One through a proxy does so only if the proxy names such an address.
     func isLocal(from client: Client) -> Bool {
         guard client.isOnThisMachine else { return false }
-        var hasProxy: Bool = false
+        guard headerFields.hasComeThroughProxy else { return true }
         var addresses: [Substring] = []
         for field in headerFields {
             switch field.name.canonicalName {
             case "forwarded", "via": return false
             case "x-forwarded-for", "x-real-ip": addresses += field.value.split { $0 == "," || $0 == " " }
-            case "x-forwarded-host", "x-forwarded-proto": hasProxy = true
             default: break
             }
         }
-        guard !addresses.isEmpty else { return !hasProxy }
+        guard !addresses.isEmpty else { return false }
         return addresses.allSatisfy { (try? SocketAddress(ipAddress: String($0), port: 0))?.isOnThisMachine() == true }
     }
 

@@ -9,13 +9,11 @@ internal import Transport
 /// The HTTP adapter of the built-in todos: their routes, numeric ids, tags and cursors.
 struct TodoEndpoints<Service: TodoService>: Sendable {
     let service: Service
-    /// See `Settings.HTTP.isBalanced`.
-    let isBalanced: Bool
+    /// See `Settings.isBalanced`.
+    let isBalanced: Bool?
     let lists: Lists
     /// The beginning of all paths in answers.
     let basePath: String
-
-    private var scope: TodoScope { isBalanced ? .cluster : .node(service.nodeID.rawValue) }
 
     var all: [Endpoint] {
         [
@@ -30,11 +28,16 @@ struct TodoEndpoints<Service: TodoService>: Sendable {
         ]
     }
 
+    private func scope(of arguments: Arguments) -> TodoScope {
+        isBalanced ?? arguments.headers.hasComeThroughProxy ? .cluster : .node(service.nodeID.rawValue)
+    }
+
     private func list(_ arguments: Arguments) async throws -> Response {
+        let scope: TodoScope = scope(of: arguments)
         let list = try TodoList(arguments, in: scope)
         // The tag is weak, since a long list is read in parts. It is taken before the first read, so the list is never
         // older than its tag.
-        let tag = EntityTag(isWeak: true, opaque: (isBalanced ? "" : "\(service.nodeID)-") + service.fingerprint)
+        let tag = EntityTag(isWeak: true, opaque: (scope == .cluster ? "" : "\(service.nodeID)-") + service.fingerprint)
         var headers = HTTPFields.json(tag)
         if let answer = try Preconditions(arguments).answer(for: tag, headers) { return answer }
         var cursor: TodoCursor? = list.cursor
@@ -43,7 +46,8 @@ struct TodoEndpoints<Service: TodoService>: Sendable {
             let count: Int = list.limit ?? TodoList.chunkCount
             // One more todo than the part shows tells whether there is a next one.
             let todos: [Todo] = try await service.page(
-                after: cursor, limit: count + 1, isCompleted: list.isCompleted, ties: isBalanced ? .byExternID : .byID)
+                after: cursor, limit: count + 1, isCompleted: list.isCompleted,
+                ties: scope == .cluster ? .byExternID : .byID)
             cursor = todos.count > count ? TodoCursor(after: todos[count - 1]) : nil
             let bytes: Int = todos.reduce(0) { $0 + Item.todo($1).byteCount }
             return Lists.Part(count: min(count, todos.count), bytes: bytes, isLast: list.limit != nil || cursor == nil)
@@ -57,36 +61,42 @@ struct TodoEndpoints<Service: TodoService>: Sendable {
 
     private func write(_ action: TodoWrite.Action, _ arguments: Arguments) async throws -> Response {
         let (body, conditions): (JSONObject, Preconditions) = (arguments.body, try Preconditions(arguments))
+        let scope: TodoScope = scope(of: arguments)
         let address: TodoAddress =
-            action == .create ? .externID(body.string("extern_id") ?? "") : try address(arguments)
+            action == .create ? .externID(body.string("extern_id") ?? "") : try address(arguments, in: scope)
         var write = TodoWrite(action, address, text: body.string("todo"), isCompleted: body.boolean("completed"))
+        write.skipsEqualValues = true
         write.condition = {
-            changedMembers(of: $0, in: body).list.isEmpty
+            changedMembers(of: $0, in: body, scope).list.isEmpty
                 && (conditions.isEmpty || conditions.allowWrite(over: scope.tag(of: $0)))
         }
         switch try await service.write(write) {
-        case .created(let todo): return response(.created, todo)
-        case .updated(let todo), .unchanged(let todo): return response(.ok, todo)
+        case .created(let todo): return response(.created, todo, scope.tag(of: todo))
+        case .updated(let todo), .unchanged(let todo): return response(.ok, todo, scope.tag(of: todo))
         case .deleted: return Response(status: .noContent)
         case .exists(let todo): throw Problem.duplicate(of: todo, at: todo.map(path))
         case .missing: throw Problem.noSuchTodo
         case .refused(let todo):
             // A request that is wrong in itself is not compared with a state (RFC 9110 §13.2.1).
-            let faults: RequestFaults = changedMembers(of: todo, in: body)
+            let faults: RequestFaults = changedMembers(of: todo, in: body, scope)
             throw faults.list.isEmpty ? Problem.preconditionFailed : Problem.invalid(faults)
         }
     }
 
-    private func path(of todo: Todo) -> String { basePath + scope.path(of: todo) }
+    /// The path of the todo on every node.
+    private func path(of todo: Todo) -> String {
+        basePath + "/todos/by-extern-id/" + PercentEncoding.encode(todo.externID, keeping: "-._~")
+    }
 
     private func get(_ arguments: Arguments) async throws -> Response {
-        guard let todo = try await service.todo(try address(arguments)) else { throw Problem.noSuchTodo }
+        let scope: TodoScope = scope(of: arguments)
+        guard let todo = try await service.todo(try address(arguments, in: scope)) else { throw Problem.noSuchTodo }
         let tag = scope.tag(of: todo)
         return try Preconditions(arguments).answer(for: tag, .json(tag)) ?? response(.ok, todo, tag)
     }
 
-    private func response(_ status: HTTPResponse.Status, _ todo: Todo, _ tag: EntityTag? = nil) -> Response {
-        var (text, headers): (ByteBuffer, HTTPFields) = (ByteBuffer(), .json(tag ?? scope.tag(of: todo)))
+    private func response(_ status: HTTPResponse.Status, _ todo: Todo, _ tag: EntityTag) -> Response {
+        var (text, headers): (ByteBuffer, HTTPFields) = (ByteBuffer(), .json(tag))
         text.reserveCapacity(Item.todo(todo).byteCount)
         RecordForm.write(todo, to: &text)
         if status == .created { headers[.location] = path(of: todo) }
@@ -94,10 +104,10 @@ struct TodoEndpoints<Service: TodoService>: Sendable {
     }
 
     /// A client that sends back a whole todo sends the members that no write changes too. Returns a fault for each that differs.
-    private func changedMembers(of todo: Todo, in body: JSONObject) -> RequestFaults {
+    private func changedMembers(of todo: Todo, in body: JSONObject, _ scope: TodoScope) -> RequestFaults {
         let members: [(name: String, isSame: Bool?)] = [
             // The client may have read the todo on another node.
-            ("id", body.integer("id").map { isBalanced || $0 == todo.id }),
+            ("id", body.integer("id").map { scope == .cluster || $0 == todo.id }),
             ("extern_id", body.string("extern_id")?.utf8.elementsEqual(todo.externID.utf8)),
             ("created_at", body.string("created_at").map { Timestamp.parse($0) == todo.createdAtMilliseconds }),
         ]
@@ -109,12 +119,13 @@ struct TodoEndpoints<Service: TodoService>: Sendable {
     }
 
     /// The todo that the first parameter names.
-    private func address(_ arguments: Arguments) throws -> TodoAddress {
+    private func address(_ arguments: Arguments, in scope: TodoScope) throws -> TodoAddress {
         switch arguments.parameters.first?.value {
         case .integer(let id):
-            guard isBalanced else { return .id(id) }
+            guard scope == .cluster else { return .id(id) }
             let message =
                 "behind a balancer an id names another todo on each node; use \(basePath)/todos/by-extern-id/{extern_id}"
+                + (isBalanced == nil ? ", or set node.http.balanced: false if the proxy leads to one node only" : "")
             throw Problem.invalid(RequestFaults(list: [.init(message: message, location: "path.id")]))
         case .text(let externID): return .externID(externID)
         case .boolean, nil: throw Problem.unexpected

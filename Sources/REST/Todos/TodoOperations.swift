@@ -65,12 +65,14 @@ extension Operation {
         answer: Answer(status: .ok, note: "The todos.", schema: .array(of: .todo), headers: [.listTag, .nextPage]))
 
     private static let pagingAdvice = "use limit, and follow the Link header to the next page"
+    private static let noExpiry: UnsupportedParameter = .init("ttl", advice: "only the records of a collection expire")
 
     /// `POST /todos`.
     package static let createTodo = Operation(
-        id: "create-todo", method: .post, path: "/todos", tag: todosTag, summary: "Create a todo", body: .createTodo,
+        id: "create-todo", method: .post, path: "/todos", tag: todosTag, summary: "Create a todo",
+        unsupportedParameters: [noExpiry], body: .createTodo,
         answer: Answer(status: .created, note: "The new todo.", schema: .todo, headers: [.location, .entityTag]),
-        errors: [.duplicate(of: .sample, at: "/todos/1")])
+        errors: [.duplicate(of: .sample, at: "/todos/by-extern-id/unique-id-123")])
 
     static let getTodo = byID.get
     static let updateTodo = byID.update
@@ -83,7 +85,9 @@ extension Operation {
 
     private static let byID = oneTodo(
         at: "/todos/{id}", suffix: "", name: "a todo",
-        Parameter("id", in: .path, .todoID, "The todo's id on this node."))
+        Parameter(
+            "id", in: .path, .todoID,
+            "The todo's id on this node. Through a proxy, a cluster refuses it by default: use `extern_id`."))
     private static let byExternID = oneTodo(
         at: "/todos/by-extern-id/{extern_id}", suffix: "-by-extern-id", name: "a todo by the id that all nodes share",
         Parameter("extern_id", in: .path, .externID, "The todo's id on every node, percent-encoded."))
@@ -100,8 +104,9 @@ extension Operation {
             id: "update-todo\(suffix)", method: .put, path: path, tag: todosTag,
             summary: "Change the text of \(name), or whether it is completed",
             note:
-                "Members that are missing in the body do not change. Read-only members may be there with their current "
-                + "values; any other value is a fault.", parameters: parameters, body: .updateTodo,
+                "Members that are missing in the body do not change. A value that the todo already has is not written, so it "
+                + "beats no change on another node. Read-only members may be there with their current values; any other "
+                + "value is a fault.", parameters: parameters, unsupportedParameters: [noExpiry], body: .updateTodo,
             answer: Answer(status: .ok, note: "The todo as it is now.", schema: .todo, headers: [.entityTag]),
             errors: [.noSuchTodo])
         let delete = Operation(
@@ -120,7 +125,8 @@ extension Todo {
 }
 
 extension Operation.Header {
-    static let location = Self(name: .location, note: "The path of the new todo.")
+    static let location = Self(
+        name: .location, note: "The path of the new todo by its `extern_id`, which holds on every node.")
     static let entityTag = Self(
         name: .eTag, note: "The strong tag of this state on this node, for `If-Match` and `If-None-Match`.")
     static let listTag = Self(name: .eTag, note: "The weak tag of this state, for `If-None-Match`.")

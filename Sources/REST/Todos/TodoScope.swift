@@ -4,7 +4,7 @@ internal import ACSStore
 internal import NIOCore
 internal import Transport
 
-/// Where the paths, tags and cursors of todos hold.
+/// Where the tags and cursors of todos hold.
 enum TodoScope: Equatable, Sendable {
     /// They are made of this node's ids of todos. The value is the id of the node.
     case node(UInt64)
@@ -19,11 +19,6 @@ enum TodoScope: Equatable, Sendable {
         let counts = parts.compactMap { $0?.count }
         return counts.count == parts.count
             && (counts == [16] || counts == [24] || (counts.count == 2 && counts[0] == 8 && counts[1] > 0))
-    }
-
-    func path(of todo: Todo) -> String {
-        guard self == .cluster else { return "/todos/\(todo.id)" }
-        return "/todos/by-extern-id/\(PercentEncoding.encode(todo.externID, keeping: "-._~"))"
     }
 
     /// A digest of all that an answer shows, and not of the stamps: another program changes the columns without them. In a

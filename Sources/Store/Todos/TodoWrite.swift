@@ -10,7 +10,7 @@ package enum TodoAddress: Sendable {
 
 /// A write of one todo, as a client asks for it. `RecordWrite` is the same for records.
 package struct TodoWrite: Sendable {
-    /// A create needs an `externID`. An update writes the given values, even if they stay the same.
+    /// A create needs an `externID`. An update writes the given values: see `skipsEqualValues`.
     package enum Action: Sendable { case create, update, delete }
 
     /// What the write does.
@@ -22,6 +22,8 @@ package struct TodoWrite: Sendable {
     package let isCompleted: Bool?
     /// The `created_at` of a new todo; `nil`: now.
     package var createdAtMilliseconds: Int64?
+    /// An update does not write a value that the todo has, so that this beats no concurrent change.
+    package var skipsEqualValues: Bool = false
     /// Gets the todo, if it exists. The write fails unless this holds. Runs on the writer's thread.
     package var condition: (@Sendable (Todo) -> Bool)?
 
@@ -37,7 +39,17 @@ package struct TodoWrite: Sendable {
     package func idleOutcome(for todo: Todo) -> TodoOutcome? {
         guard action != .create else { return .exists(todo) }
         guard condition?(todo) != false else { return .refused(todo) }
-        return action == .update && text == nil && isCompleted == nil ? .unchanged(todo) : nil
+        return action == .update && newText(for: todo) == nil && newCompleted(for: todo) == nil ? .unchanged(todo) : nil
+    }
+
+    /// The text that an update writes over that of this todo. Texts are compared byte for byte.
+    func newText(for todo: Todo) -> String? {
+        skipsEqualValues && text.map { ByteString($0) } == ByteString(todo.text) ? nil : text
+    }
+
+    /// The same for `completed`.
+    func newCompleted(for todo: Todo) -> Bool? {
+        skipsEqualValues && isCompleted == todo.isCompleted ? nil : isCompleted
     }
 }
 

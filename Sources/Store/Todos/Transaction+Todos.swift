@@ -21,8 +21,8 @@ extension Transaction {
         if let outcome = write.idleOutcome(for: todo) { return outcome }
         var new: Row = old.encoded.row
         let stamp: Stamp = try stamp(after: new.latestStamp.time)
-        if let text = write.text { new.text = Register(ByteString(text), stamp) }
-        if let isCompleted = write.isCompleted { new.completed = Register(isCompleted, stamp) }
+        if let text = write.newText(for: todo) { new.text = Register(ByteString(text), stamp) }
+        if let isCompleted = write.newCompleted(for: todo) { new.completed = Register(isCompleted, stamp) }
         if write.action == .delete { new = old.encoded.row.deleted(at: stamp) }
         return Todo(id: try writeLocal(EncodedRow(new), over: old).id, row: new).map(TodoOutcome.updated) ?? .deleted
     }

@@ -115,7 +115,7 @@ struct ClusterFiles {
         if !hosts.isLocal, hosts.hub == nil, hosts.all.count > 1 {
             lines += [
                 "    drain: 10 # A stopping node serves for these seconds, while a balancer turns away.",
-                "    # balanced: true # Behind a balancer. Refuses /todos/{id}, which differs between nodes.",
+                "    # balanced: true # Behind a balancer that adds no X-Forwarded-For. Refuses /todos/{id}.",
             ]
         }
         lines += [

@@ -271,7 +271,8 @@ extension ClientLedger {
     func contestedLosses(in replica: any Replica, _ graveyard: Graveyard) -> [(ExcuseLedger.Write, Excuse)] {
         let rows: [ByteString: EncodedRow] = replica.rows
         return graveyard.contested.flatMap { key, contest -> [(ExcuseLedger.Write, Excuse)] in
-            guard let todo = todos[key]?.since(rows[key]?.todo), case let presence = Self.latest(todo.presence)?.stamp ?? .least,
+            guard let todo = todos[key]?.since(rows[key]?.todo),
+                case let presence = Self.latest(todo.presence)?.stamp ?? .least,
                 graveyard.isContested(key, presence) || graveyard.rescued[key] != nil,
                 rows[key]?.todo.isDeleted == false || !graveyard.hasEnded(key, presence),
                 Self.loss(todo.living, rows[key]?.todo) != nil
