@@ -234,7 +234,9 @@ package struct CollectionFile {
         guard key != nil || !members.isEmpty || record.fields.isEmpty else {
             throw RecordFault(record, "the record has no field of the collection")
         }
+        var nulls: WrittenNulls = reader.isTable && members.contains(where: \.1.mayBeUnset) ? .ofTable : .all
         if mode == .replace, reader.isJSON {
+            nulls = .listed(members.filter(\.1.mayBeUnset).map(\.0))
             // A record without `expires_at` gets the collection's `ttl`.
             let given: Set<String> = Set(members.map(\.0) + (layout.hasExpiry ? ["expires_at"] : []))
             members += layout.columns.dropFirst().filter { !given.contains($0.name) }.map { ($0.name, .null) }
@@ -245,13 +247,16 @@ package struct CollectionFile {
         var row = JSONObject(members)
         if try isPartial(row, from: record), reader.origin == .export, row.string("created_at") != nil {
             row.append(ExportedRecord.member, PartialRow.exportMark)
+        } else if case let marks = nulls.members + exported.marks(of: record, updates: mode == .update), !marks.isEmpty
+        {
+            row.append(ExportedRecord.member, .object(JSONObject(marks)))
         }
         if ownID != nil {
             try noteKey(in: row, from: record)
         } else if try !identifyByKey(row, from: record) {
             return nil
         }
-        let json: JSONValue = .object(mode == .update ? exported.markingConversion(row, from: record) : row)
+        let json: JSONValue = .object(row)
         guard ImportBatch.canSend(json, from: record) else {
             throw RecordFault(record, "the record has more than the 8 MiB or 262,144 JSON values of one request")
         }

@@ -98,14 +98,11 @@ struct ExportedLines {
         return revealed
     }
 
-    /// The row of a line, with the line's `check` if that is null. The node then only converts the record's values.
-    func markingConversion(_ row: JSONObject, from record: Record) -> JSONObject {
-        guard case .object(let stored) = record[ExportedRecord.member], stored["check"] == JSONValue.null else {
-            return row
-        }
-        var marked: JSONObject = row
-        marked.append(ExportedRecord.member, ["check": .null])
-        return marked
+    /// The properties of an edited line's `_stored` that the node needs. With a `check` of null, an update only converts the
+    /// record's values.
+    func marks(of record: Record, updates: Bool) -> [(String, JSONValue)] {
+        guard case .object(let stored) = record[ExportedRecord.member] else { return [] }
+        return stored.pairs.filter { $0 == "expiry" || updates && $0 == "check" && $1 == .null }.map { ($0, $1) }
     }
 
     /// An unchanged line for the node; an array of its parts, if it exceeds a request.
@@ -175,10 +172,12 @@ struct ExportedLines {
         guard members.map(\.name) == layout.columns.map(\.name),
             zip(exported.values, layout.fields).allSatisfy({
                 $0.name == $1.storedName && ($0.value.type ?? $1.type) == $1.type
-            })
+            }), exported.nullNames.allSatisfy({ name in layout.fields.contains { $0.storedName == name } })
         else { return nil }
         var faults: RequestFaults = RequestFaults()
-        let plain: JSONValue = .object(JSONObject(members.map { ($0.name, $0.value) } + exported.increments.members))
+        var row = JSONObject(members.map { ($0.name, $0.value) })
+        if let notes = exported.notes(forRowOf: layout) { row.append(ExportedRecord.member, notes) }
+        let plain: JSONValue = .object(row)
         schema.check(plain, at: "", &faults)
         return faults.list.isEmpty && !Self.isDeeper(plain, than: Self.maxDepth) ? plain : nil
     }

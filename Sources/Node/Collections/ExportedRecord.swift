@@ -1,7 +1,7 @@
 package import ACSAPIValues
 internal import ACSNodeConfiguration
 package import ACSReplicatedData
-internal import ACSStore
+package import ACSStore
 package import NIOCore
 internal import Transport
 
@@ -14,6 +14,7 @@ internal import Transport
 /// - `names`: the stored name of each member that has another one.
 /// - `types`: by stored name, each type that JSON does not tell.
 /// - `hidden`: by stored name, the values that the line does not show. One of the type `json` is its text.
+/// - `nulls`: the stored names of `UserRecord.nullNames`. Any other null of the line stands for no value.
 /// - `increments`: see `LastIncrements`.
 /// - `expiry`: the `ExpiryNote`, if a write has chosen the record's end.
 /// - `check`: a hash of the collection's name and of all that comes before. A line that was edited is new input. The hash
@@ -31,6 +32,8 @@ package struct ExportedRecord: Sendable {
     package let createdAtMilliseconds: Int64
     /// The fields that the line names. Their names differ.
     package var values: [RecordWrite.Value]
+    /// See `UserRecord.nullNames`.
+    package var nullNames: [ArraySlice<UInt8>]
     /// What the totals of its counters include.
     package let increments: LastIncrements
     /// `nil`: its end comes from a declaration.
@@ -41,6 +44,7 @@ package struct ExportedRecord: Sendable {
         guard let time = record.createdAtMilliseconds else { return nil }
         (key, createdAtMilliseconds) = (record.key, time)
         values = record.values
+        nullNames = record.nullNames
         increments = LastIncrements(of: record)
         expiryNote = record.expiryNote
     }
@@ -56,6 +60,10 @@ package struct ExportedRecord: Sendable {
             case .timestamp(let time)? = line["created_at"].flatMap(FieldType.timestamp.content)
         else { return nil }
         (self.key, createdAtMilliseconds, values) = (key, time, [])
+        nullNames = stored.strings(WrittenNulls.member).map { ArraySlice($0.utf8) }
+        guard nullNames.count <= UserRecord.maxFieldCount, nullNames.allSatisfy({ RowKey.isFieldName($0) }) else {
+            return nil
+        }
         increments = LastIncrements(line: line)
         expiryNote = stored.string("expiry").flatMap(ExpiryNote.init)
         let (names, types, hidden) = (stored.object("names"), stored.object("types"), stored.object("hidden"))
@@ -96,9 +104,29 @@ package struct ExportedRecord: Sendable {
             ("names", names), ("types", types), ("hidden", hidden), (LastIncrements.member, increments.json),
         ]
         var stored: JSONObject = JSONObject(parts.filter { !$1.members.isEmpty }.map { ($0, JSONValue.object($1)) })
+        if !nullNames.isEmpty {
+            let names: [JSONValue] = nullNames.prefix(UserRecord.maxFieldCount).map {
+                .string(String(decoding: $0, as: UTF8.self))
+            }
+            stored.append(WrittenNulls.member, .array(names))
+        }
         if let expiryNote { stored.append("expiry", .string(expiryNote.rawValue)) }
         let check: String = Self.write(line, stored, of: key.collection, to: &text)
         text.writeString("\"check\":\"\(check)\"}}")
+    }
+
+    /// The `_stored` of a row of new input that makes the same record. The row has the fields of this layout.
+    package func notes(forRowOf layout: CollectionLayout) -> JSONValue? {
+        var notes: [(String, JSONValue)] = []
+        if case let times = increments.json, !times.members.isEmpty {
+            notes.append((LastIncrements.member, .object(times)))
+        }
+        if layout.sets.count + layout.counters.count > 0 || values.contains(where: { $0.value == .null }) {
+            let written: [String] = layout.fields.filter { nullNames.contains($0.storedName) }.map(\.name)
+            notes += WrittenNulls.listed(written).members
+        }
+        if layout.hasExpiry { notes.append(("expiry", .string(expiryNote?.rawValue ?? "declared"))) }
+        return notes.isEmpty ? nil : .object(JSONObject(notes))
     }
 
     /// Appends a line up to its `check`, and returns that.

@@ -28,11 +28,6 @@ package struct LastIncrements: Sendable {
             times.sorted { $0.key < $1.key }.map { ("\($0.key)", .string(String($0.value.rawValue, radix: 16))) })
     }
 
-    /// The members that let a row of new input carry these times.
-    package var members: [(String, JSONValue)] {
-        times.isEmpty ? [] : [(ExportedRecord.member, .object(JSONObject([(Self.member, .object(json))])))]
-    }
-
     /// Whether an evicted node has increments that the record lacks. Those of a life that has ended never count.
     func includeEvicted(of roster: Roster, beyond record: UserRecord?) -> Bool {
         let known: [NodeID: HybridTime] = record.map { LastIncrements(of: $0).times } ?? [:]

@@ -144,6 +144,7 @@ package final class RecordRules: Sendable {
             case .delete, .restore, .compact: RecordWrite(action, key)
             }
         (write.changes.sets, write.defaults) = (sets, defaults(besides: body))
+        write.emptied = emptyFields(in: body).map { ($0.column.storedName, action != .put || $0.defaultValue != nil) }
         write.hasGeneratedID = id == nil && given == nil && derived == nil
         write.createdAtMilliseconds = Self.createdAt(in: body)
         write.timeToLive = timeToLive ?? declaration.timeToLive
@@ -196,13 +197,16 @@ package final class RecordRules: Sendable {
         let lacking: [RecordWrite.Value] = automatic.filter { value in
             !named.contains { $0.name == value.name && $0.value != .null }
         }
-        var write = RecordWrite(updates ? .sync : .create, key, Self.withoutNulls(named) + lacking)
+        let nulls = WrittenNulls(in: record)
+        let empty: [FieldDeclaration] = emptyFields(in: record)
+        let chosen: [ArraySlice<UInt8>] = empty.filter { nulls.include($0, isNew: true) }.map(\.column.storedName)
+        var write = RecordWrite(updates ? .sync : .create, key, Self.withoutNulls(named, but: chosen) + lacking)
+        write.emptied = chosen.map { ($0, false) }
         (write.changes.sets, write.defaults) = (sets, defaults(besides: record))
         write.createdAtMilliseconds = Self.createdAt(in: record)
         write.isCopy = write.createdAtMilliseconds != nil
         if expiry.isEmpty { write.timeToLive = declaration.timeToLive }
-        // A copy of a list has the ends that the declaration gave. Any other file chooses them.
-        if !expiry.isEmpty, !write.isCopy { write.expiryNote = .chosen }
+        if let given, !isDeclared(end: given, of: record) { write.expiryNote = .chosen }
         write.uniqueKey = uniqueKey(of: write, selectsRecord: record["id"]?.recordID == nil)
         write.lacking = partial?.obstacle
         guard updates else { return write }
@@ -211,8 +215,34 @@ package final class RecordRules: Sendable {
         let others: [RecordWrite.Value] = named.filter { value in !times.contains { $0.name == value.name } }
         // The other values of such a line are those of its export, and would take later writes back.
         let converts: Bool = record.object(ExportedRecord.member)["check"] == JSONValue.null
-        let update: WritePlan.Update = converts ? .converted(named) : .imported(others, times: times)
+        let emptied: [RecordWrite.Emptied] = empty.filter { nulls.include($0, isNew: false) }
+            .map { ($0.column.storedName, $0.defaultValue != nil) }
+        let update: WritePlan.Update = converts ? .converted(named) : .imported(others, times: times, emptied: emptied)
         return WritePlan(rules: self, draft: write, update: update, broken: partial?.broken, keepsKey: true).write
+    }
+
+    /// Whether the end in a row of a file comes from a `ttl`. An export says so. A copy of a list has `created_at`, and
+    /// such an end if a write between then and now can have given it. Any other row chooses its end.
+    private func isDeclared(end: FieldValue.Content, of row: JSONObject) -> Bool {
+        if let note = row.object(ExportedRecord.member).string("expiry") { return ExpiryNote(rawValue: note) == nil }
+        guard let start = Self.createdAt(in: row) else { return false }
+        guard case .timestamp(let time) = end else { return true }
+        guard case .milliseconds(let life)? = declaration.timeToLive else { return false }
+        let tolerance: Int64 = TimeToLive.tolerance(ofMilliseconds: life)
+        return time - life >= start - tolerance && time - life <= clock.milliseconds + tolerance
+    }
+
+    /// The fields to which the body gives what a read shows of no value.
+    private func emptyFields(in body: JSONObject) -> [FieldDeclaration] {
+        guard body.members.contains(where: \.value.mayBeUnset) else { return [] }
+        var place: Int = 0
+        let fields: [FieldDeclaration] = declaration.fields
+        return fields.indices.compactMap { (index: Int) -> FieldDeclaration? in
+            guard let value = body.value(of: fields[index].name, near: &place), value.mayBeUnset,
+                value == .null || fields[index].column.kind != .plain, !fields[index].isAutomatic
+            else { return nil }
+            return fields[index]
+        }
     }
 
     /// The values with this name in each field with `auto: user`.
@@ -238,7 +268,9 @@ package final class RecordRules: Sendable {
     /// Makes the record what it was at its export. It is no new input, so no rule, default or time to live applies.
     /// `updates`: as above, but a null clears only what this node shows.
     package func restored(_ record: ExportedRecord, updates: Bool) -> RecordWrite {
-        var write = RecordWrite(updates ? .sync : .create, record.key, Self.withoutNulls(record.values))
+        var write = RecordWrite(
+            updates ? .sync : .create, record.key, Self.withoutNulls(record.values, but: record.nullNames))
+        write.emptied = record.nullNames.map { ($0, false) }
         (write.createdAtMilliseconds, write.changes.sets) = (record.createdAtMilliseconds, sets)
         write.isCopy = true
         write.expiryNote = record.expiryNote
@@ -246,12 +278,15 @@ package final class RecordRules: Sendable {
         guard updates else { return write }
         let declared: [ArraySlice<UInt8>] = declaration.layout.fields.map(\.storedName)
         let values: [RecordWrite.Value] = record.values.filter { $0.value != .null || declared.contains($0.name) }
-        return WritePlan(rules: self, draft: write, update: .imported(values)).write
+        let emptied: [RecordWrite.Emptied] = record.nullNames.map { ($0, defaultValue(of: $0) != nil) }
+        return WritePlan(rules: self, draft: write, update: .imported(values, emptied: emptied)).write
     }
 
-    /// An empty cell of a file names no value for a new record. An empty end means never.
-    private static func withoutNulls(_ values: [RecordWrite.Value]) -> [RecordWrite.Value] {
-        values.filter { $0.value != .null || $0.name == UserRecord.expiryName }
+    /// The values for a new record: see `WrittenNulls`. An empty end means never.
+    private static func withoutNulls(_ values: [RecordWrite.Value], but chosen: [ArraySlice<UInt8>])
+        -> [RecordWrite.Value]
+    {
+        values.filter { $0.value != .null || $0.name == UserRecord.expiryName || chosen.contains($0.name) }
     }
 
     /// An operation applies to the default. So does the value of a set, which then beats the default of a concurrent create.

@@ -19,7 +19,7 @@ package struct WritePlan: WriteResolver {
         /// stays in the fields that are `absent`.
         case replace([RecordWrite.Value], absent: [ArraySlice<UInt8>] = [])
         /// The same for a row of a file. The automatic values, `times`, are written only with another change.
-        case imported([RecordWrite.Value], times: [RecordWrite.Value] = [])
+        case imported([RecordWrite.Value], times: [RecordWrite.Value] = [], emptied: [RecordWrite.Emptied])
         /// Those of a row of a file, for the fields that have a value of another type.
         case converted([RecordWrite.Value])
         /// Those of the draft that the record does not have already.
@@ -77,6 +77,7 @@ package struct WritePlan: WriteResolver {
             write.changes.values = values(over: record)
             write.changes.values.removeAll { value in signature.contains { $0.name == value.name } }
             write.changes.values += signature
+            if case .imported(_, _, let emptied) = update { write.emptied = emptied }
         }
         do { try rights?.restrict(&write, over: record) } catch { throw broken?.error(over: nil) ?? error }
         if let broken {
@@ -105,7 +106,7 @@ package struct WritePlan: WriteResolver {
             }
         case .merge(let patch): return rules.values(merging: patch, into: record)
         case .replace(let values, let absent): return keepingHidden(values, of: record, absent: absent, isImport: false)
-        case .imported(let values, let times):
+        case .imported(let values, let times, _):
             let own: [RecordWrite.Value] = keepingHidden(values, of: record, absent: [], isImport: true)
             return own.contains { record[$0.name] != $0.value } ? own + times : own
         }

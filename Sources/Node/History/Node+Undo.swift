@@ -297,12 +297,10 @@ extension RecordRules {
     }
 
     private func restoring(_ version: UserRecord, over present: UserRecord?, at now: Int64) -> RecordWrite {
-        // A null that has beaten a default has to stay a written one, or a migration would fill the default in.
-        let nulls: [RecordWrite.Value] = declaration.fields.filter { $0.defaultValue != nil }.map(\.column.storedName)
-            .filter { version.fields.shown($0) != nil && version[$0] == .null }.map { ($0, .null) }
-        let values: [RecordWrite.Value] = version.values.map { converting($0, over: present) } + nulls
+        let values: [RecordWrite.Value] = version.writtenValues.map { converting($0, over: present) }
         var write = RecordWrite(.restore, version.key, values)
         write.createdAtMilliseconds = version.createdAtMilliseconds
+        write.emptied = version.nullNames.map { ($0, false) }
         write.changes.sets = sets
         write.uniqueKey = uniqueKey(of: write)
         if version.isAlive(at: now), declaration.timeToLive != nil || present == nil {

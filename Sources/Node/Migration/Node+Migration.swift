@@ -22,9 +22,10 @@ extension Node {
     private static let migrationWriteCount: Int = 256
 
     /// Migrates some records after `last`. The page only selects them: the writer judges each one again.
-    package func migrate(after last: String?, by rules: RecordRules, keepsExpiries: Bool, isDryRun: Bool)
-        async throws(NodeError) -> MigratedPage
-    {
+    /// `notAsked` is the result of `catchUp`.
+    package func migrate(
+        after last: String?, by rules: RecordRules, keepsExpiries: Bool, notAsked: [String], isDryRun: Bool
+    ) async throws(NodeError) -> MigratedPage {
         // By its outdated declaration, this node would convert the values of the others back.
         guard !hasToFollow, declarations.collections.contains(rules.declaration) else {
             throw NodeError(
@@ -40,7 +41,8 @@ extension Node {
                 "the time of this node has leapt ahead, and is not confirmed; use another node, or --keep-expiries")
         }
         let migration = RecordMigration(
-            to: rules.declaration, keepsExpiries: keepsExpiries, at: try servingStore.wallMilliseconds)
+            to: rules.declaration, keepsExpiries: keepsExpiries, lacksReplicas: !notAsked.isEmpty,
+            at: try servingStore.wallMilliseconds)
         let items: [Item] = try await records(
             of: rules.declaration.name, after: last, maxBytes: Self.migrationPageBytes)
         var page = MigratedPage(readCount: items.count, next: items.last?.key.id)

@@ -7,19 +7,21 @@ internal import Transport
 /// What a migration does to one value, or why it leaves the value as it is.
 package enum MigrationResult: String, CaseIterable, Sendable {
     case converted, filled, extended
-    /// A counter without an assigned value has had increments. They now count on top of the default.
-    case added
     /// The field's type has no such value, or the value would break a rule.
     case unconvertible
     /// The value would change the record's unique key.
     case key
-    /// A write has set the field to null, which beats a default.
+    /// A write has left the field empty, which beats a default.
     case cleared
+    /// A counter without an assigned value has had increments, which have counted from 0.
+    case counted
+    /// A replica that is away may have changed the counter or the set, and the default would merge with that.
+    case deferred
     /// A write has chosen the expiry: see `ExpiryNote`.
     case pinned
 
     /// Whether the record changes.
-    package var isChange: Bool { [.converted, .filled, .extended, .added].contains(self) }
+    package var isChange: Bool { [.converted, .filled, .extended].contains(self) }
 }
 
 /// Brings a stored record in line with a declaration. As the resolver of a write, it judges the record that the writer has.
@@ -45,10 +47,13 @@ final class RecordMigration: WriteResolver {
     private let targets: [Target]
     private let timeToLive: TimeToLive?
     private let keepsExpiries: Bool
+    private let lacksReplicas: Bool
     private let now: Int64
 
-    /// `now`: the node's time, in milliseconds.
-    init(to declaration: CollectionDeclaration, keepsExpiries: Bool = false, at now: Int64) {
+    /// `lacksReplicas`: the node could not ask all of them. `now`: the node's time, in milliseconds.
+    init(
+        to declaration: CollectionDeclaration, keepsExpiries: Bool = false, lacksReplicas: Bool = false, at now: Int64
+    ) {
         targets = declaration.fields.map { (field: FieldDeclaration) -> Target in
             let value: FieldValue? = field.defaultValue.flatMap(field.value)
             let shows: Bool = field.column.content(of: value ?? .null) != field.column.content(of: .null)
@@ -58,6 +63,7 @@ final class RecordMigration: WriteResolver {
         }
         timeToLive = declaration.timeToLive
         self.keepsExpiries = keepsExpiries
+        self.lacksReplicas = lacksReplicas
         self.now = now
     }
 
@@ -120,15 +126,19 @@ final class RecordMigration: WriteResolver {
         return faults.list.isEmpty
     }
 
-    /// Increments count on top of a default, whether they come before the migration or after it.
+    /// Only a field that no write has named gets its default, and a null that the declaration now forbids.
     private func filling(of record: UserRecord, _ target: Target) -> Step? {
         guard let value = target.defaultValue else { return nil }
         let column: CollectionLayout.Column = target.field.column
         let base: UserRecord.Field? = record.fields.shown(column.storedName)
-        let isEmpty: Bool = record[column.storedName] == .null
-        guard isEmpty || column.kind == .counter && base == nil else { return nil }
-        guard base == nil || target.field.isRequired else { return Step(column: column, result: .cleared) }
-        return Step(column: column, result: isEmpty ? .filled : .added, amendment: Amendment(column.storedName, value))
+        let merges: Bool = column.kind != .plain
+        if column.kind == .counter, base == nil, record.hasEntries(of: column.storedName) {
+            return Step(column: column, result: .counted)
+        }
+        guard record[column.storedName] == .null else { return nil }
+        guard base == nil || target.field.isRequired && !merges else { return Step(column: column, result: .cleared) }
+        guard !merges || !lacksReplicas else { return Step(column: column, result: .deferred) }
+        return Step(column: column, result: .filled, amendment: Amendment(column.storedName, value))
     }
 
     /// The record gets the end that the last write of its expiry would have given it under the declared `ttl`.

@@ -1,6 +1,7 @@
 internal import ACSAPIValues
 internal import ACSNodeConfiguration
 package import ACSOperations
+internal import ACSStore
 internal import AutoClusterSyncNode
 internal import HTTPTypes
 internal import HummingbirdCore
@@ -25,10 +26,12 @@ struct MigrationEndpoint: Sendable {
             notAsked = try await node.catchUp(on: name)
             notFollowed = await node.replicasWithOtherDeclarations
             total = try await node.storedCount(of: name)
+        } else if rules.declaration.fields.contains(where: { $0.column.kind != .plain && $0.defaultValue != nil }) {
+            notAsked = try await node.catchUpIfApart(on: nil)
         }
         let page: Node.MigratedPage = try await node.migrate(
             after: after, by: rules, keepsExpiries: arguments.body.boolean("keep_expiries") == true,
-            isDryRun: arguments.body.boolean("dry_run") == true)
+            notAsked: notAsked, isDryRun: arguments.body.boolean("dry_run") == true)
         return .json(
             .ok,
             .object(ifAny: [
@@ -45,9 +48,9 @@ extension Operation {
     package static func migrate(of collection: String = "{collection}") -> Self {
         let count: Schema = .integer(0...Int64.max)
         let result: Schema = Schema.string(values: MigrationResult.allCases.map(\.rawValue)).noted(
-            "The first four are written; `added` is a default under the increments of a counter. The others stay: "
-                + "a value that does not fit the type or its rules, a field of "
-                + "the `key`, a null that a write has set, and an expiry that was chosen with `?ttl`.")
+            "The first three are written. The others stay: a value that does not fit the type or its rules, a field of "
+                + "the `key`, a field that a write has left empty, a count from increments alone, a counter or a set "
+                + "whose default waits for an absent replica, and an expiry that a write has chosen.")
         let values: Schema = .object(
             named: "MigratedValues",
             [
@@ -61,7 +64,7 @@ extension Operation {
             tag: AdminEndpoints.tag.name, summary: "Bring stored records in line with the declaration",
             note: "It converts values of an older type, fills in new defaults, and extends expiries to a longer or "
                 + "removed `ttl`. Each request does some records. Repeat it with the `after` of its answer. "
-                + "Only the first answer has `total`, `not_asked` and `not_followed`.",
+                + "Only the first answer has `total` and `not_followed`.",
             parameters: [.collection],
             body: .closedObject(
                 named: "Migration",

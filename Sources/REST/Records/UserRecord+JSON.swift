@@ -55,7 +55,10 @@ extension ByteBuffer {
                         ($0.name, $0.storedName, $0.hides(record[$0.storedName]) ? .null : record.content(of: $0))
                     }
                 var exported: ExportedRecord? = ExportedRecord(record)
-                if omitsHidden, let layout { exported?.values.removeAll(where: layout.hides) }
+                if omitsHidden, let layout {
+                    exported?.values.removeAll(where: layout.hides)
+                    exported?.nullNames.removeAll { name in !layout.fields.contains { $0.storedName == name } }
+                }
                 exported?.write(
                     showing: shown ?? record.allFields(namedBy: layout),
                     after: areRescued ? [(UserRecord.collectionMember, .string(name))] : [], to: &self)

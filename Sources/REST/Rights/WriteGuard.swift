@@ -51,6 +51,7 @@ struct WriteGuard: WriteRights {
             write.changes.values.removeAll { value in defaults.contains { $0.name == value.name } }
             write.defaults.removeAll { value in defaults.contains { $0.name == value.name } }
             write.defaults += defaults.filter { $0.value != .null }
+            write.emptied.removeAll { field in defaults.contains { $0.name == field.name } }
             return
         }
         let ownership: Ownership = rights.ownership(of: record)
@@ -70,6 +71,7 @@ struct WriteGuard: WriteRights {
         // Written again, a field that is not the caller's would undo a concurrent change.
         let left: [Rights.Column] = fixed + rules.declaration.layout.fields.filter { kept.contains($0.name) }
         write.changes.values.removeAll { value in left.contains { $0.storedName == value.name } }
+        write.emptied.removeAll { field in left.contains { $0.storedName == field.name } }
         for filter in filters {
             guard rights.read.contains(ownership) || filter.fields(claimedBy: write, over: record).isEmpty else {
                 throw Problem.widerReach

@@ -45,6 +45,9 @@ package struct RecordWrite: Sendable {
     /// A value under the stored name of its field.
     package typealias Value = (name: ArraySlice<UInt8>, value: FieldValue)
 
+    /// A field that a write leaves empty by choice. `writesAlone`: that is worth an update which changes nothing else.
+    package typealias Emptied = (name: ArraySlice<UInt8>, writesAlone: Bool)
+
     /// A small write to a large record holds all of it. So writes that come together may touch records of this size, and
     /// one more. Beyond it they fail with `tooLarge`.
     package static let maxTouchedBytes = 16 << 20
@@ -67,6 +70,8 @@ package struct RecordWrite: Sendable {
     package var changes: FieldChanges
     /// For a new record, the values that `changes` apply to. They lose to any value of a concurrent create.
     package var defaults: [Value] = []
+    /// The record notes those of them that have no value: see `UserRecord.nullNames`.
+    package var emptied: [Emptied] = []
     /// Registers of an earlier life, which a new record gets with their stamps. Each wins and loses as it did then.
     package var inherited: [UserRecord.Field] = []
     /// For an update. They apply before `changes`, and no rule of expiry or size applies to such a write.

@@ -142,7 +142,8 @@ extension RecordWriter {
         if let note = write.expiryNote, changes.values.contains(where: { $0.name == UserRecord.expiryName }) {
             changes.values.append(note.register)
         }
-        guard !changes.values.isEmpty || !changes.operations.isEmpty else { return (.unchanged(living), nil) }
+        guard !changes.values.isEmpty || !changes.operations.isEmpty || write.emptied.contains(where: \.writesAlone)
+        else { return (.unchanged(living), nil) }
         let stamp: Stamp = try stamp(after: record.latestStamp.time)
         var terms: WriteTerms = terms(for: write.key)
         if write.isCopy {
@@ -164,10 +165,14 @@ extension RecordWriter {
             }
             return .rejected(rejection)
         }
-        let new: UserRecord?
+        var new: UserRecord?
         do { new = try start.applying(changes, at: stamp, terms) } catch {
             guard write.action != .restore else { return try renew(record, by: write) }
             return (error.cause == .tooManyEntries ? full(error) : .rejected(error), nil)
+        }
+        if !write.emptied.isEmpty {
+            let names: [ArraySlice<UInt8>] = write.emptied.filter { new != nil || $0.writesAlone }.map(\.name)
+            new = (new ?? start).notingEmpty(names) ?? new
         }
         guard let new else { return (.unchanged(living), nil) }
         if let rejection = write.sizeRejection(from: record, to: new) { return (full(rejection), nil) }
@@ -211,7 +216,9 @@ extension RecordWriter {
     private func create(_ write: RecordWrite, over old: UserRecord?) throws(Failure) -> (RecordOutcome, EncodedRow?) {
         if let name = write.lacking { return (.rejected(FieldRejection(name, .missing)), nil) }
         var (changes, time): (FieldChanges, Int64?) = (write.changes, write.createdAtMilliseconds)
-        if write.action == .compact, let old { (changes, time) = (FieldChanges(old.values), old.createdAtMilliseconds) }
+        if write.action == .compact, let old {
+            (changes, time) = (FieldChanges(old.writtenValues), old.createdAtMilliseconds)
+        }
         var terms: WriteTerms = terms(for: write.key)
         if write.action == .compact || write.action == .restore || write.isCopy && !changes.largeNames.isEmpty {
             // A set is smaller as one value, if it fits into one.
@@ -241,6 +248,7 @@ extension RecordWriter {
             }
             new = whole
         }
+        if !write.emptied.isEmpty { new = new.notingEmpty(write.emptied.map(\.name)) ?? new }
         if write.action == .compact { new = new.markedByCommand }
         if let rejection = write.sizeRejection(from: nil, to: new) { return (.rejected(rejection), nil) }
         let row: EncodedRow = try encoded(new)

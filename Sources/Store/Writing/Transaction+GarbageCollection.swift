@@ -54,7 +54,7 @@ extension Transaction: CollectableRows {
             try takeEdit(of: record.key)
             let exists: Bool = try row(record.key)?.encoded.record?.isAlive(at: wallReading.milliseconds) == true
             guard replaces || !exists else { return false }
-            var create = RecordWrite(.restore, record.key, (extended(record) ?? record).values)
+            var create = RecordWrite(.restore, record.key, (extended(record) ?? record).writtenValues)
             create.expiryNote = record.expiryNote
             create.createdAtMilliseconds = record.createdAtMilliseconds
             return try !write([create], mode: .atomic).contains(where: \.isFailure)

@@ -13,7 +13,7 @@ struct MigrateCommand: AsyncParsableCommand {
         "migrate", "Brings stored records in line with their declaration.",
         """
         It converts values of an older type, fills in new defaults, and extends the expiries that are shorter than \
-        the 'ttl' and that no write has chosen. It writes nothing else, and never shortens a life. It counts the values that it cannot convert, and leaves them. Without \
+        the 'ttl'. It changes no null, count or expiry that a write has chosen, and never shortens a life. It counts the values that it cannot convert, and leaves them. Without \
         --yes the command only prints what it would change. It is safe beside other writes, and may be repeated. A warning \
         names the members that the node cannot ask, or that have other declarations: repeat the command once they have \
         followed.
@@ -57,7 +57,7 @@ struct MigrateCommand: AsyncParsableCommand {
             .object(ifAny: [
                 "dry_run": .boolean(!isConfirmed), "read": .integer(outcome.readCount),
                 "changed": .integer(outcome.changedCount), "converted": total(.converted),
-                "filled": total(.filled, .added),
+                "filled": total(.filled),
                 "extended": total(.extended), "unconvertible": total(.unconvertible, .key),
                 "values": outcome.tally.json, "not_asked": outcome.absent.json,
                 "not_followed": outcome.notFollowed.isEmpty ? nil : .array(outcome.notFollowed.map(JSONValue.string)),
@@ -70,18 +70,19 @@ struct MigrateCommand: AsyncParsableCommand {
             switch entry.result {
             case .converted: "convert \(values)"
             case .filled: "fill in the default of \(records)"
-            case .added: "add the default to the count of \(records), whose increments have counted from 0"
             case .extended:
                 "extend the life of \(records) to the ttl (see --keep-expiries)"
             case .unconvertible: "cannot convert \(values) to the type and its rules"
             case .key: "cannot convert or fill \(values) of the key"
-            case .cleared: "keep the null that a write has set in \(records)"
-            case .pinned: "keep the end that ?ttl has set in \(records)"
+            case .cleared: "keep the empty value that a write has set in \(records)"
+            case .counted: "keep the count of \(records), whose increments have counted from 0"
+            case .deferred: "cannot fill in the default of \(records) while a replica is away"
+            case .pinned: "keep the end that a write has chosen in \(records)"
             }
         let ids: String =
             entry.ids.map(RecordFault.quote).joined(separator: ", ") + (entry.count > entry.ids.count ? ", …" : "")
         let line: String = "  \(entry.field): \(text): \(ids)"
-        return entry.result.isChange && entry.result != .added ? line : Terminal.output.paint(line, .warning)
+        return entry.result.isChange ? line : Terminal.output.paint(line, .warning)
     }
 
     /// Goes through all pages.
