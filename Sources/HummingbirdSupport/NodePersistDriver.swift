@@ -57,7 +57,9 @@ public struct NodePersistDriver: PersistDriver {
     public func set<Value: Codable & Sendable>(key: String, value: Value, expires: Duration?) async throws {
         var batch: Node.Batch = Node.Batch()
         let expiry: Node.Expiry = expires.map(Node.Expiry.after) ?? .unchanged
-        try batch.put(Item(id: Self.id(key), value: value), in: items(), expires: expiry)
+        // A put would leave an equal value alone, and an earlier one of another node would then win.
+        let items: RecordCollection<Item<Value>> = try items()
+        try batch.upsert(Self.id(key), in: items, set: ["value": value], expires: expiry)
         try await write(batch)
     }
 

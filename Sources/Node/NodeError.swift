@@ -32,6 +32,8 @@ public struct NodeError: LocalizedError, Sendable, CustomStringConvertible {
         public static let alreadyExists: Code = Code("alreadyExists")
         /// The record is missing, or has another version than the write wants.
         public static let versionMismatch: Code = Code("versionMismatch")
+        /// A put without `ifVersion` would change a counter of an existing record.
+        public static let versionRequired: Code = Code("versionRequired")
         /// A stored record does not fit the Swift type. If an update throws this after its write, that is done.
         public static let undecodable: Code = Code("undecodable")
         /// A batch has too many writes or bytes.

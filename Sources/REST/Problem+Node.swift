@@ -56,6 +56,7 @@ extension Problem {
                 case .invalid: Problem(status: .unprocessableContent, detail: detail)
                 case .alreadyExists, .refused, .full: Problem(status: .conflict, detail: detail)
                 case .versionMismatch: Problem(status: .preconditionFailed, detail: detail)
+                case .versionRequired: Problem(status: .preconditionRequired, detail: detail)
                 case .tooLarge: Problem(status: .contentTooLarge, detail: detail)
                 case .unusableToken, .beyondHistory: Problem(status: .gone, detail: detail)
                 case .slowQuery, .tooFewReplicas: Problem(status: .serviceUnavailable, detail: detail)

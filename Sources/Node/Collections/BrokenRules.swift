@@ -25,10 +25,10 @@ package struct BrokenRules: Sendable {
     private let values: [Value]
 
     /// `faults`: those of `RecordRules.check`. `nil` unless all are of values that a record can have. `absentIsNull`: the
-    /// body leaves out its nulls, as that of a Swift value does.
+    /// body leaves out its nulls, as that of a Swift value does. `kept`: the fields that an update leaves as they are.
     package init?(
         _ faults: [RequestFault], _ action: RecordWrite.Action, _ body: JSONObject, by rules: RecordRules,
-        absentIsNull: Bool = false
+        absentIsNull: Bool = false, keeping kept: [String] = []
     ) {
         guard !faults.isEmpty, action == .put || action == .patch || action == .upsert,
             faults.allSatisfy({ $0.location.utf8.starts(with: "body.".utf8) }),
@@ -41,7 +41,7 @@ package struct BrokenRules: Sendable {
             let own: [RequestFault] = Self.faults(
                 of: JSONObject(given.map { [(property.name, $0)] } ?? []), by: [property])
             others.append(.optional(property.name, .any))
-            guard !own.isEmpty else { continue }
+            guard !own.isEmpty, !kept.contains(property.name) else { continue }
             guard let field = rules.declaration.fields.first(where: { $0.name == property.name }),
                 let value = (given ?? (absentIsNull ? .null : nil)).flatMap(field.value)
             else { return nil }

@@ -5,10 +5,14 @@ internal import struct Foundation.UUID
 internal import Transport
 
 extension IdempotencyKey {
-    /// The lengths of a client's key.
-    package static let lengths: ClosedRange<Int> = 1...255
-    /// For a key of another length.
-    package static let expectation: String = "a key of 1 to 255 characters"
+    /// For a key that is not valid.
+    package static let expectation: String = "a key of 1 to 255 characters of printable ASCII"
+
+    /// Whether a client may choose this key. Clients encode other characters in several ways, and bytes that are no UTF-8
+    /// all read as one character, so that different keys would count as one.
+    package static func isValid(_ text: String) -> Bool {
+        (1...255).contains(text.utf8.count) && text.utf8.allSatisfy { (0x20...0x7e).contains($0) }
+    }
 
     /// The key for a client's request. Nodes of two releases have to agree on these hashes, so they must never change.
     ///

@@ -30,6 +30,9 @@ package final class RecordRules: Sendable {
     let sets: [ArraySlice<UInt8>]
     /// The stored names of the fields with `auto: user`.
     let writerNames: [ArraySlice<UInt8>]
+    /// The fields that each write sets.
+    let automatic: [CollectionLayout.Column]
+    let counters: [CollectionLayout.Column]
     /// The counters and sets.
     private let merging: [FieldDeclaration]
     /// The names of the fields of the type `json`.
@@ -49,6 +52,8 @@ package final class RecordRules: Sendable {
         let fields = declaration.fields
         sets = declaration.layout.sets
         writerNames = fields.filter(\.namesWriter).map(\.column.storedName)
+        automatic = fields.filter(\.isAutomatic).map(\.column)
+        counters = fields.map(\.column).filter { $0.kind == .counter }
         merging = fields.filter { $0.column.kind != .plain }
         jsonNames = fields.filter { $0.type == .json && $0.column.kind == .plain }.map(\.name)
         defaults = fields.compactMap { field in
@@ -71,9 +76,16 @@ package final class RecordRules: Sendable {
         }
         var repeated: [Schema.Property] =
             [
-                .optional("id", .newRecordID.readOnly), .optional("created_at", .timestamp.readOnly),
-                .optional(ExportedRecord.member, .any.noted("Of a line of an export; ignored.").readOnly),
-            ] + (declaration.layout.hasExpiry ? [.optional("expires_at", .timestamp.readOnly)] : [])
+                .optional("id", .newRecordID.readOnly),
+                .optional("created_at", .timestamp.noted("Only a new record takes another one.").readOnly),
+                .optional(
+                    ExportedRecord.member,
+                    .any.noted("Of a line of an export. Only an import takes one with hidden values.").readOnly),
+            ]
+        if declaration.layout.hasExpiry {
+            let note: String = "The stored end, which the write then does not shorten, or a later one."
+            repeated.append(.optional("expires_at", .timestamp.noted(note).readOnly))
+        }
         if !declaration.layout.references.isEmpty {
             repeated.append(.optional("_expand", .any.noted("Of a read with `expand`; ignored.").readOnly))
         }
@@ -133,6 +145,10 @@ package final class RecordRules: Sendable {
                 RequestFault(message: "expected the id in the path", location: "body.id", value: body["id"])
             ])
         }
+        if case .object(let stored)? = body[ExportedRecord.member], !stored.object("hidden").members.isEmpty {
+            let message: String = "expected no hidden values, since only an import writes them"
+            throw NodeError(faults: [RequestFault(message: message, location: "body.\(ExportedRecord.member)")])
+        }
         if action == .create || action == .put { try checkSupplied(in: body, besides: kept) }
         let derived: String? = declaration.derivedID(of: body)
         let key = try key(id ?? given ?? derived ?? Self.newID(by: clock))
@@ -148,14 +164,31 @@ package final class RecordRules: Sendable {
         write.hasGeneratedID = id == nil && given == nil && derived == nil
         write.createdAtMilliseconds = Self.createdAt(in: body)
         write.timeToLive = timeToLive ?? declaration.timeToLive
-        if timeToLive != nil { write.expiryNote = hasUsers ? .pinned : .chosen }
+        if timeToLive != nil { write.expiryNote = noteOfChosenEnd }
         if action == .put { write.lacking = suppliable.first { body[$0.name] == nil }?.storedName }
         write.uniqueKey = uniqueKey(of: write, selectsRecord: id == nil && given == nil)
+        let managed: ManagedProperties? = ManagedProperties(
+            in: body, createdAt: write.createdAtMilliseconds, automatic: automatic,
+            hasExpiry: declaration.layout.hasExpiry, isPatch: action == .patch || action == .upsert,
+            hasTimeToLive: timeToLive != nil, clock: clock)
         return WritePlan(
             rules: self, draft: write,
             update: action == .put ? .replace(values(in: body, isWhole: true)) : isMerge ? .merge(body) : .asNew,
             keepsKey: !declaration.key.isEmpty,
-            hasForeignID: !declaration.key.isEmpty && action != .delete && derived != key.id)
+            hasForeignID: !declaration.key.isEmpty && action != .delete && derived != key.id, managed: managed)
+    }
+
+    /// The note of an end that a write with every right has chosen.
+    var noteOfChosenEnd: ExpiryNote { hasUsers ? .pinned : .chosen }
+
+    /// Whether the record has this value of a field that clients set, in whichever spelling.
+    func repeats(_ value: RecordWrite.Value, of record: UserRecord) -> Bool {
+        guard !automatic.contains(where: { $0.storedName == value.name }) else { return false }
+        let stored: FieldValue = record[value.name]
+        if stored == value.value { return true }
+        if counters.contains(where: { $0.storedName == value.name }) { return stored.count == value.value.count }
+        guard let type = value.value.type, stored != .null, type == .json || type != stored.type else { return false }
+        return value.value.content?.isSameValue(as: stored.content(as: type)) == true
     }
 
     /// Whether some caller may update only its own records, or only within limits.

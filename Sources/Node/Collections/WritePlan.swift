@@ -7,6 +7,8 @@ internal import ACSStore
 package protocol WriteRights: Sendable {
     /// Takes out of the write what is not the caller's, or throws the refusal. `record` is `nil` if there is none.
     func restrict(_ write: inout RecordWrite, over record: UserRecord?) throws
+    /// Whether the answer to the write may depend on the values of this record.
+    func mayRead(_ record: UserRecord) -> Bool
 }
 
 /// A write of one record, and all that judges it. Requests, imports, undos and the library's calls each make one.
@@ -47,10 +49,18 @@ package struct WritePlan: WriteResolver {
     var call: CallDescription?
     /// The values of the fields with `auto: user`.
     var signature: [RecordWrite.Value] = []
+    /// `nil`: the body has none.
+    var managed: ManagedProperties?
+    /// Whether an `expires_at` in the body may give the record another end.
+    package var mayChooseEnd: Bool = true
+    /// Whether the client has said which version it replaces, or that any will do. Only then a put changes a counter.
+    package var namesVersion: Bool = false
 
     /// What the store takes.
     package var write: RecordWrite {
-        if case .asNew = update, rights == nil, broken == nil, precondition == nil, !keepsKey { return draft }
+        if case .asNew = update, rights == nil, broken == nil, precondition == nil, !keepsKey, managed == nil {
+            return draft
+        }
         var write: RecordWrite = draft
         write.resolver = self
         return write
@@ -87,7 +97,28 @@ package struct WritePlan: WriteResolver {
         guard record != nil || write.action != .patch else { return }
         try precondition?(living)
         if record == nil, hasForeignID, write.lacking == nil { throw FieldRejection([], .otherID) }
-        guard let record, keepsKey, write.action != .create else { return }
+        guard record == nil || write.action != .create else { return }
+        if let record, keepsKey { try checkKey(of: record, in: write) }
+        var isReadable: Bool { record.map { rights?.mayRead($0) != false } ?? false }
+        try managed?.apply(to: &write, over: record, isReadable: isReadable, by: self)
+        if let record, write.action == .put { try keepChanges(in: &write, over: record, isReadable: isReadable) }
+    }
+
+    /// A put names all fields, also those that its client has only read, perhaps long ago. Written again, such a value
+    /// would beat a concurrent change. An old total of a counter would take the increments since then back.
+    private func keepChanges(in write: inout RecordWrite, over record: UserRecord, isReadable: Bool) throws(NodeError) {
+        if !namesVersion {
+            for counter in rules.counters {
+                guard let new = write.changes.values.first(where: { $0.name == counter.storedName })?.value,
+                    !isReadable || new.count != record[counter.storedName].count
+                else { continue }
+                throw .versionRequired(for: counter.name, isOfLibrary: call != nil)
+            }
+        }
+        write.changes.values.removeAll { rules.repeats($0, of: record) }
+    }
+
+    private func checkKey(of record: UserRecord, in write: RecordWrite) throws(FieldRejection) {
         for column in rules.declaration.key {
             guard let new = write.changes.values.first(where: { $0.name == column.storedName })?.value,
                 FieldValue(column.content(of: new)) != FieldValue(record.content(of: column))
@@ -123,5 +154,18 @@ package struct WritePlan: WriteResolver {
             else { return true }
             return !absent.contains(name) && value != .null && value != FieldValue(column.content(of: stored))
         }
+    }
+}
+
+extension NodeError {
+    /// For a put that names this counter, and no version.
+    package static func versionRequired(for counter: String, isOfLibrary: Bool) -> NodeError {
+        let advice: String =
+            isOfLibrary
+            ? "pass the `ifVersion` of the entry that you have read, or use `update`"
+            : "leave it out, send If-Match with the ETag that you have read, or set it by PATCH"
+        return NodeError(
+            .versionRequired,
+            "replacing the counter \(counter) of an existing record could undo increments; \(advice)")
     }
 }

@@ -50,10 +50,27 @@ final class CollectionShape: Sendable {
         try body(of: fields.mapValues(RecordCoding.AnyValue.init))
     }
 
+    /// The names of the declared fields that a type lacks. `body` is that of one of its values.
+    func fields(unknownTo type: (some Decodable).Type, with body: JSONObject) -> [String] {
+        let absent: [FieldDeclaration] = rules.declaration.fields.filter {
+            body[$0.name] == nil && !$0.isAutomatic && $0.column.kind != .counter
+        }
+        guard !absent.isEmpty else { return [] }
+        // A derived id is not known yet. This one fits a `String` and a `UUID`.
+        let id: String = body["id"]?.recordID ?? "00000000-0000-7000-8000-000000000000"
+        let unknown: [CollectionLayout.Column] = RecordDecoder.columns(
+            unknownTo: type, in: preview(of: body, id: id), of: self)
+        return absent.filter { unknown.contains($0.column) }.map(\.name)
+    }
+
     /// Throws `invalid` with all faults. `id` is `nil` where the body has it. A put may break rules, if its record does.
+    /// `kept`: the fields that a put leaves alone, so that only a new record needs them.
     func write(
-        _ action: RecordWrite.Action, id: String?, _ body: JSONObject, expires: Node.Expiry?, ifVersion version: String?
+        _ action: RecordWrite.Action, id: String?, _ body: JSONObject, expires: Node.Expiry?,
+        ifVersion version: String?,
+        keeping kept: [String] = []
     ) throws(NodeError) -> WritePlan {
+        let isWhole: Bool = action == .create || action == .put
         var faults: RequestFaults = RequestFaults()
         // The type of a record may have `created_at`, also when it is new.
         rules.check(action == .create ? .put : action, id: id, .object(body), &faults)
@@ -64,11 +81,18 @@ final class CollectionShape: Sendable {
             guard !rules.declaration.fields.contains(where: { $0.name == name }) else { continue }
             faults.add("cannot be set; `expires:` gives the expiry", at: "body.\(name)", nil)
         }
+        let missing: [RequestFault] = faults.list.filter { kept.contains(String($0.location.dropFirst("body.".count))) }
+        if !missing.isEmpty { faults = RequestFaults(list: faults.list.filter { !missing.contains($0) }) }
         let broken: BrokenRules? =
             action == .put && (body["id"] ?? .null) != .null
-            ? BrokenRules(faults.list, action, body, by: rules, absentIsNull: true) : nil
+            ? BrokenRules(faults.list, action, body, by: rules, absentIsNull: true, keeping: kept) : nil
         guard faults.list.isEmpty || broken != nil else { throw NodeError(faults: faults.list) }
-        var plan: WritePlan = try rules.plan(action, id: id, body, timeToLive: expires?.timeToLive)
+        var plan: WritePlan = try rules.plan(
+            action, id: id, isWhole ? withoutAutomaticFields(body) : body, timeToLive: expires?.timeToLive,
+            keeping: kept)
+        if let name = kept.first(where: { name in missing.contains { $0.location == "body.\(name)" } }) {
+            plan.draft.lacking = column(name)?.storedName
+        }
         plan.broken = broken
         plan.call = CallDescription(
             name: action.callName, collection: name, id: id, body: body, expires: expires, version: version)
@@ -83,13 +107,23 @@ final class CollectionShape: Sendable {
             let absent: [FieldDeclaration] = rules.declaration.fields.filter {
                 $0.defaultValue != nil && body[$0.name] == nil
             }
-            plan.update = .replace(values, absent: absent.map(\.column.storedName))
+            let others: [ArraySlice<UInt8>] = kept.compactMap { column($0)?.storedName }
+            plan.update = .replace(values.filter { !others.contains($0.name) }, absent: absent.map(\.column.storedName))
         case .asNew, .imported, .converted, .differing: break
         }
         if let version {
+            plan.namesVersion = true
             plan.precondition = { [rules] in if $0.map(rules.version) != version { throw NodeError.otherVersion } }
         }
         return plan
+    }
+
+    /// A property that is not optional needs some value, which is no wish of the caller.
+    private func withoutAutomaticFields(_ body: JSONObject) -> JSONObject {
+        guard !rules.automatic.isEmpty else { return body }
+        var rest: JSONObject = body
+        rest.members.removeAll { member in rules.automatic.contains { $0.name == member.name } }
+        return rest
     }
 
     /// Throws `invalid` with all faults.

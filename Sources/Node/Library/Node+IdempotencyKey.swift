@@ -13,7 +13,7 @@ extension RecordCollection {
     /// that is gone, the repeat throws ``NodeError/Code/notFound``. Another write with the same key throws
     /// ``NodeError/Code/invalid``, but all closures for one id count as the same write. A ``Node/Batch`` takes a key of its own.
     ///
-    /// - Parameter key: 1 to 255 characters that you choose anew for each write.
+    /// - Parameter key: 1 to 255 characters of printable ASCII that you choose anew for each write.
     public func withIdempotencyKey(_ key: String) -> RecordCollection {
         var keyed: RecordCollection = self
         keyed.idempotencyKey = key
@@ -65,7 +65,7 @@ struct CallDescription: Sendable {
 
     /// The key for these calls in one transaction.
     static func key(_ text: String, for calls: [CallDescription]) throws(NodeError) -> IdempotencyKey {
-        guard IdempotencyKey.lengths.contains(text.unicodeScalars.count) else {
+        guard IdempotencyKey.isValid(text) else {
             throw NodeError(faults: [
                 RequestFault(message: "expected \(IdempotencyKey.expectation)", location: NodeError.keyLocation)
             ]

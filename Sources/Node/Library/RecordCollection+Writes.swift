@@ -18,8 +18,10 @@ extension RecordCollection {
         return try await write(plan(.create, record, expires: expires, ifVersion: nil, keyedAt: place), concern)
     }
 
-    /// Creates the record, or replaces all its declared fields. A field that the type lacks gets its default, or `nil`.
-    /// Only a counter keeps its value.
+    /// Creates the record, or writes those properties of the type that differ from the stored record. A field that the
+    /// type lacks stays as it is, and so does a counter that is `nil`.
+    ///
+    /// Throws ``NodeError/Code/versionRequired`` if it would change a counter of an existing record without `ifVersion`.
     ///
     /// A value may break a rule of the declaration if the stored record has it already.
     @discardableResult
@@ -147,10 +149,14 @@ extension RecordCollection {
         keyedAt place: (key: String, index: Int)? = nil
     ) throws(NodeError) -> WritePlan {
         let body: JSONObject = try shape.body(of: record)
-        var planned: WritePlan = try shape.write(action, id: nil, body, expires: expires, ifVersion: version)
+        let kept: [String] = action == .put ? shape.fields(unknownTo: Record.self, with: body) : []
+        func plan(id: String?) throws(NodeError) -> WritePlan {
+            try shape.write(action, id: id, body, expires: expires, ifVersion: version, keeping: kept)
+        }
+        var planned: WritePlan = try plan(id: nil)
         if let place, let call = planned.call, planned.draft.hasGeneratedID {
             let id: String = try CallDescription.key(place.key, for: [call]).recordID(at: place.index)
-            planned = try shape.write(action, id: id, body, expires: expires, ifVersion: version)
+            planned = try plan(id: id)
         }
         do throws(NodeError) {
             _ = try decode(shape.preview(of: body, id: planned.draft.key.id))
@@ -161,7 +167,7 @@ extension RecordCollection {
             guard (body["id"] ?? .null) == .null, (try? decode(shape.preview(of: body, id: id))) != nil else {
                 throw NodeError(.invalid, "nothing is written, since \(error)")
             }
-            return try shape.write(action, id: id, body, expires: expires, ifVersion: version)
+            return try plan(id: id)
         }
     }
 

@@ -43,7 +43,10 @@ extension Node {
 /// ``NodeError/Code/notReady`` until the node is ready.
 ///
 /// Each write, an update too, gives the record the expiry of the collection anew, unless its `expires` says otherwise. A
-/// property `expiresAt` only shows the expiry. `concern` overrides that of the collection. `ifVersion` is that of an
+/// property `expiresAt` may be `nil`, the stored end, which a put then does not shorten, or a later one, which it sets. Any other
+/// is ``NodeError/Code/invalid``, and so is a `createdAt` that differs from the stored one.
+///
+/// `concern` overrides that of the collection. `ifVersion` is that of an
 /// ``Entry``, and this node alone compares it: another node may take a write over the same version at the same time.
 public struct RecordCollection<Record: Codable & Sendable>: Sendable {
     /// A record, and what the node knows about it.

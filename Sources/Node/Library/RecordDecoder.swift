@@ -14,6 +14,10 @@ struct RecordDecoder: Decoder {
         let reason: String
     }
 
+    private final class Places {
+        var all: Set<Int> = []
+    }
+
     /// Hands out the decoder of a JSON value.
     private struct Nested: Decodable {
         let decoder: any Decoder
@@ -54,6 +58,8 @@ struct RecordDecoder: Decoder {
     private let shape: CollectionShape
     /// One for each column. The id is the first.
     private let values: [FieldValue.Content]
+    /// Collects the places of the columns that the type asks for.
+    private var asked: Places?
 
     var codingPath: [any CodingKey] { [] }
     var userInfo: [CodingUserInfoKey: Any] { [:] }
@@ -71,6 +77,20 @@ struct RecordDecoder: Decoder {
         }
     }
 
+    /// The columns that a type does not read from these values; none if it cannot read them. An encoded value does not tell
+    /// that, since it also lacks each property that is `nil`.
+    static func columns(
+        unknownTo type: (some Decodable).Type, in values: [FieldValue.Content], of shape: CollectionShape
+    )
+        -> [CollectionLayout.Column]
+    {
+        let asked = Places()
+        guard (try? type.init(from: RecordDecoder(shape: shape, values: values, asked: asked))) != nil else {
+            return []
+        }
+        return shape.columns.indices.filter { !asked.all.contains($0) }.map { shape.columns[$0] }
+    }
+
     func container<Key: CodingKey>(keyedBy type: Key.Type) -> KeyedDecodingContainer<Key> {
         KeyedDecodingContainer(Fields(record: self))
     }
@@ -80,6 +100,7 @@ struct RecordDecoder: Decoder {
     func singleValueContainer() throws -> any SingleValueDecodingContainer { try whole().singleValueContainer() }
 
     private func whole() throws -> any Decoder {
+        asked?.all.formUnion(values.indices)
         let object: JSONObject = JSONObject(zip(shape.columns, values).map { ($0.name, $1.json) })
         return try RecordCoding.decode(Nested.self, from: JSONValue.object(object)).decoder
     }
@@ -88,6 +109,7 @@ struct RecordDecoder: Decoder {
         guard let place = shape.places[key.stringValue] else {
             throw Misfit(field: key.stringValue, reason: "is not a declared field")
         }
+        asked?.all.insert(place)
         return place
     }
 

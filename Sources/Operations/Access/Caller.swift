@@ -91,11 +91,15 @@ package struct Caller: Sendable {
         }
     }
 
-    /// Who the caller is, whichever of its tokens it has sent to whichever server: its subject, or else its roles.
+    /// Who the caller is, whichever of its tokens it has sent to whichever server: its subject, or else its roles and
+    /// the OAuth client that its JWT names (RFC 9068 §2.2).
     package var identity: String {
         if let subject { return "sub:" + subject }
         if isJudgedAsAdmin { return "admin" }
-        return roles.isEmpty ? (passesServer ? "server" : "public") : "roles:" + roles.sorted().joined(separator: ",")
+        guard !roles.isEmpty else { return passesServer ? "server" : "public" }
+        let names: String = "roles:" + roles.sorted().joined(separator: ",")
+        guard let claim, let client = claim("client_id").first ?? claim("azp").first else { return names }
+        return "client:\(client.utf8.count):\(client) \(names)"
     }
 
     /// Whether the request has one of the server's own tokens.

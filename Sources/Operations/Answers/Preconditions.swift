@@ -36,6 +36,9 @@ package struct Preconditions: Sendable {
     /// Whether the request has no condition.
     package var isEmpty: Bool { ifMatch == nil && ifNoneMatch == nil }
 
+    /// Whether the request has `If-Match`, with tags or `*`.
+    package var hasIfMatch: Bool { ifMatch != nil }
+
     /// Whether a condition is about a version of the resource, and not only about its existence.
     package var namesTags: Bool { [ifMatch, ifNoneMatch].contains { if case .tags? = $0 { true } else { false } } }
 

@@ -11,10 +11,13 @@ struct KeyedRequest {
     fileprivate static let parameter = Operation.Parameter(
         "Idempotency-Key", in: .header,
         .string(
-            pattern: Schema.Pattern(expression: #"^(.{1,255}|".{1,255}")$"#, expectation: IdempotencyKey.expectation) {
-                IdempotencyKey.lengths.contains(unquoted($0).unicodeScalars.count)
+            pattern: Schema.Pattern(
+                expression: #"^([ -~]{1,255}|"[ -~]{1,255}")$"#, expectation: IdempotencyKey.expectation
+            ) {
+                IdempotencyKey.isValid(unquoted($0))
             }),
-        "1 to 255 characters that you choose anew for each write, such as a UUID. If you repeat the write with them "
+        "1 to 255 characters of printable ASCII that you choose anew for each write, such as a UUID. "
+            + "If you repeat the write with them "
             + "within 24 hours, on any node, it counts once.")
 
     /// The header as it was sent.

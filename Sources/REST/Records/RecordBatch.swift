@@ -98,6 +98,9 @@ struct RecordBatch {
                     at: "url", nil)
             }
         }
+        if method == .delete, let body = request["body"], body != .null, body != .object(JSONObject()) {
+            faults.add("expected no body, since a DELETE takes none", at: "body", nil)
+        }
         // A misspelt condition must not become a write without one.
         for (name, _) in request.object("headers").pairs where !Self.headers.contains(name.lowercased()) {
             faults.add("unknown header", at: "headers.\(name.prefix(100))", nil)

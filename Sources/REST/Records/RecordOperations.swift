@@ -24,6 +24,10 @@ extension Problem {
     static let readOnlyView: Problem = Problem(
         status: .methodNotAllowed, detail: "a view takes no writes", headers: [.allow: "POST"])
     static let duplicateRecord = Problem(status: .conflict, detail: "a record with this id already exists")
+
+    static func versionRequired(for counter: String) -> Problem {
+        Problem(NodeError.versionRequired(for: counter, isOfLibrary: false))
+    }
 }
 
 extension Operation {
@@ -72,7 +76,9 @@ extension Operation {
                                 named: "BatchResponse",
                                 [.required("status", .integer(200...299)), .required("body", .any)])))
                 ])),
-        errors: [.noSuchRecord, .wrongBatchMethod, .duplicateRecord, .preconditionFailed]
+        errors: [
+            .noSuchRecord, .wrongBatchMethod, .duplicateRecord, .preconditionFailed, .versionRequired(for: "stock"),
+        ]
     ).onRecords()
 
     func open(to access: Access) -> Self {
@@ -153,6 +159,12 @@ extension RecordResource {
         }
         var put = one("put", .put, "Create a record, or replace its declared fields", rules.replace, shown)
         put.otherAnswers = [created]
+        put.note = "A value that the record has already is not written again, so it beats no concurrent change."
+        if let counter = declaration.fields.first(where: { $0.column.kind == .counter }) {
+            put.note +=
+                " A counter that the body leaves out stays. Changing one of an existing record needs `If-Match`."
+            put.errors.append(.versionRequired(for: counter.name))
+        }
         let post = Operation(
             id: "create-\(name)-record", method: .post, path: "/api/\(name)", tag: "/api/\(name)",
             summary: "Create a record",

@@ -56,12 +56,14 @@ extension RecordResource {
         if let refusal = creation?.refusal, request.action == .create || rights.update == .nothing { throw refusal }
         var write: WritePlan = try write(
             request, creation?.body ?? request.body, by: caller, despite: broken, keeping: judge.kept)
+        write.mayChooseEnd = rights.isComplete
         if write.draft.expiryNote == .pinned,
             rights.isUser || !request.action.verbs.contains(where: { isStaff(caller, to: $0) })
         {
             write.draft.expiryNote = .chosen
         }
         if let creation {
+            if !creation.mayChooseTime { write.draft.createdAtMilliseconds = nil }
             if let team = declaration.team?.column, request.body[team.name] ?? .null == .null {
                 write.draft.idScope = creation.ownership.team.bytes
             }
@@ -135,6 +137,7 @@ extension RecordResource {
         write.broken = broken
         if keepsExpiry { write.keepExpiry() }
         if !request.conditions.isEmpty {
+            write.namesVersion = request.conditions.hasIfMatch
             write.precondition = { [self, conditions = request.conditions] row in
                 guard conditions.allowWrite(over: row.map(tag)) else { throw Problem.preconditionFailed }
             }

@@ -21,12 +21,14 @@ struct Creation {
     private(set) var emptied: ArraySlice<UInt8>?
     /// Whether the caller has chosen an id that `isOfOthers`.
     private(set) var hasIDOfOthers: Bool = false
+    /// Whether the body may give the record its `created_at`.
+    let mayChooseTime: Bool
 
     init(_ request: RecordResource.Request, by caller: Caller, _ rights: Rights, _ declaration: CollectionDeclaration) {
         let (given, id): (JSONObject, String?) = (request.body, request.id)
         body = given
+        mayChooseTime = !rights.create.isConfined && rights.update == .all
         if rights.create == .nothing { refusal = caller.refusal }
-        if rights.create.isConfined || rights.update != .all { body.members.removeAll { $0.name == "created_at" } }
         // A free choice of the id would evade the quota, and with a key a free team would merge into another's record.
         let hasQuota: Bool = rights.limitedVerbs.contains(.create) && declaration.limits?.recordCount != nil
         let mayMerge: Bool =

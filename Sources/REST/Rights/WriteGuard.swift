@@ -82,6 +82,8 @@ struct WriteGuard: WriteRights {
         restrictExpiry(&write, of: record, mayDelete: rights.delete.contains(ownership) && barrier == nil)
     }
 
+    func mayRead(_ record: UserRecord) -> Bool { rights.read.contains(rights.ownership(of: record)) }
+
     /// A field that the caller may not write, and that has been given another value than its default.
     private func barrier(toDeleting record: UserRecord, _ ownership: Ownership) -> Rights.Column? {
         rights.protectedFields.first { field in

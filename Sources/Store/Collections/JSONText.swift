@@ -1,5 +1,5 @@
 internal import ACSAPIValues
-internal import ACSReplicatedData
+package import ACSReplicatedData
 internal import CACSSQLite
 
 /// Writes a JSON text anew, since programs spell one value in many ways. A text that is no JSON stays as it is.
@@ -83,7 +83,7 @@ extension FieldValue.Content {
     }
 
     /// Whether the two are one value, however their JSON is spelled.
-    func isSameValue(as other: Self) -> Bool {
+    package func isSameValue(as other: Self) -> Bool {
         if FieldValue(self) == FieldValue(other) { return true }
         guard case .json(let left) = self, case .json(let right) = other else { return false }
         return JSONText.comparable(left).utf8.elementsEqual(JSONText.comparable(right).utf8)

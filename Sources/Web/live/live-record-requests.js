@@ -82,10 +82,18 @@ export class RecordRequests {
         return this.#send("POST", this.#path(), values);
     }
 
-    /** Creates a record as a read gave it, with its `created_at`, unless the id is taken. */
-    recreate(record) {
+    /** Creates a record as a read gave it, unless the id is taken. It keeps `created_at` if the caller may choose that. */
+    async recreate(record) {
+        const { fields } = this.collection;
+        const values = Object.fromEntries(Object.entries(record).filter(([name]) => fields[name] && !fields[name].auto));
         const headers = { "If-None-Match": "*" };
-        return this.#batch([{ method: "PUT", url: this.#path(record.id), body: record, headers }]);
+        const put = (body) => this.#batch([{ method: "PUT", url: this.#path(record.id), body, headers }]);
+        try {
+            return await put({ ...values, created_at: record.created_at });
+        } catch (fault) {
+            if (fault.status !== 422) throw fault;
+            return put(values);
+        }
     }
 
     /** Writes the named fields only. With a `tag`, a record that has changed since gets 412. */

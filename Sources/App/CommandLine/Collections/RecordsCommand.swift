@@ -15,8 +15,8 @@ internal import NIOCore
 /// The records of a running node, for people without curl.
 struct RecordsCommand: ParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
-        commandName: "records", abstract: "Lists, gets, puts or deletes the records of a collection.",
-        subcommands: [List.self, Get.self, Put.self, Remove.self], helpNames: CommandLineNames.help)
+        commandName: "records", abstract: "Lists, gets, puts, patches or deletes the records of a collection.",
+        subcommands: [List.self, Get.self, Put.self, Patch.self, Remove.self], helpNames: CommandLineNames.help)
 
     struct List: AsyncParsableCommand {
         static let configuration: CommandConfiguration = .ofOperator(
@@ -95,23 +95,53 @@ struct RecordsCommand: ParsableCommand {
     struct Put: AsyncParsableCommand {
         static let configuration: CommandConfiguration = .ofOperator(
             "put", "Creates a record, or replaces its fields.",
-            "Example: auto-cluster-sync records put products tea '{\"name\": \"Tea\", \"price\": 450}'",
+            """
+            It changes no counter of an existing record: 'records patch' does that.
+
+            Example: auto-cluster-sync records put products tea '{"name": "Tea", "price": 450}'
+            """,
             failure: "the record was not written")
 
+        @OptionGroup var write: Write
+
+        func run() async throws {
+            do { try await write.send(.put) } catch let refusal as NodeRefusal where refusal.status == 428 {
+                let cause: Substring = refusal.description.prefix { $0 != ";" }
+                throw CommandFailure("\(cause); leave it out, or set it by 'auto-cluster-sync records patch'")
+            }
+        }
+    }
+
+    struct Patch: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = .ofOperator(
+            "patch", "Writes only the named fields of a record.",
+            """
+            A null clears a field. A counter takes a number, or {"$add": -2}.
+
+            Example: auto-cluster-sync records patch products tea '{"stock": 80}'
+            """, failure: "the record was not written")
+
+        @OptionGroup var write: Write
+
+        func run() async throws { try await write.send(.patch) }
+    }
+
+    /// The fields for one record.
+    struct Write: ParsableArguments {
         @OptionGroup var target: Target
         @Argument(help: "The id of the record.") var id: String
         @Argument(help: "The fields, as a JSON object. With -, they come from the standard input.") var fields: String =
             "-"
         @OptionGroup var repetition: Repetition
 
-        func run() async throws {
+        func send(_ method: HTTPRequest.Method) async throws {
             let text: String =
                 fields == "-"
                 ? try UnusableFile.read("/dev/stdin", key: "the fields", maximumBytes: Operation.maximumRecordBytes)
                     .text : fields
             let record: JSONObject = try await NodeClient.with(target.node) {
                 try await $0.write(
-                    target.operation(.put, id: id), text: ByteBuffer(string: text), key: repetition.key)
+                    target.operation(method, id: id), text: ByteBuffer(string: text), key: repetition.key)
             }
             try target.result.show("Wrote \(id)", .object(record))
         }
@@ -167,7 +197,7 @@ struct RecordsCommand: ParsableCommand {
 
         func validate() throws {
             guard let key = idempotencyKey else { return }
-            guard IdempotencyKey.lengths.contains(key.utf8.count), key.utf8.allSatisfy({ (0x21...0x7e).contains($0) })
+            guard IdempotencyKey.isValid(key), !key.contains(" ")
             else { throw ValidationError("--idempotency-key takes 1 to 255 characters of ASCII, without blanks") }
         }
     }
