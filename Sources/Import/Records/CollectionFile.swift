@@ -43,6 +43,8 @@ package struct CollectionFile {
     private var table: SavedTable?
     /// The first of the columns without a field that have had a value.
     private var omittedColumns: [String] = []
+    /// 0 or 1, if the first column has no heading and begins with that.
+    private var firstRowNumber: Int?
     private var changedNumbers = ChangedNumbers()
     private var hasExportedLines: Bool = false
     private var skippedCount: Int = 0
@@ -202,10 +204,9 @@ package struct CollectionFile {
         // An option has put the file's own ids aside.
         if column.name.lowercased() == "id", reading.makesNewIDs || reading.idColumn != nil { return }
         // R and pandas number the rows in a first column without a heading.
-        if column.name == "column 1", reading.dialect.headerLine != 0, let number = Int(column.cell),
-            (0...count).contains(number)
-        {
-            return
+        if column.name == "column 1", reading.dialect.headerLine != 0 {
+            if count == 1, column.cell == "0" || column.cell == "1" { firstRowNumber = Int(column.cell) }
+            if let first = firstRowNumber, column.cell == "\(first + count - 1)" { return }
         }
         omittedColumns.append(column.name)
     }
