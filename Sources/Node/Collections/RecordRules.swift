@@ -220,7 +220,8 @@ package final class RecordRules: Sendable {
     package func imported(_ record: JSONObject, partial: PartialRow?, updates: Bool, by writer: String)
         throws(NodeError) -> RecordWrite
     {
-        let key = try key(record["id"]?.recordID ?? declaration.derivedID(of: record) ?? Self.newID(by: clock))
+        let id: String? = record["id"]?.recordID ?? declaration.derivedID(of: record)
+        let key = try key(id ?? Self.newID(by: clock))
         // An exported record keeps its expiry. Null stands for none.
         let given = declaration.layout.hasExpiry ? record["expires_at"].flatMap(FieldType.timestamp.content) : nil
         let expiry: [RecordWrite.Value] = given.map { [(UserRecord.expiryName, FieldValue($0))] } ?? []
@@ -242,6 +243,7 @@ package final class RecordRules: Sendable {
         if let given, !isDeclared(end: given, of: record) { write.expiryNote = .chosen }
         write.uniqueKey = uniqueKey(of: write, selectsRecord: record["id"]?.recordID == nil)
         write.lacking = partial?.obstacle
+        write.hasGeneratedID = id == nil
         guard updates else { return write }
         // The name in an edited row is not that of its editor.
         let times: [RecordWrite.Value] = signing(lacking, as: writer)

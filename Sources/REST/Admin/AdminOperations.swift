@@ -137,6 +137,7 @@ extension Operation {
             note:
                 "A record whose id or unique key exists stays as it is; with `update` the named fields that differ are written. "
                 + "Such a row needs no other field, and may repeat a stored value that breaks a rule. "
+                + "Rows without an id or a key need `force` if the collection has records, since they may double them. "
                 + "An unchanged line of an export becomes the record that it was, whatever the declaration is now. "
                 + "A `dry_run` without rows tells in `not_asked` whose changes a delete would lose. "
                 + "If stored records refuse rows, `\(faultyRecordsMember)` has the `index` of each row at fault.",

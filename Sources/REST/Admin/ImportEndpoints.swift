@@ -96,6 +96,7 @@ final class ImportEndpoints: Sendable {
             totals.updatedCount += forecast.updated.count
             totals.deletedCount += forecast.deleted.count
             totals.replacedBytes += forecast.replacedBytes
+            totals.idlessCount += writes.count(where: \.hasGeneratedID)
             losses += try await node.losses(ofImport: totals, into: declaration, notAsked: notAsked)
         }
         do { try consent.check(losses) } catch {
