@@ -1,4 +1,5 @@
 internal import ACSAPIValues
+internal import ACSNodeConfiguration
 internal import ACSReplicatedData
 internal import ACSStore
 internal import Logging
@@ -12,6 +13,8 @@ extension Node {
         /// See `catchUp(on:)`.
         package var notAsked: [String] = []
         package var losses: [Loss] = []
+        /// No replica declares the collection or has had records of it, so the name is probably mistyped.
+        package var isUnknown: Bool = false
     }
 
     /// Deletes some records of a collection after this id: see `Store.drop`. A dry run counts all records at once. The
@@ -30,6 +33,11 @@ extension Node {
             page.notAsked = try await catchUp(on: nil)
         } else if !consent.isForced {
             page.notAsked = try await catchUpIfApart(on: nil)
+        }
+        if id == nil, page.notAsked.isEmpty, await possibleUsers(of: collection).isEmpty,
+            !declarations.collections.contains(where: { $0.name == collection })
+        {
+            do { page.isUnknown = try await !store.hasTraces(of: collection) } catch { throw NodeError(error) }
         }
         if consent.isDryRun {
             do { page.count = try await store.recordCount(of: collection) } catch { throw NodeError(error) }

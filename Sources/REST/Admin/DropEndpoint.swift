@@ -24,6 +24,7 @@ struct DropEndpoint: Sendable {
                 "doubt": doubt.map(JSONValue.string),
                 "not_asked": JSONValue.notAsked(page.notAsked), "losses": JSONValue.losses(page.losses),
                 "may_use": users.isEmpty ? nil : .array(users.map(JSONValue.string)),
+                "unknown": page.isUnknown ? .boolean(true) : nil,
             ]))
     }
 }
@@ -49,6 +50,7 @@ extension Operation {
                         .required("records", .integer(0...Int64.max)), .optional("after", .string()),
                         .optional("doubt", .string().noted("Why the node may lack records, which then stay.")),
                         .notAsked, .losses,
+                        .optional("unknown", Schema.boolean.noted("No replica declares the name, or has records of it.")),
                         .optional(
                             "may_use",
                             Schema.array(of: .string()).noted(

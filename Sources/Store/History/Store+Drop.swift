@@ -19,6 +19,18 @@ extension Store {
         return try result.get()
     }
 
+    /// Whether the file has a record, a tombstone or a history of the collection.
+    package func hasTraces(of collection: String) async throws(StoreError) -> Bool {
+        try await readers.read(.list) { (reader) throws(StoreError) in
+            let record = try Statement(RecordTable.anyBetween, on: reader.connection)
+            let tombstone = try Statement(RecordTable.deletedKeys, on: reader.connection)
+            // The digit follows the slash.
+            if try record.run(collection + "/", collection + "0") { return true }
+            if try tombstone.run(collection + "/", collection + "0", Int64(1)) { return true }
+            return try reader.connection.kind(of: "acs_history:\(collection)") == "table"
+        }
+    }
+
     /// Makes the collection's earlier deletes a part of the drop that follows. The drop erases their conflicts, so an absent
     /// replica has to rescue what it loses to them.
     package func markDeletes(of collection: String) async throws(StoreError) {

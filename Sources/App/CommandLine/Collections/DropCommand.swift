@@ -15,7 +15,7 @@ struct DropCommand: AsyncParsableCommand {
         command only prints the number of records, and the nodes that may use them. The node first fetches the writes of all \
         replicas. If it cannot ask one, it refuses without --force. That replica then keeps the records that it has \
         changed as rescued, and records that only it has stay. Declarations stay as they are.
-        """, failure: "some records may be left")
+        """, failure: "no node knows the collection, or some records may be left")
 
     @Option(name: CommandLineNames.both("collection"), help: ArgumentHelp("The collection.", valueName: "name"))
     var collection: String
@@ -39,6 +39,11 @@ struct DropCommand: AsyncParsableCommand {
                 let answer: JSONObject
                 do { answer = try await page(after: total.after, client) } catch  where count > 0 {
                     throw CommandFailure("\(error)\nSome records are deleted. To go on, repeat the command")
+                }
+                guard answer.boolean("unknown") != true else {
+                    throw CommandFailure(
+                        "no node declares a collection '\(collection)', or has records of it; 'status' lists the collections"
+                    )
                 }
                 total.note(answer)
                 users = answer.strings("may_use")
