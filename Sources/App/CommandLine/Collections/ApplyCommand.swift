@@ -66,12 +66,22 @@ struct ApplyCommand: AsyncParsableCommand {
         guard isConfirmed else {
             let heading: [String] = laggards.isEmpty ? [] : ["These replicas would not follow now:"]
             let action: String = changes.isEmpty ? "To store it anyway" : "To do it"
-            let losses: [String] = force.lines(ofLossesIn: answer, isDryRun: true)
-            return lines + heading + laggards + losses + ["Nothing is changed yet. \(action), add --yes."]
+            return lines + heading + laggards + losses(in: answer) + ["Nothing is changed yet. \(action), add --yes."]
         }
         let outcome: String =
             laggards.isEmpty ? "Applied. All replicas have followed." : "Applied. These replicas have not followed yet:"
         return lines + [terminal.paint(outcome, .strong)] + laggards
+    }
+
+    /// Each loss is one of the effects, so this only names their places.
+    private func losses(in answer: JSONObject) -> [String] {
+        var places: [Substring] = []
+        for case let message? in answer.objects("losses").map({ $0.string("message") }) {
+            if case let place = message.prefix(while: { $0 != ":" }), !places.contains(place) { places.append(place) }
+        }
+        guard !places.isEmpty else { return [] }
+        let advice: String = force.isGiven ? "" : " " + ForceOption.advice
+        return [Terminal.output.paint("The file would lose data of \(places.joined(separator: ", ")).\(advice)", .warning)]
     }
 
     /// For an answer about the declarations; `nil` unless its node has never had the cluster's data.
