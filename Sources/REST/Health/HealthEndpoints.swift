@@ -153,6 +153,9 @@ extension Schema {
                     "undeclared",
                     array(of: string()).noted("The collections that have records on this node, and no declaration.")),
                 .optional(
+                    "conflicts",
+                    integer(0...Int64.max).noted("The conflicts that this node stores: see `GET /api/_conflicts`.")),
+                .optional(
                     "set_aside",
                     array(of: string()).noted(
                         "Up to 20 tables that keep rows of other programs which the node has set aside.")),

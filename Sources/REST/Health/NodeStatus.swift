@@ -70,6 +70,8 @@ struct NodeStatus: Sendable, Equatable {
     var sharesDeclarations: Bool = false
     /// See `Store.undeclaredCollections`.
     var undeclared: [String] = []
+    /// See `Store.openConflictCount`.
+    var conflictCount: Int = 0
     /// See `Store.asideTables`.
     var asideTables: [String] = []
     /// See `OutsideChanges.dropped`.
@@ -119,6 +121,7 @@ extension NodeStatus {
             "waiting_edits": waitingEdits,
             "mistyped": mistyped.isEmpty ? nil : .object(JSONObject(mistyped)),
             "undeclared": undeclared.isEmpty ? nil : .array(undeclared.map(JSONValue.string)),
+            "conflicts": conflictCount > 0 ? .integer(conflictCount) : nil,
             "set_aside": asideTables.isEmpty ? nil : .array(asideTables.map(JSONValue.string)),
             "dropped": dropped.isEmpty ? nil : .array(dropped.map(JSONValue.string)),
             "fingerprint": fingerprint.map(JSONValue.string),

@@ -63,7 +63,7 @@ struct StatusReporter: Sendable {
             warnings: warnings,
             diskFault: figures?.diskFault?.description, recordCount: figures?.recordCount ?? 0,
             mistypedCounts: figures?.mistypedCounts ?? [:], sharesDeclarations: node.takesApply,
-            undeclared: figures?.undeclaredCollections ?? [],
+            undeclared: figures?.undeclaredCollections ?? [], conflictCount: figures?.openConflictCount ?? 0,
             asideTables: figures?.asideTables ?? [],
             dropped: figures?.outsideChanges.dropped ?? [], backup: node.backupStatus, isolation: await node.isolation,
             collections: collections, waitingEditCount: waitingEditCount, isSettled: isSettled, links: links,

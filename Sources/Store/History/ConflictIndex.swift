@@ -33,8 +33,12 @@ final class ConflictIndex: Sendable {
     /// By record, ascending.
     private let numbers = LockedBox<[Int: [UInt128]]>([:])
     private let reading = LockedBox(Progress())
+    private let total = LockedBox<Int>(0)
 
     var progress: Progress { reading.value }
+
+    /// The number of entries.
+    var count: Int { total.value }
 
     /// The keys after `last` of the own records of the conflicts that a record may have, ascending.
     func candidates(of key: RowKey, after last: RowKey?) -> some Sequence<RowKey> {
@@ -51,6 +55,7 @@ final class ConflictIndex: Sendable {
             let place: Int = all[entry.record]?.count(ofFirst: { $0 < entry.number }) ?? 0
             guard all[entry.record]?.dropFirst(place).first != entry.number else { return }
             all[entry.record, default: []].insert(entry.number, at: place)
+            total.update { $0 += 1 }
         }
     }
 
@@ -60,6 +65,7 @@ final class ConflictIndex: Sendable {
             let place: Int = all[entry.record]?.count(ofFirst: { $0 < entry.number }) ?? 0
             guard all[entry.record]?.dropFirst(place).first == entry.number else { return }
             all[entry.record]?.remove(at: place)
+            total.update { $0 -= 1 }
             if all[entry.record]?.isEmpty == true { all[entry.record] = nil }
         }
     }

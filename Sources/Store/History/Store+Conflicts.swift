@@ -2,6 +2,9 @@ package import ACSReplicatedData
 
 /// The conflicts of one record.
 extension Store {
+    /// The stored conflicts that nobody has dismissed, as far as `indexConflicts` has read them. Read from memory.
+    package var openConflictCount: Int { rows.shared.conflictIndex.count }
+
     /// About `maxBytes` of the own records of a record's conflicts after `last`, the latest conflict first. Empty at the end.
     package func conflicts(of key: RowKey, after last: RowKey?, maxBytes: Int) async throws(StoreError) -> [Item] {
         try await indexConflicts()

@@ -18,7 +18,7 @@ struct StatusText {
         var table = TextTable("MEMBER", "ADDRESS", "STATE", "LINK", "RTT", "LAG", "CLOCK", "FINGERPRINT", "VERSION")
         for member in members { table.add(row(member)) }
         let collections: [String] = CollectionsText(collections: info.objects("collections"), terminal: terminal).lines
-        return [heading, ""] + table.takeLines(for: terminal) + collections + backup + [""] + warnings
+        return [heading, ""] + table.takeLines(for: terminal) + collections + conflicts + backup + [""] + warnings
     }
 
     private var links: LinksText { LinksText(info: info) }
@@ -79,6 +79,11 @@ struct StatusText {
         if whole == info.string("fingerprint") { return Cell("\(short) equal", .good) }
         guard let since = member.string("differs_since") else { return Cell("\(short) awaits a heartbeat", .faint) }
         return Cell("\(short) differs since \(Self.date(since))", .warning)
+    }
+
+    private var conflicts: [String] {
+        guard let count = info.integer("conflicts") else { return [] }
+        return ["", terminal.paint("\(count.counted("conflict")) to look at: see GET /api/_conflicts", .warning)]
     }
 
     private var backup: [String] {
