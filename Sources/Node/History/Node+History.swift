@@ -59,12 +59,14 @@ extension Node {
 }
 
 extension CollectionDeclaration {
+    /// For a collection without history.
+    package var historyAdvice: String { "\(name) keeps no history; declare `history: 7d` for it" }
+
     /// Throws `invalid` for a collection without history.
     package var historyLimits: HistoryLimits {
         get throws(NodeError) {
             guard let limits = layout.history else {
-                let advice: String = "\(name) keeps no history; declare `history: 7d` for it"
-                throw NodeError(faults: [RequestFault(message: advice, location: "query.collection")])
+                throw NodeError(faults: [RequestFault(message: historyAdvice, location: "query.collection")])
             }
             return limits
         }

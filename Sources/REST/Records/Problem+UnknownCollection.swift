@@ -1,6 +1,7 @@
 internal import ACSNodeConfiguration
 internal import ACSOperations
 internal import ACSStore
+internal import AutoClusterSyncNode
 internal import HTTPTypes
 
 extension Problem {
@@ -14,6 +15,11 @@ extension Problem {
         guard path.count >= 2, ["api", "events"].contains(path[0]) else { return nil }
         let readable: [CollectionDeclaration] = all.filter { Rights(caller, $0).read != .nothing }
         if let found = readable.first(where: { $0.name == path[1] }) {
+            if path[0] == "api", path.count == 4, ["history", "undo"].contains(path[3]), found.layout.view == nil,
+                found.layout.history == nil
+            {
+                return Problem(status: .notFound, detail: found.historyAdvice)
+            }
             guard path[0] == "events", found.layout.view != nil else { return nil }
             return Problem(
                 status: .notFound,
