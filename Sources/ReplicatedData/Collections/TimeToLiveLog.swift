@@ -91,6 +91,6 @@ package enum LifeExtension: Hashable, Sendable {
     case ofNoRecords
     /// Those that arrive from a node with a former time to live.
     case ofArrivals
-    /// Those too that the store has already.
-    case ofStoredRecords
+    /// Those too that the store has already, if they end at this time or later.
+    case ofStoredRecords(from: Int64)
 }

@@ -49,16 +49,19 @@ struct Sweeper: Sendable {
     /// The time up to which any node may sweep this node's records. It is 0 while a copy of the database runs: that may
     /// have renewals and elements under this node's id, of any age, which nobody else has.
     ///
-    /// It is also 0 while this node has yet to extend lives: those of its stored records, or those that a peer is about to
-    /// bring. `isCovered`: this node has had the data of the peer that asks, since that peer came.
+    /// It also stays before the lives that this node has yet to extend: those of its stored records, or those that a peer is
+    /// about to bring. `isCovered`: this node has had the data of the peer that asks, since that peer came.
     static func sweepableMilliseconds(
         _ store: StoreState, _ lifecycle: Lifecycle, _ configuration: ReplicationConfiguration, isCovered: Bool = true,
         at now: EngineInstant
     ) -> Int64 {
-        let mayExtend: Bool =
-            store.lifeExtension == .ofStoredRecords || store.lifeExtension == .ofArrivals && !isCovered
-        if mayExtend, configuration.uses(.lifeHold) { return 0 }
-        return lifecycle.copies.hasCopy(at: now) && configuration.uses(.copyHold) ? 0 : store.confirmedMilliseconds
+        if lifecycle.copies.hasCopy(at: now), configuration.uses(.copyHold) { return 0 }
+        guard store.lifeExtension != .ofNoRecords, configuration.uses(.lifeHold) else {
+            return store.confirmedMilliseconds
+        }
+        guard isCovered else { return 0 }
+        guard case .ofStoredRecords(let from) = store.lifeExtension else { return store.confirmedMilliseconds }
+        return max(0, min(from - 1, store.confirmedMilliseconds))
     }
 
     /// The replicas that need a comparison before the store's earliest work can be done.

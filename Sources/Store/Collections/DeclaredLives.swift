@@ -13,7 +13,7 @@ struct DeclaredLives: Sendable {
     private var earliestEnd: Int64?
 
     var lifeExtension: LifeExtension {
-        place != nil ? .ofStoredRecords : earliestEnd == nil ? .ofNoRecords : .ofArrivals
+        place.map { .ofStoredRecords(from: $0.milliseconds) } ?? (earliestEnd == nil ? .ofNoRecords : .ofArrivals)
     }
 
     /// `nil` if no record of any collection gets a longer life.
