@@ -68,11 +68,16 @@ extension Store {
 
     /// Saves the times to live, and gives the stored records their longer lives. Works in parts: see `Pace`. `goesOn` gets
     /// the end up to which that is done. A later call does the rest, also after a crash. Calls may overlap.
+    ///
+    /// On a nearly full disk it only keeps ahead of the time, so that sweeps go on and can make room.
     package func extendLives(while goesOn: (Int64) -> Bool = { _ in true }) async throws(StoreError) {
         while rows.shared.lives.update({ $0.place != nil || !$0.isSaved }) {
             let began: ContinuousClock.Instant = .now
-            let done: DeclaredLives = try await write(needsRoom: true) { (transaction) throws(StoreError) in
-                try transaction.extendStoredLives()
+            let reached: Int64 = rows.shared.lives.update { $0.place?.milliseconds } ?? .max
+            let isDue: Bool = reached < wallMilliseconds + 5_000
+            let done: DeclaredLives = try await write(needsRoom: !isDue) { (transaction) throws(StoreError) in
+                guard transaction.room?.admitsMerges != false else { throw .diskFull(path: transaction.path) }
+                return try transaction.extendStoredLives()
             }
             rows.shared.lives.update { $0.noteCommit(of: done) }
             guard let place = done.place, goesOn(place.milliseconds) else { return }
@@ -112,8 +117,12 @@ extension Store {
             let page: [UserRecord] = try await items(of: .rescued, after: last, maxBytes: 64 << 10).compactMap(\.record)
                 .map(extended)
             guard let end = page.last else { return next }
-            let expired: [RowKey] = page.filter { !$0.isAlive(at: now) }.map(\.key)
-            if !expired.isEmpty { _ = try await releaseRescued(expired, restores: false) }
+            let expired = Set<RowKey>(page.filter { !$0.isAlive(at: now) }.map(\.key))
+            if !expired.isEmpty {
+                try await write { (transaction) throws(StoreError) in
+                    try transaction.dropRescued(expired, expiredUpTo: now)
+                }
+            }
             (next, last) = (page.compactMap(\.expiresAtMilliseconds).filter { $0 > now }.reduce(next, min), end.key)
         }
     }

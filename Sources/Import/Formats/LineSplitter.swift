@@ -1,11 +1,13 @@
-internal import NIOCore
+package import NIOCore
 
 /// Cuts the pieces of an export into lines.
-struct LineSplitter {
+package struct LineSplitter {
     /// The start of a line whose end has not come yet.
     private var rest: [UInt8] = []
 
-    mutating func lines(endingIn piece: ByteBuffer) -> [ArraySlice<UInt8>] {
+    package init() {}
+
+    package mutating func lines(endingIn piece: ByteBuffer) -> [ArraySlice<UInt8>] {
         let start: Int = rest.count
         piece.withUnsafeReadableBytes { rest.append(contentsOf: $0) }
         guard let end = rest[start...].lastIndex(of: .lineFeed) else { return [] }

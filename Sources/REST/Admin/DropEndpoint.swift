@@ -50,7 +50,8 @@ extension Operation {
                         .required("records", .integer(0...Int64.max)), .optional("after", .string()),
                         .optional("doubt", .string().noted("Why the node may lack records, which then stay.")),
                         .notAsked, .losses,
-                        .optional("unknown", Schema.boolean.noted("No replica declares the name, or has records of it.")),
+                        .optional(
+                            "unknown", Schema.boolean.noted("No replica declares the name, or has records of it.")),
                         .optional(
                             "may_use",
                             Schema.array(of: .string()).noted(

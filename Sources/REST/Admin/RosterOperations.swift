@@ -62,7 +62,8 @@ extension Operation {
         summary: "List the rescued todos and records",
         note:
             "This node had these when it came back after an eviction or with old data, and the cluster did not. Most of them were deleted. "
-            + "Others have writes that a drop or a compaction had not seen. The line of a record has `_collection`, `id`, `created_at`, and all its fields.",
+            + "Others have writes that a drop or a compaction had not seen. The line of a record has `_collection`, `id`, `created_at`, and all its fields. "
+            + "One that was rescued several times has a line for each copy, the latest first.",
         answer: exportTodos.answer, errors: [.downloadRuns], isAdmin: true)
 
     /// Writes these rows anew.
@@ -71,7 +72,7 @@ extension Operation {
         summary: "Restore rescued todos and records",
         note:
             "Creates them again, for the whole cluster. One whose `extern_id` or id exists stays among the rescued ones. "
-            + "With `force`, a record replaces the existing one.",
+            + "With `force`, a record replaces the existing one. Of several copies of a record, it takes the latest.",
         body: .rescuedChoice, answer: Answer(status: .ok, note: "They are on the disk.", schema: .rescuedResult),
         isAdmin: true)
 

@@ -32,7 +32,7 @@ final class RecordTable: RowStorage {
     private let deleted: Space
     /// A `REPLACE` would write the index of the keys too.
     private let update: Statement
-    private let putRescued: Statement
+    private let rescued: RescuedRecords
     private let markStale: Statement
     private let expiring: Statement
     private let expiringLast: Statement
@@ -63,8 +63,7 @@ final class RecordTable: RowStorage {
             """, on: connection)
         firstExpiry = try Statement(
             "SELECT min(presence_time) FROM acs_records WHERE presence_time NOTNULL", on: connection)
-        putRescued = try Statement(
-            "REPLACE INTO acs_rescued SELECT extern_id, bytes FROM acs_records WHERE id = ?1", on: connection)
+        rescued = try RescuedRecords(on: connection)
         markStale = try Statement("UPDATE acs_tables SET is_stale = 1", on: connection)
         oldTombstones = try RowScanner(.recordTombstones, .upToTime, on: connection)
         markGap = try Statement(HistoryTables.markGap, on: connection)
@@ -164,7 +163,7 @@ final class RecordTable: RowStorage {
         try (row.space.isDeleted ? deleted : living).delete.run(row.id)
     }
 
-    func rescue(_ row: RowReference) throws(StoreError) { try putRescued.run(row.id) }
+    func rescue(_ row: RowReference) throws(StoreError) { try rescued.add(row.id) }
 
     /// Records have changed without a trace in the histories.
     func noteGap() throws(StoreError) { try markGap.run() }

@@ -32,21 +32,25 @@ extension Connection {
 
     /// The rescued items of one kind, from the key with this text on.
     func rescued(_ kind: RowKey.Kind, from start: String, maxBytes: Int) throws(StoreError) -> [Item] {
-        try items(RowTables.rescuedFromKey(of: kind), [start], maxBytes) {
-            kind == .todo ? $0.todo().map(Item.todo) : $0.decodedRecord(0)?.record.map(Item.record)
+        let first = RowKey(kind, ByteString(start))
+        return try items(RowTables.rescuedFromKey(of: kind), [start], maxBytes) {
+            guard kind == .record else { return $0.todo().map(Item.todo) }
+            // The earlier copies of the record before `start` follow it: see `RescuedRecords`.
+            return $0.decodedRecord(0)?.record.flatMap { $0.key < first ? nil : .record($0) }
         }
     }
 
-    /// The key is in the second column.
+    /// The key is in the second column. The rescued copies of a record are on one page.
     private func items(_ sql: String, _ keys: [String], _ maxBytes: Int, _ read: (borrowing Statement) -> Item?)
         throws(StoreError) -> [Item]
     {
         let select: Statement = try Statement(sql, on: self)
         try select.bind(keys)
         var (items, bytes): ([Item], Int) = ([], 0)
-        while bytes < maxBytes, try select.step() {
+        while try select.step() {
             // The next call could not find its place by a key that is no text.
             guard select.type(1) == .text, select.validText(1) != nil, let item = read(select) else { continue }
+            guard bytes < maxBytes || item.key == items.last?.key else { break }
             items.append(item)
             bytes += item.byteCount
         }

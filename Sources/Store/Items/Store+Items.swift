@@ -18,7 +18,8 @@ extension Store {
 
     /// Takes items out of the rescued ones, and returns their number: the named ones, or all for `nil`. With `restores` each
     /// is created again, as a new write of this node; one whose key exists stays. With `replaces` a record takes the place
-    /// of the existing one. After an error some may be done.
+    /// of the existing one. Of several copies of a record, a restore takes the latest, and otherwise all go. After an error
+    /// some may be done.
     package func releaseRescued(_ keys: [RowKey]?, restores: Bool, replaces: Bool = false) async throws(StoreError)
         -> Int
     {
@@ -28,10 +29,13 @@ extension Store {
                 try transaction.releaseRescued(keys, restores: restores, replaces: replaces)
             }
         }
-        if let keys { return try await release(keys) }
+        if let keys {
+            var seen: Set<RowKey> = []
+            return try await release(keys.filter { seen.insert($0).inserted })
+        }
         var (count, last): (Int, RowKey?) = (0, nil)
         while case let page = try await items(of: .rescued, after: last, maxBytes: 64 << 10).map(\.key), !page.isEmpty {
-            count += try await release(page)
+            count += try await release(page.indices.filter { $0 == 0 || page[$0] != page[$0 - 1] }.map { page[$0] })
             last = page.last
         }
         return count

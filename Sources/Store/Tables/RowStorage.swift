@@ -28,6 +28,6 @@ protocol RowStorage: AnyObject {
     func insert(_ rows: ArraySlice<EncodedRow>, _ connection: borrowing Connection) throws(StoreError) -> Int64
     /// Leaves no tombstone.
     func remove(_ row: RowReference) throws(StoreError)
-    /// Copies a living row to the rescued ones, in place of an earlier one with its key.
+    /// Copies a living row to the rescued ones. A todo replaces an earlier one with its key.
     func rescue(_ row: RowReference) throws(StoreError)
 }

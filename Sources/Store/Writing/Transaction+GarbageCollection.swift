@@ -34,13 +34,33 @@ extension Transaction: CollectableRows {
     mutating func releaseRescued(_ keys: [RowKey], restores: Bool, replaces: Bool) throws(StoreError) -> Int {
         changes.hasRescuedChanged = true
         return try keys.count { (key) throws(StoreError) in
-            guard let item = try database.connection.rescued(key.kind, from: key.text.string, maxBytes: 1).first,
-                item.key == key
-            else { return false }
-            if restores, try !restore(item, replaces: replaces) { return false }
-            try Statement(RowTables.deleteRescued(of: key.kind), on: database.connection).run(key.text.string)
+            let copies: [(place: String, item: Item)] = try rescuedCopies(of: key, limit: restores ? 1 : .max)
+            guard let latest = copies.first?.item else { return false }
+            if restores, try !restore(latest, replaces: replaces) { return false }
+            let delete = try Statement(RowTables.deleteRescued(of: key.kind), on: database.connection)
+            for copy in copies { try delete.run(copy.place) }
             return true
         }
+    }
+
+    /// Discards those copies of these records that expired up to `now`.
+    mutating func dropRescued(_ keys: Set<RowKey>, expiredUpTo now: Int64) throws(StoreError) {
+        changes.hasRescuedChanged = true
+        let delete = try Statement(RowTables.deleteRescued(of: .record), on: database.connection)
+        for key in keys {
+            for (place, record) in try database.connection.rescuedCopies(of: key)
+            where !(extended(record) ?? record).isAlive(at: now) {
+                try delete.run(place)
+            }
+        }
+    }
+
+    private func rescuedCopies(of key: RowKey, limit: Int) throws(StoreError) -> [(place: String, item: Item)] {
+        guard key.kind == .todo else {
+            return try database.connection.rescuedCopies(of: key, limit: limit).map { ($0.place, .record($0.record)) }
+        }
+        return try database.connection.rescued(.todo, from: key.text.string, maxBytes: 1).filter { $0.key == key }
+            .map { (key.text.string, $0) }
     }
 
     /// Returns `false` if the key exists, unless it is that of a record and `replaces`.

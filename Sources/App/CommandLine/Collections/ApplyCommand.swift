@@ -81,7 +81,9 @@ struct ApplyCommand: AsyncParsableCommand {
         }
         guard !places.isEmpty else { return [] }
         let advice: String = force.isGiven ? "" : " " + ForceOption.advice
-        return [Terminal.output.paint("The file would lose data of \(places.joined(separator: ", ")).\(advice)", .warning)]
+        return [
+            Terminal.output.paint("The file would lose data of \(places.joined(separator: ", ")).\(advice)", .warning)
+        ]
     }
 
     /// For an answer about the declarations; `nil` unless its node has never had the cluster's data.

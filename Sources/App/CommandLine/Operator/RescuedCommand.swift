@@ -3,7 +3,9 @@ internal import ACSCommands
 internal import ACSImport
 internal import ACSOperations
 internal import ACSREST
+internal import ACSReplicatedData
 internal import ArgumentParser
+internal import AutoClusterSyncNode
 internal import NIOCore
 
 /// Shows, restores and drops the todos and records that a node has set aside as a guest.
@@ -19,17 +21,30 @@ struct RescuedCommand: ParsableCommand {
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration.ofOperator(
             "list", "Prints the rescued todos and records of a running node.",
-            "Each is one line of JSON, as 'export' writes it, with or without --json. A record also has _collection.",
+            "Each is one line of JSON, as 'export' writes it, with or without --json. A record also has _collection. "
+                + "One that was rescued several times has a line for each copy, the latest first.",
             failure: "the list is incomplete")
 
+        @Option(
+            name: CommandLineNames.both("collection"),
+            help: ArgumentHelp("Only the records of this collection.", valueName: "name"))
+        var collection: String?
         @OptionGroup var node: NodeOptions
         @OptionGroup var result: ResultOptions
 
         func run() async throws {
             try await NodeClient.with(node) { client in
                 var output = LineOutput()
+                var splitter = LineSplitter()
+                let start: String? = collection.map { "{\"\(UserRecord.collectionMember)\":\"\($0)\"" }
                 try await client.download(.listRescued) { piece, _ in
-                    try output.write(piece)
+                    guard let start else { return try output.write(piece) }
+                    var chosen = ByteBuffer()
+                    for line in splitter.lines(endingIn: piece) where line.starts(with: start.utf8) {
+                        chosen.writeBytes(line)
+                        chosen.writeStaticString("\n")
+                    }
+                    try output.write(chosen)
                 }
             }
         }
@@ -38,7 +53,8 @@ struct RescuedCommand: ParsableCommand {
     struct Restore: AsyncParsableCommand {
         static let configuration = CommandConfiguration.ofOperator(
             "restore", "Creates rescued todos and records again, for the whole cluster.",
-            "One whose extern_id or id exists stays among the rescued ones. With --force, a record replaces the existing one.",
+            "One whose extern_id or id exists stays among the rescued ones. With --force, a record replaces the existing one. "
+                + "Of several copies of a record, the latest is restored, and the others stay.",
             failure: "a chosen one was not restored")
 
         @OptionGroup var choice: Choice
