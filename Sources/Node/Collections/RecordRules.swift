@@ -233,9 +233,11 @@ package final class RecordRules: Sendable {
         }
         let nulls = WrittenNulls(in: record)
         let empty: [FieldDeclaration] = emptyFields(in: record)
-        let chosen: [ArraySlice<UInt8>] = empty.filter { nulls.include($0, isNew: true) }.map(\.column.storedName)
-        var write = RecordWrite(updates ? .sync : .create, key, Self.withoutNulls(named, but: chosen) + lacking)
-        write.emptied = chosen.map { ($0, false) }
+        func chosen(isNew: Bool) -> [RecordWrite.Emptied] {
+            empty.filter { nulls.include($0, isNew: isNew) }.map { ($0.column.storedName, $0.defaultValue != nil) }
+        }
+        var write = RecordWrite(updates ? .sync : .create, key, Self.withoutNulls(named) + lacking)
+        write.emptied = chosen(isNew: true)
         (write.changes.sets, write.defaults) = (sets, defaults(besides: record))
         write.createdAtMilliseconds = Self.createdAt(in: record)
         write.isCopy = write.createdAtMilliseconds != nil
@@ -250,9 +252,8 @@ package final class RecordRules: Sendable {
         let others: [RecordWrite.Value] = named.filter { value in !times.contains { $0.name == value.name } }
         // The other values of such a line are those of its export, and would take later writes back.
         let converts: Bool = record.object(ExportedRecord.member)["check"] == JSONValue.null
-        let emptied: [RecordWrite.Emptied] = empty.filter { nulls.include($0, isNew: false) }
-            .map { ($0.column.storedName, $0.defaultValue != nil) }
-        let update: WritePlan.Update = converts ? .converted(named) : .imported(others, times: times, emptied: emptied)
+        let update: WritePlan.Update =
+            converts ? .converted(named) : .imported(others, times: times, emptied: chosen(isNew: false))
         return WritePlan(rules: self, draft: write, update: update, broken: partial?.broken, keepsKey: true).write
     }
 
@@ -303,9 +304,8 @@ package final class RecordRules: Sendable {
     /// Makes the record what it was at its export. It is no new input, so no rule, default or time to live applies.
     /// `updates`: as above, but a null clears only what this node shows.
     package func restored(_ record: ExportedRecord, updates: Bool) -> RecordWrite {
-        var write = RecordWrite(
-            updates ? .sync : .create, record.key, Self.withoutNulls(record.values, but: record.nullNames))
-        write.emptied = record.nullNames.map { ($0, false) }
+        var write = RecordWrite(updates ? .sync : .create, record.key, Self.withoutNulls(record.values))
+        write.emptied = emptied(record.nullNames)
         (write.createdAtMilliseconds, write.changes.sets) = (record.createdAtMilliseconds, sets)
         write.isCopy = true
         write.expiryNote = record.expiryNote
@@ -313,15 +313,17 @@ package final class RecordRules: Sendable {
         guard updates else { return write }
         let declared: [ArraySlice<UInt8>] = declaration.layout.fields.map(\.storedName)
         let values: [RecordWrite.Value] = record.values.filter { $0.value != .null || declared.contains($0.name) }
-        let emptied: [RecordWrite.Emptied] = record.nullNames.map { ($0, defaultValue(of: $0) != nil) }
-        return WritePlan(rules: self, draft: write, update: .imported(values, emptied: emptied)).write
+        return WritePlan(rules: self, draft: write, update: .imported(values, emptied: write.emptied)).write
     }
 
-    /// The values for a new record: see `WrittenNulls`. An empty end means never.
-    private static func withoutNulls(_ values: [RecordWrite.Value], but chosen: [ArraySlice<UInt8>])
-        -> [RecordWrite.Value]
-    {
-        values.filter { $0.value != .null || $0.name == UserRecord.expiryName || chosen.contains($0.name) }
+    /// For the copy of a record with these `nullNames`.
+    func emptied(_ names: [ArraySlice<UInt8>]) -> [RecordWrite.Emptied] {
+        names.map { ($0, defaultValue(of: $0) != nil) }
+    }
+
+    /// A null in a file beats no value of a concurrent create: see `RecordWrite.emptied`. An empty end means never.
+    private static func withoutNulls(_ values: [RecordWrite.Value]) -> [RecordWrite.Value] {
+        values.filter { $0.value != .null || $0.name == UserRecord.expiryName }
     }
 
     /// An operation applies to the default. So does the value of a set, which then beats the default of a concurrent create.

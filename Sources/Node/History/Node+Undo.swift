@@ -297,10 +297,10 @@ extension RecordRules {
     }
 
     private func restoring(_ version: UserRecord, over present: UserRecord?, at now: Int64) -> RecordWrite {
-        let values: [RecordWrite.Value] = version.writtenValues.map { converting($0, over: present) }
+        let values: [RecordWrite.Value] = version.values.map { converting($0, over: present) }
         var write = RecordWrite(.restore, version.key, values)
         write.createdAtMilliseconds = version.createdAtMilliseconds
-        write.emptied = version.nullNames.map { ($0, false) }
+        write.emptied = emptied(version.nullNames)
         write.changes.sets = sets
         write.uniqueKey = uniqueKey(of: write)
         if version.isAlive(at: now), declaration.timeToLive != nil || present == nil {

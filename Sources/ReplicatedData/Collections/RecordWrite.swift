@@ -45,8 +45,9 @@ package struct RecordWrite: Sendable {
     /// A value under the stored name of its field.
     package typealias Value = (name: ArraySlice<UInt8>, value: FieldValue)
 
-    /// A field that a write leaves empty by choice. `writesAlone`: that is worth an update which changes nothing else.
-    package typealias Emptied = (name: ArraySlice<UInt8>, writesAlone: Bool)
+    /// A field that a write leaves empty by choice. `isFirm`: the choice is against a default. It then beats that of a
+    /// concurrent create, and is worth an update which changes nothing else.
+    package typealias Emptied = (name: ArraySlice<UInt8>, isFirm: Bool)
 
     /// A small write to a large record holds all of it. So writes that come together may touch records of this size, and
     /// one more. Beyond it they fail with `tooLarge`.

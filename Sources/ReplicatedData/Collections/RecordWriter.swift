@@ -142,7 +142,7 @@ extension RecordWriter {
         if let note = write.expiryNote, changes.values.contains(where: { $0.name == UserRecord.expiryName }) {
             changes.values.append(note.register)
         }
-        guard !changes.values.isEmpty || !changes.operations.isEmpty || write.emptied.contains(where: \.writesAlone)
+        guard !changes.values.isEmpty || !changes.operations.isEmpty || write.emptied.contains(where: \.isFirm)
         else { return (.unchanged(living), nil) }
         let stamp: Stamp = try stamp(after: record.latestStamp.time)
         var terms: WriteTerms = terms(for: write.key)
@@ -171,8 +171,8 @@ extension RecordWriter {
             return (error.cause == .tooManyEntries ? full(error) : .rejected(error), nil)
         }
         if !write.emptied.isEmpty {
-            let names: [ArraySlice<UInt8>] = write.emptied.filter { new != nil || $0.writesAlone }.map(\.name)
-            new = (new ?? start).notingEmpty(names) ?? new
+            let emptied: [RecordWrite.Emptied] = write.emptied.filter { new != nil || $0.isFirm }
+            new = (new ?? start).noting(emptied, isNew: false) ?? new
         }
         guard let new else { return (.unchanged(living), nil) }
         if let rejection = write.sizeRejection(from: record, to: new) { return (full(rejection), nil) }
@@ -217,7 +217,7 @@ extension RecordWriter {
         if let name = write.lacking { return (.rejected(FieldRejection(name, .missing)), nil) }
         var (changes, time): (FieldChanges, Int64?) = (write.changes, write.createdAtMilliseconds)
         if write.action == .compact, let old {
-            (changes, time) = (FieldChanges(old.writtenValues), old.createdAtMilliseconds)
+            (changes, time) = (FieldChanges(old.values), old.createdAtMilliseconds)
         }
         var terms: WriteTerms = terms(for: write.key)
         if write.action == .compact || write.action == .restore || write.isCopy && !changes.largeNames.isEmpty {
@@ -248,8 +248,8 @@ extension RecordWriter {
             }
             new = whole
         }
-        if !write.emptied.isEmpty { new = new.notingEmpty(write.emptied.map(\.name)) ?? new }
-        if write.action == .compact { new = new.markedByCommand }
+        if !write.emptied.isEmpty { new = new.noting(write.emptied, isNew: true) ?? new }
+        if write.action == .compact { new = (new.noting(old?.emptied ?? [], isNew: true) ?? new).markedByCommand }
         if let rejection = write.sizeRejection(from: nil, to: new) { return (.rejected(rejection), nil) }
         let row: EncodedRow = try encoded(new)
         if write.isCopy, row.bytes.count > FieldValue.maxBytes, !terms.limits.admits(row, over: nil) {

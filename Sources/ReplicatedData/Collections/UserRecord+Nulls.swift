@@ -18,17 +18,21 @@ extension UserRecord {
         return names.filter { self[$0] == .null }
     }
 
-    /// `values`, and a null for each of `nullNames`. A copy of the record needs both.
-    package var writtenValues: [RecordWrite.Value] { values + nullNames.map { ($0, .null) } }
+    /// What a copy of the record needs besides `values`.
+    package var emptied: [RecordWrite.Emptied] { nullNames.map { ($0, false) } }
 
     /// Whether a counter has had an increment, or a set an element, also if a compaction has dropped it.
     package func hasEntries(of name: ArraySlice<UInt8>) -> Bool { entries.contains { $0.concernedField == name } }
 
-    /// The record with a null for each of these fields that has no register; `nil`: all have one.
-    func notingEmpty(_ names: [ArraySlice<UInt8>]) -> UserRecord? {
-        let lacking: [ArraySlice<UInt8>] = names.filter { fields.shown($0) == nil && !hasEntries(of: $0) }
+    /// The record with a null for each of these fields that has no register; `nil`: all have one. Such a null loses to
+    /// each write. `isNew`: no migration has seen the record yet, so most nulls do with the least stamp, which takes no bytes.
+    package func noting(_ emptied: [RecordWrite.Emptied], isNew: Bool) -> UserRecord? {
+        let lacking: [RecordWrite.Emptied] = emptied.filter { fields.shown($0.name) == nil && !hasEntries(of: $0.name) }
         guard !lacking.isEmpty else { return nil }
         let life: Stamp = self.life
-        return writing(lacking.map { Field(name: $0, value: .null, stamp: Self.emptyStamp, life: life) })
+        return writing(
+            lacking.map {
+                Field(name: $0.name, value: .null, stamp: isNew && !$0.isFirm ? .least : Self.emptyStamp, life: life)
+            })
     }
 }

@@ -161,9 +161,10 @@ extension Transaction {
         let createdAt: Int64 = min(max(shown, Row.createdRange.lowerBound), Row.createdRange.upperBound)
         let kept: [RecordWrite.Value] =
             old?.isDeleted == false
-            ? old?.writtenValues.filter { $0.value.bytes.count <= FieldValue.maxBytes } ?? [] : []
+            ? old?.values.filter { $0.value.bytes.count <= FieldValue.maxBytes } ?? [] : []
         let empty: UserRecord = UserRecord(creating: edit.key, atMilliseconds: createdAt, over: old, at: stamp, terms)
-        return (try? empty.applying(FieldChanges(kept), at: stamp, terms)) ?? empty
+        let new: UserRecord = (try? empty.applying(FieldChanges(kept), at: stamp, terms)) ?? empty
+        return new.noting(old?.emptied ?? [], isNew: true) ?? new
     }
 }
 

@@ -74,7 +74,8 @@ extension Transaction: CollectableRows {
             try takeEdit(of: record.key)
             let exists: Bool = try row(record.key)?.encoded.record?.isAlive(at: wallReading.milliseconds) == true
             guard replaces || !exists else { return false }
-            var create = RecordWrite(.restore, record.key, (extended(record) ?? record).writtenValues)
+            var create = RecordWrite(.restore, record.key, (extended(record) ?? record).values)
+            create.emptied = record.emptied
             create.expiryNote = record.expiryNote
             create.createdAtMilliseconds = record.createdAtMilliseconds
             return try !write([create], mode: .atomic).contains(where: \.isFailure)
