@@ -5,7 +5,7 @@ import { Client, newIdempotencyKey, nodes } from "./shop.js";
 
 export function showContactScreen() {
     const screen = new Screen("contact-screen", "contact");
-    const messages = new Client(Object.values(nodes)).collection("messages");
+    const messages = new Client(Object.values(nodes), { allowStale: true }).collection("messages");
     const form = screen.part("form");
     // The key changes only with the text, so a second click sends no second message.
     let idempotencyKey = newIdempotencyKey();

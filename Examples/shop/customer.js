@@ -14,7 +14,8 @@ export function showCustomerScreen() {
     function logIn() {
         orders?.close();
         wishes?.close();
-        client = new Client(Object.values(nodes), { token: login(choice.value) });
+        // A customer goes on at a node that lacks the last order. The live lists show that order when it arrives.
+        client = new Client(Object.values(nodes), { token: login(choice.value), allowStale: true });
         // These lists have no condition. The node shows only the customer's orders, and the household's wishes.
         [orders, wishes] = ["orders", "wishes"].map((name) => client.collection(name).live({}, draw));
         ownRatings = [];

@@ -63,6 +63,7 @@ export class Screen {
     async report(write, advice = "Try again.") {
         const error = await write.then(() => undefined, (error) => error);
         this.part(".fault").textContent = !error ? ""
+            : error.isKeyExpired ? "Not sent again: the first try is a week old, and may have counted."
             : error.isUnconfirmed ? `Not confirmed. ${advice}` : `Refused: ${reasonOf(error)}.`;
         return !error;
     }

@@ -9,7 +9,8 @@ import { test } from "node:test";
 
 // Node.js takes a file in `.js` for a module only beside a package.json.
 const source = readFileSync(new URL("../../Sources/Web/client/client.js", import.meta.url));
-const { Client, newIdempotencyKey, newRecordID } = await import(`data:text/javascript;base64,${source.toString("base64")}`);
+const { Client, ExactJSON, newIdempotencyKey, newRecordID } =
+    await import(`data:text/javascript;base64,${source.toString("base64")}`);
 
 const json = (status, value, headers = {}) => (response) => {
     response.writeHead(status, { "Content-Type": "application/json", ...headers }).end(JSON.stringify(value));
@@ -25,6 +26,7 @@ const snapshot = (...ids) => event("reset", {}, "snapshot")
 
 const declarations = json(200, [
     { name: "c", fields: { like: { references: "likes" } } }, { name: "likes", key: ["article"] },
+    { name: "n", fields: { serial: { type: "integer" }, mass: { type: "number" }, tree: { type: "json" } } },
     { name: "notes", owner: "by", access: { read: ["owner"] } }, { name: "cards", team: {}, access: { read: ["team"] } },
     { name: "posts", owner: "by", access: { read: ["public"] } },
 ]);
@@ -34,19 +36,24 @@ const declarations = json(200, [
  * `takesKeys` says so, it echoes no key, as behind a proxy that drops the header.
  */
 async function node(context, ...answers) {
-    const one = { requests: [], takesKeys: () => false };
+    const one = { requests: [], takesKeys: () => false, clock: Date.now };
     const server = createServer((request, response) => {
+        response.setHeader("Date", new Date(one.clock()).toUTCString());
         if (request.url === "/health/ready") return ok(response);
         if (request.url === "/api") return declarations(response);
-        request.resume().on("end", () => {
+        let body = "";
+        request.on("data", (piece) => body += piece).on("end", () => {
             const key = request.headers["idempotency-key"];
             if (key && one.takesKeys()) response.setHeader("Idempotency-Key", key);
-            one.requests.push({ line: `${request.method} ${request.url}`, ...request.headers, response });
+            one.requests.push({ line: `${request.method} ${request.url}`, ...request.headers, body, response });
             answers[Math.min(one.requests.length, answers.length) - 1](response);
         });
     });
     await once(server.listen(0, "127.0.0.1"), "listening");
-    const kill = () => server.close().closeAllConnections();
+    const kill = () => {
+        server.close();
+        server.closeAllConnections();
+    };
     context.after(kill);
     return Object.assign(one, { url: `http://127.0.0.1:${server.address().port}`, kill });
 }
@@ -221,14 +228,39 @@ test("the sync token leads to a node that has the write", async (context) => {
     assert.deepEqual(nodes.map((one) => sent(one, "sync-token")), [[undefined, "t"], ["t"], ["t"]]);
 });
 
-test("a sync token that no node can meet is dropped, also for an increment", async (context) => {
-    const gone = json(410, { detail: "the Sync-Token names a node that has left" });
-    for (const refusal of [behind, gone, json(422, { errors: [{ location: "header.Sync-Token" }] })]) {
+const gone = json(410, { detail: "the Sync-Token names a node that has left" });
+const refusalsOfTokens = [behind, gone, json(422, { errors: [{ location: "header.Sync-Token" }] })];
+
+test("a sync token that no node can meet fails one request, and the next goes on", async (context) => {
+    for (const refusal of refusalsOfTokens) {
         const one = await node(context, refusal, ok);
         const client = Object.assign(clientOf([one]), { syncToken: "t" });
-        await client.collection("c").patch("a", { stock: { $add: 1 } });
-        assert.deepEqual([sent(one, "sync-token"), client.syncToken], [["t", undefined], undefined]);
+        await assert.rejects(sell(client), { status: 503, isStale: true, isUnconfirmed: false });
+        await sell(client);
+        assert.deepEqual(sent(one, "sync-token"), ["t", undefined]);
     }
+});
+
+test("with allowStale, a sync token that no node can meet is dropped, also for an increment", async (context) => {
+    for (const refusal of refusalsOfTokens) {
+        for (const [ofClient, ofCall] of [[{ allowStale: true }, {}], [{}, { allowStale: true }]]) {
+            const one = await node(context, refusal, ok);
+            const client = Object.assign(clientOf([one], ofClient), { syncToken: "t" });
+            await sell(client, ofCall);
+            assert.deepEqual([sent(one, "sync-token"), client.syncToken], [["t", undefined], undefined]);
+        }
+    }
+});
+
+test("a live list goes on without an unmet sync token, and leaves it for the program's next request", async (context) => {
+    const one = await node(context, behind, stream(snapshot() + event("ready")), behind);
+    const client = Object.assign(clientOf([one]), { syncToken: "t" });
+    const states = [];
+    const list = client.collection("c").live({}, ({ error }) => states.push(error?.isStale));
+    context.after(() => list.close());
+    await until(() => list.isLive);
+    await assert.rejects(client.collection("c").get("a"), { isStale: true });
+    assert.deepEqual([states[0], sent(one, "sync-token")], [true, ["t", undefined, "t"]]);
 });
 
 test("a refused token is renewed once", async (context) => {
@@ -420,12 +452,13 @@ test("new keys are UUIDs of version 7 that ascend, also while the clock stands s
     assert.equal(new Set(keys.map((key) => key.slice(18))).size, keys.length);
 });
 
-test("a write that is unsafe to repeat fails over with one key", async (context) => {
+test("each write of records fails over with one key", async (context) => {
     const writes = [
         sell, (client) => client.collection("c").create({}), (client) => client.collection("c").create({ id: "a" }),
         (client) => client.collection("c").delete("a"), (client) => client.batch([{ method: "DELETE", url: "/api/c/a" }]),
         (client) => client.collection("c").put("a", {}, { headers: { "If-Match": '"1"' } }),
         (client) => client.request("POST", "/api/c/a/undo", { body: { version: "1" } }),
+        (client) => client.collection("c").put("a", {}), (client) => client.collection("c").patch("a", { price: 1 }),
     ];
     const keys = new Set();
     for (const write of writes) {
@@ -439,16 +472,14 @@ test("a write that is unsafe to repeat fails over with one key", async (context)
 });
 
 test("other requests get no key", async (context) => {
-    const one = await keyedNode(context, ok, ok, ok, broken);
+    const one = await keyedNode(context, ok, broken);
     const client = clientOf([one]);
     await client.collection("c").get("a");
-    await client.collection("c").put("a", {});
-    await client.collection("c").patch("a", { price: 1 });
     for (const path of ["/todos", "/api/_conflicts/dismiss"]) {
         await assert.rejects(client.request("POST", path), { isUnconfirmed: true, idempotencyKey: undefined });
         await assert.rejects(client.request("POST", path, { idempotencyKey: "k" }), TypeError);
     }
-    assert.deepEqual(keysOf(one), Array(5).fill(undefined));
+    assert.deepEqual(keysOf(one), Array(3).fill(undefined));
 });
 
 test("a write is not repeated onto a URL that has lost a key within a minute", async (context) => {
@@ -478,7 +509,7 @@ test("a key of the caller goes to no URL that loses keys, unless it is a plain h
     const client = await warnedClientOf([nodes[0]]);
     await assert.rejects(sell(client, { idempotencyKey: "own" }), { message: /does not pass/, isUnconfirmed: false });
     await sell(client, { headers: { "idempotency-key": "header" } });
-    for (const idempotencyKey of ["", " ", "日", "x".repeat(256), 7, null]) {
+    for (const idempotencyKey of ["", " ", "a ", "a\tb", "é", "日", "x".repeat(256), 7, null]) {
         await assert.rejects(sell(clientOf(nodes), { idempotencyKey }), TypeError);
     }
     assert.deepEqual([keysOf(nodes[0]).slice(2), keysOf(nodes[1])], [["header"], ["own"]]);
@@ -517,4 +548,151 @@ test("a read of the latest data names the missing replicas, and never settles fo
     await assert.rejects(sell(client, { latest: true }), TypeError);
     assert.deepEqual([old, one].map((each) => sent(each, "sync-token")), Array(2).fill(["latest", "latest"]));
     assert.deepEqual([client.syncToken, alone.syncToken], ["t", "t"]);
+});
+
+const raw = (status, text) => (response) => response.writeHead(status, { "Content-Type": "application/json" }).end(text);
+
+test("exact JSON keeps each integer, and changes nothing else", () => {
+    const text = String.raw`{"a":[9007199254740991,9007199254740992,-9223372036854775808,123456789012345678901234567890],`
+        + String.raw`"12345678901234567890":"\\\":12345678901234567890\\","b":[1e+20,0.1234567890123456,6.02e+23,null]}`;
+    const value = ExactJSON.parse(text);
+    assert.deepEqual(value.a, [2 ** 53 - 1, 2n ** 53n, -(2n ** 63n), 123456789012345678901234567890n]);
+    assert.deepEqual({ ...value, a: 0 }, { ...JSON.parse(text), a: 0 });
+    assert.equal(ExactJSON.stringify(value), text);
+    assert.equal(ExactJSON.parse(" 9007199254740993"), 9007199254740993n);
+    assert.equal(ExactJSON.stringify({ at: new Date(0), none: undefined, n: 7n }), '{"at":"1970-01-01T00:00:00.000Z","n":7}');
+    assert.equal(ExactJSON.parse(`["${'\\"'.repeat(1_000_000)}",9007199254740993]`)[1], 9007199254740993n);
+    for (const broken of ["[09007199254740993]", "[9007199254740993", '["a,9007199254740993]']) {
+        assert.throws(() => ExactJSON.parse(broken), SyntaxError);
+    }
+});
+
+test("a number that may be a rounded integer reaches only a field of doubles", async (context) => {
+    const one = await node(context, raw(200, '{"tree":[1.5e+18,9007199254740993.0]}'));
+    const client = clientOf([one]);
+    const [records, large] = [client.collection("n"), 2 ** 53 + 2];
+    const { tree } = await records.get("a");
+    for (const call of [
+        () => records.put("a", { serial: large }), () => records.create({ id: -large }), () => records.get(large),
+        () => records.patch("a", { serial: { $add: large } }), () => records.patch("a", { tree: [{ deep: large }] }),
+        () => records.patch("a", { tree }), () => records.patch("a", { serial: tree[0] }),
+        () => records.patch("a", { tree: Infinity }), () => records.list({ "serial:in": [1, large] }),
+        () => client.batch([{ method: "PUT", url: "/api/c/a", body: { mass: large } }]),
+    ]) {
+        await assert.rejects(call, { name: "TypeError", message: /give it as a BigInt/ }, String(call));
+    }
+    await records.put("a", { serial: 2n ** 60n, mass: 1e18, tree: [tree[0], 1e300] });
+    await client.batch([{ method: "PUT", url: "/api/n/a", body: { mass: 1e18 } }]);
+    await records.list({ "mass:gt": 1e18 });
+    assert.equal(one.requests.length, 4);
+    assert.equal(one.requests[1].body, '{"serial":1152921504606846976,"mass":1e+18,"tree":[1.5e+18,1e+300]}');
+});
+
+test("a missed write concern throws with the result, and is not repeated", async (context) => {
+    const [record, responses] = [{ id: "a" }, [{ status: 201 }]];
+    for (const [write, body, result] of [
+        [sell, record, record], [(client, options) => client.collection("c").put("a", {}, options), record, record],
+        [(client, options) => client.collection("likes").create({ article: "a" }, options), record, record],
+        [(client, options) => client.collection("c").delete("a", options), undefined, undefined],
+        [(client, options) => client.batch([], options), { responses }, responses],
+    ]) {
+        const nodes = [await keyedNode(context, json(202, body, { "Sync-Replicas": "1" })), await keyedNode(context, ok)];
+        const error = await write(clientOf(nodes)).then(assert.fail, (error) => error);
+        assert.deepEqual([error.status, error.isWritten, error.result, error.replicas, error.isUnconfirmed, counts(nodes)],
+            [202, true, result, 1, true, [1, 0]]);
+        assert.equal(error.idempotencyKey, keysOf(nodes[0])[0]);
+        assert.deepEqual(await write(clientOf(nodes), { allowMissedConcern: true }), result);
+        assert.deepEqual(await write(clientOf(nodes, { allowMissedConcern: true })), result);
+        assert.equal((await clientOf(nodes).request("DELETE", "/api/c/a")).status, 202);
+    }
+});
+
+test("the 404 or 409 of a repeat is no success while the write concern may be missed", async (context) => {
+    const record = { id: "k", article: "a" };
+    for (const [status, write] of [
+        [404, (client, options) => client.collection("c").delete("a", options)],
+        [404, (client, options) => client.request("DELETE", "/todos/by-extern-id/a", options)],
+        [409, (client, options) => client.collection("likes").create({ article: "a" }, options)],
+    ]) {
+        const repeat = async (options) => write(clientOf([await node(context, broken),
+            await node(context, json(status, { record }, { "Sync-Replicas": "2" }))]), options);
+        for (const w of [3, "all", undefined]) {
+            await assert.rejects(repeat({ query: { w } }), { status, isUnconfirmed: true, replicas: 2 });
+        }
+        await repeat({ query: { w: 2 } });
+        await repeat({ allowMissedConcern: true });
+    }
+});
+
+const day = 86_400_000;
+const expired = { isKeyExpired: true, isUnconfirmed: true, status: undefined, idempotencyKey: undefined };
+
+/** A node, and the days by which its clock and the device's are ahead. */
+async function nodeWithClocks(context, ...answers) {
+    const { now } = Date;
+    const ahead = { device: 0, node: 0 };
+    const one = Object.assign(await keyedNode(context, ...answers), { clock: () => now() + ahead.node * day });
+    context.mock.method(Date, "now", () => now() + ahead.device * day);
+    return { one, ahead };
+}
+
+/** The module as another page or process has it. */
+const reloaded = () => import(`data:text/javascript;base64,${source.toString("base64")}#${Math.random()}`);
+
+test("a key is not sent again when either clock says that its receipt may be gone", async (context) => {
+    const { one, ahead } = await nodeWithClocks(context, ok);
+    for (const [device, node, isSent] of [[6, 6, true], [-400, 1, true], [7, 7, false], [0, 7, false], [7, 0, false],
+        [-400, 7, false], [-400, -400, false]]) {
+        Object.assign(ahead, { device: 0, node: 0 });
+        const { Client, newIdempotencyKey } = await reloaded();
+        const [client, made, own] = [new Client(one.url), newIdempotencyKey(), `sale ${Math.random()}`];
+        const sentAt = await client.now();
+        for (const idempotencyKey of [made, own]) await sell(client, { idempotencyKey });
+        Object.assign(ahead, { device, node });
+        const later = await reloaded();
+        for (const [Kind, options] of [
+            [Client, { idempotencyKey: made }], [Client, { idempotencyKey: own }], [later.Client, { idempotencyKey: made }],
+            [later.Client, { headers: { "Idempotency-Key": made } }], [later.Client, { idempotencyKey: own, sentAt }],
+        ]) {
+            const before = one.requests.length;
+            await (isSent ? sell(new Kind(one.url), options) : assert.rejects(sell(new Kind(one.url), options), expired));
+            assert.equal(one.requests.length - before, Number(isSent), `${device} ${node}`);
+        }
+    }
+});
+
+test("an old first try goes out and can be repeated, also with a wrong clock", async (context) => {
+    const { one, ahead } = await nodeWithClocks(context, ok);
+    for (const error of [0, -20_000, 400]) {
+        Object.assign(ahead, { device: error, node: 0 });
+        const [first, second] = [await reloaded(), await reloaded()];
+        const keys = [first.newIdempotencyKey(), first.newIdempotencyKey()];
+        Object.assign(ahead, { device: error + 30, node: 30 });
+        const sentAt = await new second.Client(one.url).now();
+        for (const _ of [1, 2]) {
+            await sell(new first.Client(one.url), { idempotencyKey: keys[0] });
+            await sell(new second.Client(one.url), { idempotencyKey: keys[1], sentAt });
+        }
+    }
+    await assert.rejects(sell(clientOf([one]), { idempotencyKey: "k", sentAt: 7 }), TypeError);
+    one.kill();
+    await assert.rejects(clientOf([one]).now(), { name: "ClientError", isUnconfirmed: false });
+});
+
+test("a key ages from its first try that may have written, also while a device sleeps within a call", async (context) => {
+    const sleep = (response) => {
+        ahead.device += 8;
+        broken(response);
+    };
+    const { one, ahead } = await nodeWithClocks(context, json(429, {}), ok, sleep, badGateway);
+    const { Client } = await reloaded();
+    const client = new Client(one.url);
+    await assert.rejects(sell(client, { idempotencyKey: "refused" }), { status: 429 });
+    ahead.device += 8;
+    await sell(client, { idempotencyKey: "refused" });
+    await assert.rejects(sell(client), expired);
+    assert.equal(one.requests.length, 3);
+    const { idempotencyKey } = await sell(client).catch((error) => error);
+    ahead.device += 8;
+    await assert.rejects(sell(client, { idempotencyKey }), expired);
 });

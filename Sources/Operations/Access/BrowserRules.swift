@@ -120,7 +120,7 @@ package struct BrowserRules: Sendable {
         }
         headers[.accessControlAllowOrigin] = origin
         headers[.accessControlExposeHeaders] =
-            "ETag, Idempotency-Key, Idempotent-Replayed, Link, Location, Retry-After, Sync-Missing, Sync-Replicas, Sync-Token, WWW-Authenticate, X-Total-Count"
+            "Date, ETag, Idempotency-Key, Idempotent-Replayed, Link, Location, Retry-After, Sync-Missing, Sync-Replicas, Sync-Token, WWW-Authenticate, X-Total-Count"
     }
 
     /// The host name without the port.

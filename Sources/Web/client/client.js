@@ -7,14 +7,17 @@
  * @typedef {{ location: string, message: string, value?: unknown }} Fault
  * @typedef {{ detail?: string, errors?: Fault[], index?: number, record?: any }} Problem See RFC 9457.
  * @typedef {{ method: string, url: string, body?: unknown, headers?: Record<string, string> }} BatchRequest
- * @typedef {{ name: string, fields: Record<string, { references?: string }>, view?: boolean, key?: string[],
- *     owner?: string, team?: object, access?: { read?: string[] } }} Declaration
+ * @typedef {{ name: string, fields: Record<string, { type?: string, references?: string }>, view?: boolean,
+ *     key?: string[], owner?: string, team?: object, access?: { read?: string[] } }} Declaration
+ * @typedef {{ device: number, node?: number }} Moment The milliseconds since 1970, by this device and by a node.
  */
 
 /**
  * @typedef {object} ClientOptions
  * @property {string | (() => string | Promise<string>)} [token] A function is called at first, and after each 401.
  * @property {number} [timeout] The milliseconds for which a node or the login may be silent. By default 10,000.
+ * @property {boolean} [allowMissedConcern] A write that has missed its write concern returns its result, and does not throw.
+ * @property {boolean} [allowStale] If no reachable node has this client's last writes, a request goes on without them.
  */
 
 /**
@@ -23,11 +26,14 @@
  * @property {string | readonly string[]} [expand] References whose records come in `_expand`.
  * @property {unknown} [body] Is sent as JSON.
  * @property {Record<string, string>} [headers]
- * @property {(text: string) => any} [parse] Reads a successful answer, in place of `JSON.parse`.
+ * @property {(text: string) => any} [parse] Reads a successful answer, in place of `ExactJSON.parse`.
  * @property {AbortSignal} [signal]
  * @property {RequestCache} [cache] As in `fetch`. `no-store` keeps the answer out of the browser's cache.
  * @property {boolean} [keepalive] Lets the request outlive its page.
  * @property {string} [idempotencyKey] Writes with the same key count once.
+ * @property {Moment} [sentAt] What `client.now()` gave before the first try with this `idempotencyKey`.
+ * @property {boolean} [allowMissedConcern] Overrides the client's option.
+ * @property {boolean} [allowStale] Overrides the client's option.
  * @property {boolean} [latest] Lets the node fetch what the other replicas have, before it answers a read.
  */
 
@@ -48,6 +54,12 @@ const keyedAttempts = 3;
 const keyLossMilliseconds = 60_000;
 /** This module's own option for a stream that gives its connection to any other. */
 const spareStream = Symbol("spareStream");
+/** This module's own option for a request that the program does not await, so its error may go unseen. */
+const inBackground = Symbol("inBackground");
+/** A node keeps the receipt of a key for a week. The margin is for clocks that differ. */
+const receiptMilliseconds = { life: 7 * 86_400_000, margin: 12 * 3_600_000 };
+/** For so long, the time in a node's answer serves without a new request. */
+const nodeTimeMilliseconds = 60_000;
 
 /** A request that has failed. */
 export class ClientError extends Error {
@@ -64,6 +76,22 @@ export class ClientError extends Error {
      * @type {number | undefined}
      */
     retryAfter;
+    /** The write was made, but has missed its write concern. Repeat it only with `idempotencyKey`, to wait again. */
+    isWritten = false;
+    /**
+     * With `isWritten`, what the call would have returned.
+     * @type {any}
+     */
+    result;
+    /**
+     * With a write concern, the number of replicas that have confirmed.
+     * @type {number | undefined}
+     */
+    replicas;
+    /** The write was not sent again, since a node may have forgotten its key. An earlier try may have taken place. */
+    isKeyExpired = false;
+    /** No reachable node has this client's last writes. The next request goes on without them. */
+    isStale = false;
 
     /**
      * @param {number} [status] `undefined` if no answer came.
@@ -86,10 +114,19 @@ export class Client {
      * @type {string | undefined}
      */
     syncToken;
+    /**
+     * The last sync token that no node could meet. Requests in the background go without it.
+     * @type {string | undefined}
+     */
+    #unmetToken;
+    /**
+     * The `Date` of the last answer, and this device's two clocks at its arrival.
+     * @type {{ node: number, device: number, uptime: number } | undefined}
+     */
+    #lastTime;
     #urls;
     #url;
     #answeredAt = -Infinity;
-    #hasHadAnswer = false;
     #timeout;
     #login;
     /** @type {Promise<string | undefined> | undefined} */
@@ -112,7 +149,9 @@ export class Client {
      * @param {ClientOptions} [options]
      */
     constructor(urls, options = {}) {
-        const { token, timeout = 10_000 } = options;
+        const { token, timeout = 10_000, allowMissedConcern = false, allowStale = false } = options;
+        this.allowMissedConcern = allowMissedConcern;
+        this.allowStale = allowStale;
         this.#urls = [urls].flat().map((url) => url.replace(/\/+$/, ""));
         if (this.#urls.length === 0) throw new TypeError("a client needs the URL of a node");
         this.#url = this.#urls[0];
@@ -141,11 +180,41 @@ export class Client {
      * @returns {Promise<{ status: number, body?: any }[]>}
      */
     async batch(requests, options) {
-        return (await this.request("POST", "/api/_batch", { ...options, body: { requests } })).value.responses;
+        const answer = await this.request("POST", "/api/_batch", { ...options, body: { requests } });
+        return resultOfWrite(this, answer, answer.value.responses, options);
     }
 
     /**
-     * Any request. Throws a `ClientError` unless the status is 2xx.
+     * The present time, for the option `sentAt`. Throws if no node answers, so a write that waits for it stays unsent.
+     * @param {Pick<RequestOptions, "signal">} [options]
+     * @returns {Promise<Moment>}
+     */
+    async now(options) {
+        // A device's clock can jump, and its uptime stands still while it sleeps.
+        const { device = NaN, uptime = NaN } = this.#lastTime ?? {};
+        const isRecent = [Date.now() - device, performance.now() - uptime]
+            .every((age) => Math.abs(age) < nodeTimeMilliseconds);
+        if (!isRecent) {
+            await this.#probe(options?.signal).catch((error) => {
+                if (!(error instanceof ClientError && error.status)) throw error;
+            });
+        }
+        return this.#moment();
+    }
+
+    /** @returns {Moment} */
+    #moment() {
+        const node = this.#lastTime && Math.round(this.#lastTime.node + performance.now() - this.#lastTime.uptime);
+        return { device: Date.now(), ...(node ? { node } : {}) };
+    }
+
+    /** @param {AbortSignal | undefined} signal */
+    #probe(signal) {
+        return this.request("GET", "/health/ready", backgroundOptions({ signal }));
+    }
+
+    /**
+     * Any request. Throws a `ClientError` unless the status is 2xx. A missed write concern shows as the status 202.
      * @param {string} method
      * @param {string} path Such as `/api/products`.
      * @param {RequestOptions} [options]
@@ -157,11 +226,18 @@ export class Client {
         const isInDoubt = performance.now() - this.#answeredAt > trustMilliseconds;
         const isCovered = request.key && !this.#losesKeys(this.#url);
         if (isInDoubt && !request.isRepeatable && !isCovered && this.#urls.length > 1) {
-            await this.request("GET", "/health/ready", { signal: options.signal }).catch(() => {});
+            await this.#probe(options.signal).catch(() => {});
         }
+        if (request.sentAt && !options.keepalive) await this.now(options);
         const { status, headers, text } = await this.#send(request, (connection, response) =>
-            this.#readAnswer(request, connection, response));
-        const parse = options.parse ?? (headers.get("Content-Type")?.includes("json") ? JSON.parse : String);
+            this.#readAnswer(request, connection, response)).then((answer) => {
+            if (!request.isKeyAdded) request.logKey();
+            return answer;
+        }, (error) => {
+            if (request.isUnconfirmed || !(error instanceof ClientError)) request.logKey();
+            throw error;
+        });
+        const parse = options.parse ?? (headers.get("Content-Type")?.includes("json") ? ExactJSON.parse : String);
         const missing = (request.isLatest || headers.has("Sync-Missing")) && missingReplicas(headers);
         return { value: text ? parse(text) : undefined, status, headers, ...(missing && { missing }) };
     }
@@ -193,7 +269,7 @@ export class Client {
     events(path, options, receive) {
         const control = new AbortController();
         const { signal } = control;
-        const request = new PreparedRequest("GET", path, { ...options, signal, cache: "no-store" });
+        const request = new PreparedRequest("GET", path, backgroundOptions({ ...options, signal, cache: "no-store" }));
         // An exception of `receive` is the caller's own, and must not count as a broken stream.
         this.#follow(request, options.resumes ?? true, (name, data) =>
             queueMicrotask(() => signal.aborted || receive(name, data)));
@@ -206,7 +282,7 @@ export class Client {
      * @param {(name: string, data: any) => void} emit
      */
     async #follow(request, resumes, emit) {
-        const { signal, parse = JSON.parse } = request.options;
+        const { signal, parse = ExactJSON.parse } = request.options;
         /** @type {Connection | undefined} */
         let stream;
         const claim = { url: () => this.#url, giveUp: () => stream?.close(), isSpare: spareStream in request.options };
@@ -244,18 +320,20 @@ export class Client {
     }
 
     /**
-     * Tries each node once. If none has the writes of the sync token, it tries each again without that token. A write
-     * with a key gets further rounds if there are few URLs.
+     * Tries each node once. A write with a key gets further rounds if there are few URLs.
      * @template R
      * @param {PreparedRequest} request
      * @param {(connection: Connection, response: Response) => Promise<R>} read
      * @returns {Promise<R>}
      */
     async #send(request, read) {
-        const { signal } = request.options;
+        const { signal, allowStale = this.allowStale } = request.options;
+        if (request.largeNumbers.length > 0) await this.#checkLargeNumbers(request);
+        const isAwaited = !(inBackground in request.options);
+        const skipsToken = request.isLatest || (!isAwaited && this.syncToken === this.#unmetToken);
         const first = this.#urls.indexOf(this.#url);
         const urls = [...this.#urls.slice(first), ...this.#urls.slice(0, first)];
-        for (let syncToken = request.isLatest ? undefined : this.syncToken, round = 1; ;) {
+        for (let syncToken = skipsToken ? undefined : this.syncToken, round = 1; ;) {
             const errors = [];
             for (const url of urls) {
                 const outcome = await this.#attempt(url, request, syncToken, read);
@@ -263,7 +341,10 @@ export class Client {
                 errors.push(outcome);
             }
             if (syncToken && errors.some(isAboutSyncToken)) {
-                if (this.syncToken === syncToken) this.syncToken = undefined;
+                // The token stays until the program has learnt of its loss, or has allowed that.
+                this.#unmetToken = syncToken;
+                if ((isAwaited || allowStale) && this.syncToken === syncToken) this.syncToken = undefined;
+                if (!allowStale) throw request.failure(staleNodes(errors.find(isAboutSyncToken)));
                 syncToken = undefined;
                 continue;
             }
@@ -272,6 +353,19 @@ export class Client {
             if (!goesOn) throw request.failure(error);
             const askedMilliseconds = Math.min(1000 * (error.retryAfter ?? 0), this.#timeout);
             await delayUnlessAborted(Math.max(askedMilliseconds, round++ * reconnectMilliseconds.first), signal);
+        }
+    }
+
+    /**
+     * Throws for a number that may be a rounded integer. Only the declarations tell that a field takes doubles.
+     * @param {PreparedRequest} request
+     */
+    async #checkLargeNumbers({ largeNumbers, options }) {
+        const declarations = await readableDeclarations(this, options);
+        for (const { collection, field, number } of largeNumbers) {
+            const type = declarations.get(collection)?.fields?.[field]?.type;
+            if (type === "number" || (type === "json" && ExactJSON.wasRead(number))) continue;
+            throw roundedInteger(field, number);
         }
     }
 
@@ -286,6 +380,7 @@ export class Client {
      */
     async #attempt(url, request, syncToken, read) {
         if (request.key && request.needsKey && this.#losesKeys(url)) return keysIgnored(url);
+        if (request.key) request.checkAgeOfKey(this.#moment());
         try {
             const result = await this.#ask(url, request, syncToken, read);
             this.#stayAt(url);
@@ -297,7 +392,7 @@ export class Client {
                 throw request.failure(new ClientError(undefined, undefined, error));
             }
             // A browser does not tell a page whether the node is down or has refused the page's origin.
-            if (!this.#hasHadAnswer && mayBeRefusedByCORS(url, error)) {
+            if (!this.#lastTime && mayBeRefusedByCORS(url, error)) {
                 error.message += `; if one runs, check that node.http.cors.origins has ${location.origin}`;
             }
             if (isAboutSyncToken(error)) return error;
@@ -341,13 +436,16 @@ export class Client {
             const connection = new Connection(url, await unlessAborted(login, signal), signal, this.#timeout);
             const response = await connection.open(request, syncToken);
             this.syncToken = response.headers.get("Sync-Token") ?? this.syncToken;
-            this.#hasHadAnswer = true;
+            const node = Date.parse(response.headers.get("Date") ?? "");
+            this.#lastTime = { node, device: Date.now(), uptime: performance.now() };
             // An earlier attempt may have deleted the todo. For a record, a 404 may be a refusal.
             const isDeleted = response.status === 404 && request.method === "DELETE" && request.isUnconfirmed
-                && request.target.startsWith("/todos/by-extern-id/");
+                && request.target.startsWith("/todos/by-extern-id/")
+                && !mayMissConcern(this, confirmedReplicas(response.headers), request.options);
             if (response.ok || isDeleted) return read(connection, response);
             const error = new ClientError(response.status, problemOf(await connection.text()));
             error.retryAfter = Number(response.headers.get("Retry-After")) || undefined;
+            error.replicas = confirmedReplicas(response.headers);
             // 431: the token may be too long for the node.
             if ([401, 431].includes(response.status) && this.#token === login) this.#token = undefined;
             if (response.status !== 401) throw error;
@@ -402,6 +500,11 @@ export class Client {
  * @template {object} T The declared fields.
  */
 export class Collection {
+    /**
+     * For each record that a call has returned: its path, its `ETag`, and its values before the program's edits.
+     * @type {WeakMap<object, { path: string, tag: string | null, values: Record<string, unknown> }>}
+     */
+    static #reads = new WeakMap();
     #client;
     #name;
 
@@ -456,8 +559,8 @@ export class Collection {
      * @param {string} id
      * @param {RequestOptions} [options]
      */
-    get(id, options) {
-        return this.#ask("GET", id, options);
+    async get(id, options) {
+        return this.#recordOf(await this.#ask("GET", id, options), options);
     }
 
     /**
@@ -468,32 +571,34 @@ export class Collection {
      */
     async create(body, options) {
         // A `body` that the caller changes meanwhile may have another key, and is not repeated.
-        const text = JSON.stringify(body);
+        const text = ExactJSON.stringify(body);
         /** @type {string | undefined} */
         let idempotencyKey;
         const post = async () => {
             const headers = { ...options?.headers, ...(idempotencyKey && { "Idempotency-Key": idempotencyKey }) };
-            return (await this.#client.request("POST", `/api/${this.#name}`, { ...options, headers, body })).value;
+            const answer = await this.#client.request("POST", `/api/${this.#name}`, { ...options, headers, body });
+            return this.#recordOf(answer, options);
         };
         try {
             return await post();
         } catch (error) {
-            const mayRepeat = error instanceof ClientError && error.isUnconfirmed && !text?.includes('"$add":')
-                && (await this.#declaration(options))?.key?.length && JSON.stringify(body) === text;
+            const mayRepeat = error instanceof ClientError && error.isUnconfirmed && !error.isWritten
+                && !error.isKeyExpired && !error.isStale && !text?.includes('"$add":')
+                && (await this.#declaration(options))?.key?.length && ExactJSON.stringify(body) === text;
             if (!mayRepeat) throw error;
             idempotencyKey = error.idempotencyKey;
         }
         try {
             return await post();
         } catch (cause) {
-            if (options?.signal?.aborted) throw cause;
+            if (options?.signal?.aborted || (cause instanceof ClientError && cause.isWritten)) throw cause;
             const error = cause instanceof ClientError ? cause : new ClientError(undefined, undefined, cause);
             // A record with other values may be older than the first attempt. A problem has not passed `parse`.
             const record = error.status === 409 && !options?.parse && error.problem?.record;
-            const isStored = record && Object.entries(JSON.parse(text))
-                .every(([name, value]) => JSON.stringify(record[name]) === JSON.stringify(value));
-            if (isStored) return record;
-            throw Object.assign(error, { isUnconfirmed: true, idempotencyKey });
+            const isStored = record && Object.entries(ExactJSON.parse(text))
+                .every(([name, value]) => ExactJSON.stringify(record[name]) === ExactJSON.stringify(value));
+            if (isStored && !mayMissConcern(this.#client, error.replicas, options)) return record;
+            throw Object.assign(error, { isUnconfirmed: true, idempotencyKey: error.isKeyExpired ? undefined : idempotencyKey });
         }
     }
 
@@ -502,27 +607,52 @@ export class Collection {
      * @param {RequestOptions} [options]
      */
     async #declaration(options) {
-        return (await readableDeclarations(this.#client, options)).get(this.#name);
+        return (await readableDeclarations(this.#client, options).catch(() => undefined))?.get(this.#name);
     }
 
     /**
-     * Creates or replaces a record.
+     * Creates or replaces a record. If `body` is the very object that `get` has returned, the counters that the program
+     * has not edited keep the node's values, and an edited one is set unless the record has changed since (412).
+     * With any other `body`, the node refuses to change a counter (428).
      * @param {string} id
      * @param {Partial<T>} body
      * @param {RequestOptions} [options]
+     * @returns {Promise<Stored<T>>}
      */
-    put(id, body, options) {
-        return this.#ask("PUT", id, { ...options, body });
+    async put(id, body, options) {
+        const read = Collection.#reads.get(body);
+        if (read?.path !== this.#path(id)) return this.#recordOf(await this.#ask("PUT", id, { ...options, body }), options);
+        /** @type {Record<string, unknown>} */
+        const values = { ...body };
+        const answer = await this.#ask("PUT", id, { ...options, body }).catch(async (error) => {
+            if (error?.status !== 428 || error.isUnconfirmed) throw error;
+            const fields = Object.entries((await this.#declaration(options))?.fields ?? {});
+            const counters = fields.filter(([, { type }]) => type === "counter").map(([name]) => name);
+            const isUnedited = counters.length > 0
+                && counters.every((name) => values[name] === undefined || values[name] === read.values[name]);
+            // All tries with the caller's key must have the same body.
+            if (isUnedited && !options?.idempotencyKey && !new Headers(options?.headers).has("Idempotency-Key")) {
+                const others = Object.entries(values).filter(([name]) => !counters.includes(name));
+                return this.#ask("PUT", id, { ...options, body: Object.fromEntries(others) });
+            }
+            if (!read.tag) throw error;
+            return this.#ask("PUT", id, { ...options, body: values, headers: { ...options?.headers, "If-Match": read.tag } });
+        });
+        // The program may edit and save the object again. The new tag holds for it only if it has the stored counts.
+        const hasCounts = Object.entries(values).every(([name, value]) =>
+            !["number", "bigint"].includes(typeof value) || String(value) === String(answer.value?.[name]));
+        Collection.#reads.set(body, { ...read, values, ...(hasCounts && { tag: versionTag(answer.headers) }) });
+        return this.#recordOf(answer, options);
     }
 
     /**
      * Writes the named fields.
      * @param {string} id
-     * @param {{ [K in keyof T]?: T[K] | null | { $add: number } | { $add?: string[], $remove?: string[] } }} body
+     * @param {{ [K in keyof T]?: T[K] | null | { $add: number | bigint } | { $add?: string[], $remove?: string[] } }} body
      * @param {RequestOptions} [options]
      */
-    patch(id, body, options) {
-        return this.#ask("PATCH", id, { ...options, body });
+    async patch(id, body, options) {
+        return this.#recordOf(await this.#ask("PATCH", id, { ...options, body }), options);
     }
 
     /**
@@ -531,9 +661,10 @@ export class Collection {
      */
     async delete(id, options) {
         try {
-            await this.#ask("DELETE", id, options);
+            resultOfWrite(this.#client, await this.#ask("DELETE", id, options), undefined, options);
         } catch (error) {
-            const mayBeDeleted = error instanceof ClientError && error.status === 404 && error.isUnconfirmed;
+            const mayBeDeleted = error instanceof ClientError && error.status === 404 && error.isUnconfirmed
+                && !mayMissConcern(this.#client, error.replicas, options);
             if (!mayBeDeleted || !await this.#isGone(id, options)) throw error;
         }
     }
@@ -576,13 +707,75 @@ export class Collection {
      * @param {string} method
      * @param {string} id
      * @param {RequestOptions} [options]
-     * @returns {Promise<Stored<T>>}
      */
-    async #ask(method, id, options) {
+    #ask(method, id, options) {
+        return this.#client.request(method, this.#path(id), options);
+    }
+
+    /** @param {string} id */
+    #path(id) {
         // A URL would drop such a segment, and so name another resource.
         if (/^\.{0,2}$/.test(id ?? "")) throw new TypeError(`no URL can name the id "${id}"`);
-        return (await this.#client.request(method, `/api/${this.#name}/${encodeURIComponent(id)}`, options)).value;
+        if (mayBeRounded(id)) throw roundedInteger("id", id);
+        return `/api/${this.#name}/${encodeURIComponent(id)}`;
     }
+
+    /**
+     * The record of an answer. Notes its state for `put`.
+     * @param {Answer} answer
+     * @param {RequestOptions} [options]
+     * @returns {Stored<T>}
+     */
+    #recordOf(answer, options) {
+        const { value, headers } = answer;
+        if (typeof value?.id === "string") {
+            const path = `/api/${this.#name}/${encodeURIComponent(value.id)}`;
+            Collection.#reads.set(value, { path, tag: versionTag(headers), values: { ...value } });
+        }
+        return resultOfWrite(this.#client, answer, value, options);
+    }
+}
+
+/**
+ * The `ETag` of a record, as `If-Match` takes it. A proxy that compresses may have made it weak.
+ * @param {Headers} headers
+ */
+function versionTag(headers) {
+    return /^(?:W\/)?("[\da-f]+")$/.exec(headers.get("ETag") ?? "")?.[1] ?? null;
+}
+
+/**
+ * Returns `result`, or throws it within an error if the answer tells of a missed write concern.
+ * @template R
+ * @param {Client} client
+ * @param {Answer} answer
+ * @param {R} result
+ * @param {RequestOptions} [options]
+ */
+function resultOfWrite(client, { status, headers }, result, options) {
+    if (status !== 202 || (options?.allowMissedConcern ?? client.allowMissedConcern)) return result;
+    const detail = "the write was made, but too few replicas have confirmed it for its write concern";
+    throw Object.assign(new ClientError(status, { detail }), {
+        isWritten: true, result, replicas: confirmedReplicas(headers),
+        isUnconfirmed: true, idempotencyKey: headers.get("Idempotency-Key") ?? undefined,
+    });
+}
+
+/**
+ * Judges a 404 or a 409 that stands for the success of an earlier attempt. Such an answer keeps its status if the write
+ * concern is missed, and only the node knows how many replicas `majority` and `all` need.
+ * @param {Client} client
+ * @param {number | undefined} replicas
+ * @param {RequestOptions} [options]
+ */
+function mayMissConcern(client, replicas, options) {
+    if (replicas === undefined || (options?.allowMissedConcern ?? client.allowMissedConcern)) return false;
+    return !(replicas >= Number(options?.query?.w));
+}
+
+/** @param {Headers} headers */
+function confirmedReplicas(headers) {
+    return headers.has("Sync-Replicas") ? Number(headers.get("Sync-Replicas")) : undefined;
 }
 
 /**
@@ -737,11 +930,11 @@ class ListReader {
         const session = this.#session;
         if (!session) return;
         const { references, since } = session;
-        const { headers, signal, parse = JSON.parse } = this.#options;
+        const { headers, signal, parse = ExactJSON.parse } = this.#options;
         references.hold();
-        const answer = await this.#client.request("GET", this.#path, {
+        const answer = await this.#client.request("GET", this.#path, backgroundOptions({
             headers: { ...headers, ...(tag && { "If-None-Match": tag }) }, signal, cache: "no-store", parse: String,
-        }).catch((error) => {
+        })).catch((error) => {
             if (error?.status !== 304) throw error;
         });
         if (session !== this.#session) return;
@@ -803,7 +996,7 @@ class ReferenceWatch {
         if (this.#followed || this.#fields.size === 0) return;
         const followed = this.#followed = new Set();
         const expanded = [...this.#fields.keys()];
-        const declarations = await readableDeclarations(this.#client, this.#options);
+        const declarations = await readableDeclarations(this.#client, this.#options).catch(() => new Map());
         const rules = declarations.get(this.#name)?.fields;
         for (const { name, view } of declarations.values()) {
             const fields = expanded.filter((field) => rules?.[field]?.references === name);
@@ -863,7 +1056,7 @@ class ReferenceWatch {
  * @param {unknown} value
  */
 function comparableID(value) {
-    const text = typeof value === "object" ? JSON.stringify(value) : String(value);
+    const text = typeof value === "object" ? ExactJSON.stringify(value) : String(value);
     return Number(text) || text;
 }
 
@@ -888,15 +1081,116 @@ function followChanges(client, name, options, receive) {
 }
 
 /**
- * By name. Empty if no node answers.
+ * By name. Empty if the caller may read none.
  * @param {Client} client
  * @param {RequestOptions} [options]
  * @returns {Promise<Map<string, Declaration>>}
  */
 async function readableDeclarations(client, options = {}) {
     const { headers, signal } = options;
-    const all = await client.request("GET", "/api", { headers, signal }).then(({ value }) => value, () => []);
+    const all = await client.request("GET", "/api", backgroundOptions({ headers, signal })).then(
+        ({ value }) => value, (error) => (error?.status < 500 ? [] : Promise.reject(error)));
     return new Map(Array.isArray(all) ? all.map((declaration) => [declaration.name, declaration]) : []);
+}
+
+/**
+ * @param {RequestOptions} options
+ * @returns {RequestOptions}
+ */
+function backgroundOptions(options) {
+    return Object.assign({ [inBackground]: true }, options);
+}
+
+/** JSON in which each integer beyond 2^53 is a `BigInt`. Node.js 18 shows no reviver the digits of a number. */
+export class ExactJSON {
+    static #stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+    static #largeNumber = /(?:^|[:,[])\s*-?(?:\d{16}|[\d.]+[eE])/;
+    static #maximumDoubleCount = 10_000;
+    /**
+     * The large whole numbers that were read as doubles, such as `1e+20`. They have not been rounded.
+     * @type {Set<number>}
+     */
+    static #doubles = new Set();
+
+    /**
+     * @param {string} text
+     * @returns {any}
+     */
+    static parse(text) {
+        if (!ExactJSON.#largeNumber.test(text)) return JSON.parse(text);
+        const mark = randomDigits(16);
+        const marked = text.replace(ExactJSON.#stringOrNumber, (token) => {
+            if (token[0] === '"' || !(Math.abs(Number(token)) > Number.MAX_SAFE_INTEGER)) return token;
+            if (/^-?[1-9]\d*$/.test(token)) return `"${mark}${token}"`;
+            ExactJSON.#noteDouble(token);
+            return token;
+        });
+        return JSON.parse(marked, (_, value) =>
+            (typeof value === "string" && value.startsWith(mark) ? BigInt(value.slice(mark.length)) : value));
+    }
+
+    /**
+     * Writes a `BigInt` as its digits, and a larger `number` than 2^53 with an exponent. So `parse` gives the same types.
+     * @param {unknown} value
+     */
+    static stringify(value) {
+        let mark = "";
+        const text = JSON.stringify(value, function (name, shown) {
+            // A program may have given `BigInt` a `toJSON`.
+            const digits = typeof this[name] === "bigint" ? String(this[name]) : typeof shown === "bigint" ? String(shown)
+                : mayBeRounded(shown) && Number.isFinite(shown) && shown.toExponential();
+            return digits ? (mark ||= randomDigits(16)) + digits : shown;
+        });
+        return mark ? text.replace(new RegExp(`"${mark}([^"]+)"`, "g"), "$1") : text;
+    }
+
+    /**
+     * Whether `parse` has lately read this number as a double.
+     * @param {number} number
+     */
+    static wasRead(number) {
+        return ExactJSON.#doubles.has(number);
+    }
+
+    /** @param {string} token */
+    static #noteDouble(token) {
+        const [read, kept] = [token, Number(token).toExponential()]
+            .map((text) => text.replace(/e.*|\D/gi, "").replace(/^0+|0+$/g, ""));
+        if (read !== kept || !mayBeRounded(Number(token))) return;
+        if (ExactJSON.#doubles.size >= ExactJSON.#maximumDoubleCount) ExactJSON.#doubles.clear();
+        ExactJSON.#doubles.add(Number(token));
+    }
+}
+
+/**
+ * Whether a value is a number that may stand for another integer. From 1e21 on, JSON has an exponent in place of the
+ * digits, and no field of integers takes it. JSON would have `null` for an infinite number.
+ * @param {unknown} value
+ * @returns {value is number}
+ */
+function mayBeRounded(value) {
+    const size = typeof value === "number" ? Math.abs(value) : 0;
+    return size > Number.MAX_SAFE_INTEGER && (size < 1e21 || size === Infinity);
+}
+
+/**
+ * The numbers at any depth of a value that may be rounded.
+ * @param {unknown} value
+ * @returns {number[]}
+ */
+function largeNumbersIn(value) {
+    if (mayBeRounded(value)) return [value];
+    // The properties of an object with `toJSON` are not what is sent, and may form a cycle.
+    const shown = /** @type {any} */ (value)?.toJSON?.() ?? value;
+    return typeof shown === "object" && shown ? Object.values(shown).flatMap(largeNumbersIn) : [];
+}
+
+/**
+ * @param {string} name
+ * @param {number} number
+ */
+function roundedInteger(name, number) {
+    return new TypeError(`${name}: ${number} is beyond 2^53 and may have been rounded; give it as a BigInt`);
 }
 
 /**
@@ -927,11 +1221,50 @@ let lastKeyTick = 0n;
  * they ascend too.
  */
 export function newIdempotencyKey() {
+    const key = ascendingUUID();
+    KeyLog.note(key, undefined);
+    return key;
+}
+
+function ascendingUUID() {
     const now = BigInt(Date.now()) << 12n;
     lastKeyTick = now > lastKeyTick ? now : lastKeyTick + 1n;
     const [tick, random] = [lastKeyTick.toString(16).padStart(15, "0"), randomDigits(8)];
     const variant = "89ab"[parseInt(random[0], 16) % 4];
     return `${tick.slice(0, 8)}-${tick.slice(8, 12)}-7${tick.slice(12)}-${variant}${random.slice(1, 4)}-${random.slice(4)}`;
+}
+
+/** Knows when the keys of this page or process were first sent. */
+class KeyLog {
+    static #maximumCount = 100_000;
+    /**
+     * `undefined` for a key that is made, but not sent.
+     * @type {Map<string, Moment | undefined>}
+     */
+    static #sentAt = new Map();
+
+    /**
+     * @param {string} key
+     * @param {Moment | undefined} sentAt
+     */
+    static note(key, sentAt) {
+        this.#sentAt.set(key, sentAt);
+        if (this.#sentAt.size <= this.#maximumCount) return;
+        this.#sentAt = new Map([...this.#sentAt].slice(this.#maximumCount / 2));
+    }
+
+    /**
+     * The earliest time at which a key may have been sent. An unknown UUID of version 7 may have been sent as soon as it
+     * was made. Any other unknown key counts as new.
+     * @param {string} key
+     * @returns {Moment | undefined}
+     */
+    static sentAt(key) {
+        if (this.#sentAt.has(key)) return this.#sentAt.get(key);
+        const digits = /^([\da-f]{8})-([\da-f]{4})-7[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/i.exec(key);
+        const time = digits && parseInt(digits[1] + digits[2], 16);
+        return time === null ? undefined : { device: time, node: time };
+    }
 }
 
 /**
@@ -1154,6 +1487,21 @@ function keysIgnored(url) {
     return Object.assign(new ClientError(), { message: `${url} does not pass the header Idempotency-Key` });
 }
 
+/**
+ * Has the status 503 also after a 410 or a 422, since the same request can succeed when it is sent again.
+ * @param {ClientError | undefined} cause
+ */
+function staleNodes(cause) {
+    const detail = "no reachable node has this client's last writes; the next request goes on without them";
+    return Object.assign(new ClientError(503, { detail }, cause), { isStale: true });
+}
+
+/** Has no status, so a queue that drops refused writes keeps this one. */
+function keyExpired() {
+    const message = "the write was not sent again, since the nodes may have forgotten its key; check whether it has taken place";
+    return Object.assign(new ClientError(), { message, isKeyExpired: true, isUnconfirmed: true });
+}
+
 /** What all attempts of a request share. */
 class PreparedRequest {
     /** Records, batches and undos. */
@@ -1167,6 +1515,11 @@ class PreparedRequest {
      * @type {{ id: string, token?: string } | undefined}
      */
     resumption;
+    /**
+     * When the key may first have been sent, by this call or an earlier one.
+     * @type {Moment | undefined}
+     */
+    sentAt;
 
     /**
      * @param {string} method
@@ -1179,7 +1532,8 @@ class PreparedRequest {
         const query = QueryText.of(path, this.isRead, options);
         this.target = query ? `${path}${path.includes("?") ? "&" : "?"}${query}` : path;
         this.options = options;
-        this.body = JSON.stringify(options.body);
+        this.body = ExactJSON.stringify(options.body);
+        this.largeNumbers = PreparedRequest.#largeNumbers(path, this.isRead ? options.query : options.body);
         this.headers = new Headers({ ...(this.body && { "Content-Type": "application/json" }), ...options.headers });
         // A second attempt would count an increment again, and would fail a condition that the first has met.
         this.isRepeatable = this.isRead || (["PUT", "PATCH", "DELETE"].includes(this.method)
@@ -1191,15 +1545,51 @@ class PreparedRequest {
         const takesKey = !this.isRead && PreparedRequest.#pathsWithKeys.test(path);
         if (options.idempotencyKey !== undefined) {
             if (!takesKey) throw new TypeError("idempotencyKey: only a write of records takes a key");
-            if (typeof options.idempotencyKey !== "string" || !/^[!-~]{1,255}$/.test(options.idempotencyKey)) {
-                throw new TypeError("idempotencyKey: expected 1 to 255 characters of ASCII, without spaces");
+            if (typeof options.idempotencyKey !== "string" || !/^[!-~]([ -~]{0,253}[!-~])?$/.test(options.idempotencyKey)) {
+                throw new TypeError("idempotencyKey: expected 1 to 255 characters of printable ASCII, with no space at an end");
             }
         }
         const givenKey = takesKey ? options.idempotencyKey ?? this.headers.get("Idempotency-Key") : null;
         if (takesKey) this.headers.delete("Idempotency-Key");
-        // A browser may send a delete twice by itself, and would report the 404 of the second.
-        this.isKeyAdded = takesKey && !givenKey && (!this.isRepeatable || this.method === "DELETE");
-        this.key = this.isKeyAdded ? newIdempotencyKey() : givenKey ?? undefined;
+        // Without a key, even the repeat of an assignment would overwrite what others have written since its first try.
+        this.isKeyAdded = takesKey && !givenKey;
+        this.key = this.isKeyAdded ? ascendingUUID() : givenKey ?? undefined;
+        if (options.sentAt !== undefined && !(givenKey && Number.isFinite(options.sentAt?.device))) {
+            throw new TypeError("sentAt: expected the result of client.now(), beside an idempotencyKey");
+        }
+        if (givenKey) this.sentAt = options.sentAt ?? KeyLog.sentAt(givenKey);
+    }
+
+    /**
+     * The numbers of a body or a query that may be rounded integers, each with its collection and field.
+     * @param {string} path
+     * @param {any} values
+     * @returns {{ collection: string, field: string, number: number }[]}
+     */
+    static #largeNumbers(path, values) {
+        const collection = path.split(/[/?]/)[2];
+        if (collection === "_batch" && Array.isArray(values?.requests)) {
+            return values.requests.flatMap((/** @type {any} */ one) => this.#largeNumbers(String(one?.url), one?.body));
+        }
+        return Object.entries(values?.toJSON?.() ?? values ?? {}).flatMap(([name, value]) =>
+            largeNumbersIn(value).map((number) => ({ collection, field: name.split(":")[0], number })));
+    }
+
+    /**
+     * Call this before each attempt. Throws if the receipt of the key may be gone. Either clock may have stood still, so
+     * the greater age counts. A time that is ahead of both clocks tells no age.
+     * @param {Moment} now
+     */
+    checkAgeOfKey(now) {
+        const { device, node } = this.sentAt ??= now;
+        const age = Math.max(now.device - device, node && now.node ? now.node - node : -Infinity);
+        const { life, margin } = receiptMilliseconds;
+        if (age > life - margin || age < -margin) throw keyExpired();
+    }
+
+    /** Lets a later call with this key know its age. */
+    logKey() {
+        if (this.key && this.sentAt) KeyLog.note(this.key, this.sentAt);
     }
 
     /** The next attempt may be a repeat that only the key makes safe. So is each write with a key of the caller. */

@@ -88,7 +88,7 @@ class StreamTurn {
  */
 export class NodeLink extends EventTarget {
     /** The policy of the page allows no other node. */
-    #client = new Client(apiRoot);
+    #client = new Client(apiRoot, { allowStale: true });
     #headers = {};
     /** The `path` and the `headers` of the page's one stream: the todos, or a live query. A view has no path. */
     #followed = { path: todoEvents };
