@@ -9,6 +9,7 @@ import jwt
 import pytest
 from harness.browser import PATIENCE_SECONDS, Tab, element, eventually
 from harness.checks import MARKUP, check, check_looks, check_names, check_quiet
+from harness.nodes import todo_path
 from harness.walk import declared, new_node
 
 pytestmark = pytest.mark.extended
@@ -75,7 +76,7 @@ class Walk:
         check("create answers 201", status.startswith("201"), status)
         todo = json.loads(shown)
         check("what was typed is what is stored", (todo["todo"], todo["extern_id"]) == (MARKUP, name), shown)
-        check("its location is shown", headers.get("location") == f"/todos/{todo['id']}", headers)
+        check("its location is shown", headers.get("location") == todo_path(name), headers)
         self.stage.picture(self.tab, "created")
 
         status, _, shown = self.send("list-todos")

@@ -13,13 +13,15 @@ After a failure the nodes' logs and databases stay in the directory that the out
 import base64, contextlib, json, os, pathlib, shutil, sqlite3, tempfile, time
 
 import pytest
+from harness.apart import apart
 from harness.writers import Clients
 from harness.record_client import COLLECTIONS
 from harness.returns import BACKFILL_LINE, return_far_behind
 from harness.tally_client import TallyClient
 from harness.upgrade_till import SHOP, UpgradeTill
 from harness.nodes import (
-    Node, await_equal, await_whole, build_released, eventually, executable, require, run, start_cluster)
+    Node, await_equal, await_settled, await_whole, build_released, eventually, executable, require, run, start_cluster,
+    todo_path)
 
 pytestmark = pytest.mark.on_demand
 
@@ -314,3 +316,43 @@ def test_a_till_returns_far_behind_to_an_old_office(tmp_path: pathlib.Path, tran
 
 def test_an_old_till_returns_far_behind(tmp_path: pathlib.Path, transport: str, old: str) -> None:
     return_far_behind(tmp_path, transport, on_till=old, on_office=executable())
+
+
+@pytest.mark.parametrize("late", ["old", "new"])
+def test_late_edits_of_todos_converge(tmp_path: pathlib.Path, transport: str, old: str, late: str) -> None:
+    """An old node merges a late edit into the todo's successor or tombstone. The new one takes that row as it is."""
+    def race(prefix: str, programs: dict[Node, str]) -> list[tuple[str, bool]]:
+        again, gone = (todo_path(f"{prefix}-{name}") for name in ["again", "gone"])
+
+        def replace(node: Node) -> None:
+            for path in [again, gone]:
+                node.ask("DELETE", path)
+            node.ask("POST", "/todos", {"extern_id": f"{prefix}-again", "todo": "new"})
+
+        def edit(node: Node) -> None:
+            for path in [again, gone]:
+                node.ask("PUT", path, {"todo": "late", "completed": True})
+
+        for name in ["again", "gone"]:
+            replacer.ask("POST", "/todos", {"extern_id": f"{prefix}-{name}", "todo": "old"})
+        apart((replacer, replace), (editor, edit), programs=programs)
+        require(not any(node.has(f"{prefix}-gone") for node in nodes), "a deleted todo is back")
+        return [(todo["todo"], todo["completed"]) for todo in (node.ask("GET", again) for node in nodes)]
+
+    with Node(tmp_path, "old", transport) as old_node, Node(tmp_path, "new", transport) as new_node:
+        nodes = [old_node, new_node]
+        editor, replacer = nodes if late == "old" else reversed(nodes)
+        for node, program in [(old_node, old), (new_node, executable())]:
+            node.settings["cluster"]["seeds"] = [seed.address for seed in nodes]
+            node.start(program)
+        await_settled(nodes)
+        mixed = race("mixed", {old_node: old})
+        require(mixed[0] == mixed[1], f"the releases show {mixed}")
+        before = sum(node.total("acs_replication_walk_rows_total") for node in nodes)
+        time.sleep(3)
+        require(sum(node.total("acs_replication_walk_rows_total") for node in nodes) == before, "rows keep travelling")
+        old_node.stop()
+        old_node.start()
+        await_settled(nodes)
+        upgraded = race("upgraded", {})
+        require(upgraded == [("new", False)] * 2, f"the upgraded nodes show {upgraded}")

@@ -14,7 +14,7 @@ struct BasePathTests {
         for (number, path) in ["/api/v1/todos", "/todos"].enumerated() {
             let created = try await api.send(.post, path, #"{"extern_id":"\#(number)","todo":"x"}"#)
             let location = try #require(created.headers[.location])
-            #expect(location == "/api/v1/todos/\(number + 1)")
+            #expect(location == "/api/v1/todos/by-extern-id/\(number)")
             #expect(try await api.get(location).text == created.text)
         }
         let link = try #require(try await api.get("/api/v1/todos?limit=1").headers[.link])

@@ -142,10 +142,9 @@ struct ConsistencyTests {
         }
         #expect(try await first.create("a b/c")["location"] == "/todos/by-extern-id/a%20b%2Fc")
         #expect(try await first.get("/todos", ["X-Forwarded-For: 127.0.0.1"]).texts("extern_id").count == 11)
-        #expect(try !cluster.process(0).hasLogged("node.http.balanced"))
     }
 
-    @Test("other nodes refuse a foreign cursor, and warn once of a balancer")
+    @Test("other nodes refuse a foreign cursor, unless it has come through a proxy")
     func notBalanced() async throws {
         let cluster = try cluster()
         // A request with `Forwarded` counts as one from another machine.
@@ -158,12 +157,8 @@ struct ConsistencyTests {
         let refused = try await cluster[1].client.get(next)
         #expect(refused.isProblem(422) && refused.locations == ["query.cursor"])
 
-        for (index, field) in ["X-Forwarded-For: 127.0.0.1", "Forwarded: for=127.0.0.1"].enumerated() {
-            for _ in 0..<3 { #expect(try await cluster[index].client.get("/todos", [field]).status == 200) }
-            let process = try cluster.process(index)
-            process.stop()
-            #expect(process.output.split(separator: "\n").count { $0.contains("node.http.balanced") } == 1, "\(field)")
-        }
+        let shared = try #require(await cluster[0].client.get("/todos?limit=2", ["X-Forwarded-For: 127.0.0.1"]).nextPage)
+        #expect(try await cluster[1].client.get(shared, ["Forwarded: for=127.0.0.1"]).texts("extern_id").count == 2)
     }
 
     /// Writes whose repetition changes nothing, with the status of that repetition.

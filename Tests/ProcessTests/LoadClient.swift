@@ -65,8 +65,10 @@ struct LoadClient: Sendable {
         let write = nextWrite(canDelete: index % 2 == 0)
         let begin = ContinuousClock.now
         let key = Self.sharedKeys[index]
-        var outcome = await send(write, to: key).outcome
-        ledger.note(outcome, of: write, toShared: key, begin: begin, end: .now)
+        let (first, answer) = await send(write, to: key)
+        var outcome: WriteLedger.Outcome = first
+        let createdAt: String? = if case .todo(let todo)? = answer { todo.created_at } else { nil }
+        ledger.note(outcome, of: write, toShared: key, begin: begin, end: .now, createdAt: createdAt)
         if index % 2 == 0, chance(0.3) {
             let write = WriteLedger.Write.create(newText())
             let begin = ContinuousClock.now

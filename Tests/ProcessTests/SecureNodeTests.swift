@@ -25,7 +25,8 @@ struct SecureNodeTests {
         let options = trust("first") + [option]
         let json = ["--header", "Content-Type: application/json", "--data", #"{"extern_id":"a/b","todo":"x"}"#]
         let created = try await Curl.get("\(url)/todos", options + json)
-        #expect(created.status == 201 && created.version == version && created.headers["location"] == "/todos/1")
+        #expect(created.status == 201 && created.version == version)
+        #expect(created.headers["location"] == "/todos/by-extern-id/a%2Fb")
         #expect(created.headers["date"]?.hasSuffix(" GMT") == true)
         #expect(try await Curl.get("\(url)/todos", options + json).status == 409)
         let put = ["--request", "PUT", "--data", #"{"completed":true}"#, "--header", "Content-Type: application/json"]

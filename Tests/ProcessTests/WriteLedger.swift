@@ -10,7 +10,8 @@ import Foundation
 ///   outcome the client no longer writes the key: a node that was paused may carry the write out at any later time. The
 ///   key then shows that write or the value before it.
 /// - A *shared* key is written by all clients through all nodes, also while the nodes cannot reach each other. It must
-///   show a value that a client wrote, and not one that is clearly older than another.
+///   show a value that a client wrote, and not one that is clearly older than another. An update counts only for the
+///   todo that it has met.
 struct WriteLedger: Sendable {
     /// What a todo shows. A key without a todo has no value.
     struct Value: Equatable, Sendable {
@@ -65,6 +66,8 @@ struct WriteLedger: Sendable {
         var begin: ContinuousClock.Instant
         /// When it was acknowledged; `nil`: its outcome is unknown.
         var end: ContinuousClock.Instant?
+        /// That of the todo which an update has met, if its answer tells it.
+        var createdAt: String?
     }
 
     /// How far a node's hybrid clock may be ahead of the wall clock. A killed node continues from the time that it had
@@ -100,12 +103,12 @@ struct WriteLedger: Sendable {
     ///   - end: a time after the answer arrived.
     mutating func note(
         _ outcome: Outcome, of write: Write, toShared key: String, begin: ContinuousClock.Instant,
-        end: ContinuousClock.Instant
+        end: ContinuousClock.Instant, createdAt: String? = nil
     ) {
         count(outcome)
         guard outcome != .refused else { return }
         shared[key, default: []].append(
-            SharedWrite(write: write, begin: begin, end: outcome == .acknowledged ? end : nil))
+            SharedWrite(write: write, begin: begin, end: outcome == .acknowledged ? end : nil, createdAt: createdAt))
     }
 
     private mutating func count(_ outcome: Outcome) {
@@ -140,7 +143,8 @@ struct WriteLedger: Sendable {
             }
         }
         for (key, writes) in shared.sorted(by: { $0.key < $1.key }) {
-            if let fault = Self.fault(of: shown[key], after: writes) { faults.append("\(key) \(fault)") }
+            let createdAt: String? = todos.first { $0.extern_id == key }?.created_at
+            if let fault = Self.fault(of: shown[key], createdAt: createdAt, after: writes) { faults.append("\(key) \(fault)") }
         }
         for key in shown.keys.sorted() where owned[key] == nil && shared[key] == nil {
             faults.append("\(key) is there, but nobody made it")
@@ -148,7 +152,7 @@ struct WriteLedger: Sendable {
         return faults
     }
 
-    private static func fault(of shown: Value?, after writes: [SharedWrite]) -> String? {
+    private static func fault(of shown: Value?, createdAt: String?, after writes: [SharedWrite]) -> String? {
         guard let shown else {
             let wasMade = writes.contains { if case .create = $0.write { $0.end != nil } else { false } }
             return wasMade && !writes.contains { $0.write == .delete } ? "is gone, but nobody deleted it" : nil
@@ -159,8 +163,9 @@ struct WriteLedger: Sendable {
         if shown.isCompleted, !writes.contains(where: { $0.write == .update(text: nil, isCompleted: true) }) {
             return "is completed, which nobody wrote"
         }
+        let rivals: [SharedWrite] = writes.filter { $0.createdAt ?? createdAt == createdAt }
         guard let end = write.end,
-            let later = writes.first(where: { $0.write.text != nil && $0.end != nil && $0.begin > end + clockSlack })
+            let later = rivals.first(where: { $0.write.text != nil && $0.end != nil && $0.begin > end + clockSlack })
         else { return nil }
         return "shows \(text(shown)), older than \(later.write.text ?? "") by \(later.begin - end)"
     }

@@ -7,11 +7,14 @@ import Transport
 
 @Suite("A row is a lattice")
 struct LatticeTests {
-    @Test("merging is commutative, associative and idempotent, and keeps rows valid")
-    func laws() {
+    /// The random stamps lie before the end of the take-over, around it, and after it.
+    private static let starts: [Int64] = [0, Row.takeOverEnd.milliseconds - 2, Row.takeOverEnd.milliseconds]
+
+    @Test("merging is commutative, associative and idempotent, and keeps rows valid", arguments: starts)
+    func laws(start: Int64) {
         var random = RandomRows(seed: 1)
         for _ in 0..<50_000 {
-            let (a, b, c) = (random.row(), random.row(), random.row())
+            let (a, b, c) = (random.row().moved(by: start), random.row().moved(by: start), random.row().moved(by: start))
             #expect(a.isValid && b.isValid)
             let ab = a.merged(with: b)
             #expect(ab == b.merged(with: a), "\(a) \(b)")
@@ -22,14 +25,15 @@ struct LatticeTests {
         }
     }
 
-    @Test("a merge never loses a register that is newer")
+    @Test("the later presence wins whole, and under one presence no newer register is lost")
     func nothingNewerIsLost() {
         var random = RandomRows(seed: 2)
         for _ in 0..<50_000 {
             let (a, b) = (random.row(), random.row())
             let merged = a.merged(with: b)
             #expect(merged.presence.stamp == max(a.presence.stamp, b.presence.stamp))
-            for row in [a, b] {
+            if a.presence.stamp > b.presence.stamp { #expect(merged == a, "\(a) \(b)") }
+            for row in [a, b] where row.presence.stamp == merged.presence.stamp {
                 if let text = row.text, !merged.isDeleted || text.stamp >= merged.presence.stamp {
                     #expect(merged.text.map { $0.stamp >= text.stamp } == true, "\(a) \(b)")
                 }
@@ -37,6 +41,24 @@ struct LatticeTests {
                     #expect(merged.completed.map { $0.stamp >= completed.stamp } == true, "\(a) \(b)")
                 }
             }
+        }
+    }
+
+    @Test("a node that merges all registers by stamp agrees after one exchange", arguments: starts)
+    func besideMergeByField(start: Int64) {
+        func byField(_ own: Row, _ theirs: Row) -> Row {
+            let presence: Register<Presence> = own.presence.merged(with: theirs.presence)
+            var row: Row = own.takingFields(of: theirs, from: .zero)
+            row.presence = presence
+            if row.text?.stamp ?? .least < presence.stamp { row.text = nil }
+            if row.completed?.stamp ?? .least < presence.stamp { row.completed = nil }
+            return row
+        }
+        var random = RandomRows(seed: 4)
+        for _ in 0..<20_000 {
+            let (new, old) = (random.row().moved(by: start), random.row().moved(by: start))
+            let agreed: Row = byField(old, new)
+            #expect(new.merged(with: agreed) == agreed && new.merged(with: old).merged(with: agreed) == agreed)
         }
     }
 
@@ -98,11 +120,22 @@ struct LatticeTests {
         var edited = created
         edited.text = Register("edit", stamp(7, 2))
         let merged = deleted.merged(with: edited)
-        #expect(merged.isDeleted)
-        #expect(merged.text?.value == "edit", "kept, not shown: a create may still arrive that it is newer than")
+        #expect(merged == deleted)
         let again = Row.created(key: "k", text: "b", atMilliseconds: 6, stamp: stamp(6, 3))
-        #expect(!merged.merged(with: again).isDeleted)
-        #expect(merged.merged(with: again).text?.value == "edit")
+        #expect(merged.merged(with: again) == again)
+        #expect(edited.merged(with: again) == again, "the edit is later than the create, but of the deleted todo")
+    }
+
+    @Test("an edit of one copy from the Go service holds for the other copies, but not for a successor")
+    func takenOverCopies() {
+        let end: Int64 = Row.takeOverEnd.milliseconds
+        var first = Row.created(key: "k", text: "a", atMilliseconds: 1, stamp: stamp(end - 9, 1))
+        first.completed = Register(true, stamp(end + 9, 1))
+        let second = Row.created(key: "k", text: "b", atMilliseconds: 2, stamp: stamp(end - 8, 2))
+        let merged: Row = first.merged(with: second)
+        #expect(merged.text == second.text && merged.completed == first.completed)
+        let successor = Row.created(key: "k", text: "c", atMilliseconds: 3, stamp: stamp(end + 5, 2))
+        #expect(merged.merged(with: successor) == successor)
     }
 
     @Test("keys are compared byte for byte")
@@ -113,5 +146,15 @@ struct LatticeTests {
 
     private func stamp(_ milliseconds: Int64, _ origin: UInt64) -> Stamp {
         Stamp(time: HybridTime(milliseconds: milliseconds), origin: NodeID(origin))
+    }
+}
+
+extension Row {
+    fileprivate func moved(by milliseconds: Int64) -> Row {
+        func moved<Value>(_ register: Register<Value>) -> Register<Value> {
+            let time = HybridTime(rawValue: register.stamp.time.rawValue + HybridTime(milliseconds: milliseconds).rawValue)
+            return Register(register.value, Stamp(time: time, origin: register.stamp.origin))
+        }
+        return Row(key: key, presence: moved(presence), text: text.map(moved), completed: completed.map(moved))
     }
 }

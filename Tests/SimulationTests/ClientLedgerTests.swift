@@ -59,13 +59,18 @@ struct ClientLedgerTests {
         ledger.committed(ticked, isAcknowledged: true)
         #expect(faults(ledger, replica(edited)) == [.lostWrite])
         #expect(faults(ledger, replica(ticked)).isEmpty)
-        // The edit is later than the delete, and must be kept.
-        let deleted = ticked.deleted(at: stamp(7))
-        var late = deleted
-        late.text = Register("after", stamp(8, 2))
-        ledger.committed(deleted, isAcknowledged: true)
-        ledger.committed(late, isAcknowledged: true)
-        #expect(faults(ledger, replica(deleted)) == [.lostWrite])
+    }
+
+    @Test("An edit goes with its todo, and is a resurrection in a later one")
+    func lateEdit() {
+        var ledger = ClientLedger()
+        var late = created(1)
+        late.text = Register("late", stamp(8, 2))
+        for row in [created(1), created(1).deleted(at: stamp(2)), created(3), late] {
+            ledger.committed(row, isAcknowledged: true)
+        }
+        #expect(faults(ledger, replica(created(3))).isEmpty)
+        #expect(faults(ledger, replica(created(3).takingFields(of: late, from: .zero))) == [.resurrection])
     }
 
     @Test("A todo that is there although its delete was acknowledged is a resurrection")

@@ -182,7 +182,7 @@ struct ReplicaStoreTests {
     }
 
     @Test(
-        "A delete hides a todo, a create shows it again, and a register newer than the delete is kept",
+        "A delete hides a todo, a create shows it again, and a late edit shows in neither",
         arguments: StoreKind.allCases)
     func deleteAndEdit(kind: StoreKind) async throws {
         let store = try kind.make(clock)
@@ -192,10 +192,14 @@ struct ReplicaStoreTests {
         _ = try await merge([old, edited, old.deleted(at: stamp(20))], store)
         #expect(store.todoCount == 0)
         let tombstone = try #require(try await allRows(of: store.replica).first)
-        #expect(tombstone.isDeleted && tombstone.text?.value == "edited" && tombstone.completed == nil)
-        _ = try await merge([row("a", "again", 25, 9)], store)
+        #expect(tombstone.isDeleted && tombstone.text == nil && tombstone.completed == nil)
+        // A release up to 0.8.0 keeps the edit in the tombstone.
+        let kept: Row = tombstone.takingFields(of: edited, from: tombstone.presence.stamp.time)
+        #expect(try await merge([kept], store).isNews == [true])
+        #expect(try await allRows(of: store.replica) == [kept])
+        _ = try await merge([row("a", "again", 25, 9), edited, kept], store)
         #expect(store.todoCount == 1)
-        #expect(try await allRows(of: store.replica).first?.text?.value == "edited")
+        #expect(try await allRows(of: store.replica).first?.text?.value == "again")
     }
 
     @Test(

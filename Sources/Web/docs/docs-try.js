@@ -222,7 +222,10 @@ export class TryPanel {
             const place = response.status === 201 && response.headers.get("Location");
             if (place) {
                 const path = (location.origin + place).slice(session.base.length);
-                session.set({ created: [...session.created.slice(-99), path] });
+                // A todo also has a number, which its `Location` does not tell.
+                const { id } = await response.clone().json().catch(() => ({}));
+                const numbered = Number.isInteger(id) ? [`${this.operation.path}/${id}`] : [];
+                session.set({ created: [...session.created, ...numbered, path].slice(-100) });
             }
             const tag = response.headers.get("ETag");
             if (tag) session.set({ entityTag: { tag, source: `${method} ${url.slice(session.base.length)}` } });

@@ -57,7 +57,7 @@ extension RESTContract {
             let answer = try await client.create("created", "Buy groceries")
             #expect(answer.status == 201 && answer.isTodo)
             let location = try #require(answer["location"])
-            #expect(location == "/todos/\(answer.id ?? 0)")
+            #expect(location == "/todos/by-extern-id/created")
             #expect(try await client.get(location).json == answer.json)
         }
 
