@@ -157,7 +157,8 @@ struct ConsistencyTests {
         let refused = try await cluster[1].client.get(next)
         #expect(refused.isProblem(422) && refused.locations == ["query.cursor"])
 
-        let shared = try #require(await cluster[0].client.get("/todos?limit=2", ["X-Forwarded-For: 127.0.0.1"]).nextPage)
+        let shared = try #require(
+            await cluster[0].client.get("/todos?limit=2", ["X-Forwarded-For: 127.0.0.1"]).nextPage)
         #expect(try await cluster[1].client.get(shared, ["Forwarded: for=127.0.0.1"]).texts("extern_id").count == 2)
     }
 

@@ -144,7 +144,9 @@ struct WriteLedger: Sendable {
         }
         for (key, writes) in shared.sorted(by: { $0.key < $1.key }) {
             let createdAt: String? = todos.first { $0.extern_id == key }?.created_at
-            if let fault = Self.fault(of: shown[key], createdAt: createdAt, after: writes) { faults.append("\(key) \(fault)") }
+            if let fault = Self.fault(of: shown[key], createdAt: createdAt, after: writes) {
+                faults.append("\(key) \(fault)")
+            }
         }
         for key in shown.keys.sorted() where owned[key] == nil && shared[key] == nil {
             faults.append("\(key) is there, but nobody made it")

@@ -14,7 +14,9 @@ struct LatticeTests {
     func laws(start: Int64) {
         var random = RandomRows(seed: 1)
         for _ in 0..<50_000 {
-            let (a, b, c) = (random.row().moved(by: start), random.row().moved(by: start), random.row().moved(by: start))
+            let (a, b, c) = (
+                random.row().moved(by: start), random.row().moved(by: start), random.row().moved(by: start)
+            )
             #expect(a.isValid && b.isValid)
             let ab = a.merged(with: b)
             #expect(ab == b.merged(with: a), "\(a) \(b)")
@@ -152,7 +154,8 @@ struct LatticeTests {
 extension Row {
     fileprivate func moved(by milliseconds: Int64) -> Row {
         func moved<Value>(_ register: Register<Value>) -> Register<Value> {
-            let time = HybridTime(rawValue: register.stamp.time.rawValue + HybridTime(milliseconds: milliseconds).rawValue)
+            let time = HybridTime(
+                rawValue: register.stamp.time.rawValue + HybridTime(milliseconds: milliseconds).rawValue)
             return Register(register.value, Stamp(time: time, origin: register.stamp.origin))
         }
         return Row(key: key, presence: moved(presence), text: text.map(moved), completed: completed.map(moved))
