@@ -172,3 +172,11 @@ def test_the_document_demands_a_collection_for_changes_and_offers_no_id_beside_a
     schemas = root["components"]["schemas"]
     has_id = ["id" in schemas[f"{name}.create"]["properties"] for name in ["patients", "plain"]]
     assert (required, has_id) == (["collection"], [False, True])
+
+
+def test_the_document_has_no_bound_that_int64_implies(nodes: list[Node]) -> None:
+    root = Client(nodes[0]).get("/openapi.json").json
+    assert re.findall(r"922337203685477\d+", json.dumps(root)) == []
+    fields = root["components"]["schemas"]["plain.create"]["properties"]
+    bounds = [[fields[name].get(bound) for bound in ["minimum", "maximum"]] for name in ["whole", "year", "debt"]]
+    assert bounds == [[None, None], [1900, None], [None, -5]]

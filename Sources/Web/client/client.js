@@ -624,7 +624,8 @@ export class Collection {
         if (read?.path !== this.#path(id)) return this.#recordOf(await this.#ask("PUT", id, { ...options, body }), options);
         /** @type {Record<string, unknown>} */
         const values = { ...body };
-        const answer = await this.#ask("PUT", id, { ...options, body }).catch(async (error) => {
+        let isShortened = false;
+        const write = this.#ask("PUT", id, { ...options, body }).catch(async (error) => {
             if (error?.status !== 428 || error.isUnconfirmed) throw error;
             const fields = Object.entries((await this.#declaration(options))?.fields ?? {});
             const counters = fields.filter(([, { type }]) => type === "counter").map(([name]) => name);
@@ -632,17 +633,25 @@ export class Collection {
                 && counters.every((name) => values[name] === undefined || values[name] === read.values[name]);
             // All tries with the caller's key must have the same body.
             if (isUnedited && !options?.idempotencyKey && !new Headers(options?.headers).has("Idempotency-Key")) {
+                isShortened = true;
                 const others = Object.entries(values).filter(([name]) => !counters.includes(name));
                 return this.#ask("PUT", id, { ...options, body: Object.fromEntries(others) });
             }
             if (!read.tag) throw error;
             return this.#ask("PUT", id, { ...options, body: values, headers: { ...options?.headers, "If-Match": read.tag } });
         });
-        // The program may edit and save the object again. The new tag holds for it only if it has the stored counts.
-        const hasCounts = Object.entries(values).every(([name, value]) =>
-            !["number", "bigint"].includes(typeof value) || String(value) === String(answer.value?.[name]));
-        Collection.#reads.set(body, { ...read, values, ...(hasCounts && { tag: versionTag(answer.headers) }) });
-        return this.#recordOf(answer, options);
+        try {
+            const answer = await write;
+            // The program may edit and save the object again. The new tag holds for it only if it has the stored counts.
+            const hasCounts = Object.entries(values).every(([name, value]) =>
+                !["number", "bigint"].includes(typeof value) || String(value) === String(answer.value?.[name]));
+            Collection.#reads.set(body, { ...read, values, ...(hasCounts && { tag: versionTag(answer.headers) }) });
+            return this.#recordOf(answer, options);
+        } catch (error) {
+            // That key belongs to another body than the program's.
+            if (isShortened && error instanceof ClientError) error.idempotencyKey = undefined;
+            throw error;
+        }
     }
 
     /**
