@@ -1807,7 +1807,7 @@ async function delayUnlessAborted(milliseconds, signal) {
  */
 function problemOf(text) {
     try {
-        return JSON.parse(text) ?? undefined;
+        return ExactJSON.parse(text) ?? undefined;
     } catch {
         return undefined;
     }
