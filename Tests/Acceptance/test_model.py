@@ -32,7 +32,7 @@ def prepare_network() -> None:
 @pytest.mark.parametrize("retention", RETENTIONS)
 def test_a_cluster_equals_one_ideal_node(transport: str, retention: str, pytestconfig: pytest.Config) -> None:
     prepare_network()
-    Run(transport, retention, pytestconfig.option.seed, pytestconfig.option.model_minutes).finish()
+    Run("ideal", transport, retention, pytestconfig.option.seed, pytestconfig.option.model_minutes).finish()
 
 
 @pytest.mark.exhaustive
@@ -41,8 +41,15 @@ def test_a_cluster_equals_one_ideal_node(transport: str, retention: str, pytestc
 def test_clients_alone_lose_no_value(transport: str, retention: str, pytestconfig: pytest.Config) -> None:
     """The ledger judges the run above too. This one has only default declarations, and many more merges a minute."""
     prepare_network()
-    steps = ["write_product", "back_up_products"]
-    Run(transport, retention, pytestconfig.option.seed, pytestconfig.option.model_minutes, steps).finish()
+    Run("alone", transport, retention, pytestconfig.option.seed, pytestconfig.option.model_minutes).finish()
+
+
+@pytest.mark.exhaustive
+@pytest.mark.isolated("net")
+def test_repeats_change_nothing(transport: str, pytestconfig: pytest.Config) -> None:
+    """Behind each cut, both sides execute requests for each record. Fewer other steps leave more time for that."""
+    prepare_network()
+    Run("nothing", transport, "long", pytestconfig.option.seed, pytestconfig.option.model_minutes).finish()
 
 
 @pytest.mark.isolated("net")

@@ -8,7 +8,7 @@ ledger.py says that no acknowledged value goes without a trace, and knows neithe
 and it alone judges the merges of products.py, whose collection has no `history`.
 consent.py runs the commands that refuse without `--force`. declarations.py changes `ttl`, `history` and fields.
 transfers.py has callers who may write more than they read. changes.py keeps copies through `GET /api/_changes`.
-repeats.py has requests with an `Idempotency-Key`, and reads with `Sync-Token: latest`.
+repeats.py has requests with an `Idempotency-Key`, which count at their first execution, and `Sync-Token: latest`.
 migrations.py has the command `migrate`.
 rights.py says which records a caller reaches. entries.py has the records whose ids the node chooses.
 

@@ -15,7 +15,7 @@ from .hosts import Host
 from .ideal import Change, Ideal
 from .records import KEYS, Key, by_key, fields, keys_of
 from .steps import Refused, Skipped, Turn, step
-from .world import rescued
+from .world import rescued, rescued_copies
 from .writes import await_sql, run_sql
 
 RELOADED = 'reloaded="collections'
@@ -162,12 +162,15 @@ def decide_on_rescued(turn: Turn) -> None:
     turn.aim_at(lambda key: key in lines)
     require(turn.id in turn.command("rescued", "list"), f"the command does not list {turn.key}")
     verb = turn.pick(["restore", "drop", "drop" if turn.record else "restore"])
+    copies = [line for key, line in rescued_copies(turn.host) if key == turn.key]
     is_blocked = verb == "restore" and turn.record
     with contextlib.suppress(Refused):
         turn.command("rescued", verb, turn.id, "--collection", turn.collection, refusal="" if is_blocked else None)
-    same(turn.key in rescued(turn.host), bool(is_blocked), f"whether {turn.key} is still rescued")
+    # A restore takes the latest copy, and a drop all of them.
+    left = [line for key, line in rescued_copies(turn.host) if key == turn.key]
+    same(left, copies if is_blocked else copies[1:] if verb == "restore" else [], f"the rescued copies of {turn.key}")
     if is_blocked:
         raise Refused
-    turn.host.rescued_copies = [copy for copy in turn.host.rescued_copies if copy[0] != turn.key]
+    turn.host.rescued_copies = [copy for copy in turn.host.rescued_copies if copy[0] != turn.key or copy[1] in left]
     if verb == "restore":
         turn.wrote(Change(fields(lines[turn.key]), by="import"))

@@ -89,6 +89,31 @@ def remove_history(turn: Turn) -> None:
 
 
 @step()
+def migrate_chosen_values(turn: Turn) -> None:
+    """New defaults and a longer `ttl` reach only what nobody has chosen, also after an export and an import."""
+    def stored() -> dict[str, list[object]]:
+        records = turn.send(f"GET /api/{name}").json
+        return {one["id"]: [one["title"], one["stock"], one["expires_at"] > now(2 * 86_400)] for one in records}
+
+    side, plain = turn.world.side(turn.host), {"title": "string", "stock": "counter"}
+    defaults = {"title": {"type": "string", "default": "new"}, "stock": {"type": "counter", "default": 50}}
+    if len(side) < len(turn.world.hosts):
+        # The default of a counter waits for an absent replica.
+        raise Skipped
+    with new_collection(turn, side, {"fields": plain, "ttl": "1d"}) as name:
+        turn.send(f"PUT /api/{name}/silent", {}, expect=201)
+        turn.send(f"PATCH /api/{name}/chosen?create=true&ttl=1d", {"title": None, "stock": {"$add": 3}}, expect=201)
+        if turn.one_in(2):
+            text = turn.command("export", "--collection", name)
+            for record in ["silent", "chosen"]:
+                turn.send(f"DELETE /api/{name}/{record}", expect=204)
+            turn.command("import", "--collection", name, text=text)
+        declare(turn, side, name, {"fields": defaults, "ttl": "30d"})
+        turn.command("migrate", "--collection", name, "--yes")
+        same(stored(), {"chosen": [None, 3, False], "silent": ["new", 50, True]}, f"{name} after the migration")
+
+
+@step()
 def export_hidden_values(turn: Turn) -> None:
     with new_collection(turn, [turn.host], {"fields": {"title": "string", "secret": "string"}}) as name:
         turn.send(f"PUT /api/{name}/tea", {"title": "shown", "secret": "hidden"}, expect=201)

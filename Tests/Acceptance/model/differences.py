@@ -14,6 +14,7 @@ class Row(enum.Enum):
     ON_TOP = "on-top"
     EQUAL_VALUE = "equal-value"
     WRITTEN_ANEW = "written-anew"
+    REPEAT = "repeat"
     RENEWAL = "renewal"
     LATE_EXPIRY = "late-expiry"
     RESCUED = "rescued"

@@ -8,7 +8,7 @@ from harness.nodes import Failure, await_equal, require
 from .consent import consent_to, require_consent
 from .differences import Row
 from .hosts import Host
-from .ideal import Change, Write
+from .ideal import Change, Write, first_executions
 from .losses import logs_without_forgotten_lives, logs_without_rescued_writes, logs_without_silent_losses
 from .merging import COUNTS, outcomes, undone
 from .records import KEYS, TEXTS, Key, fields, keys_of, texts, unexpired
@@ -236,14 +236,25 @@ def conflicts_on(host: Host, caller: str = "office") -> dict[tuple[str, ...], Re
     return {(f"{one['collection']}/{one['id']}", one["field"], one["at"], str(one["lost"])): one for one in listed}
 
 
+def gives(write: Write, field: str, text: str) -> bool:
+    names_it = field in write.change.values or write.change.by == "compact"
+    return names_it and bool(write.after) and write.after[field] == text
+
+
 def judge_conflicts(world: World, host: Host, caller: str) -> None:
     world.audit.judge_answer(caller, read(host, "/api/_conflicts", caller).text)
-    for name, conflict in conflicts_on(host, caller).items():
+    listed = conflicts_on(host, caller)
+    for name, conflict in listed.items():
         key, complaint = name[0], f"{host.name} shows {caller} a conflict of {name[0]} that %s: {conflict}"
         require(name not in host.ideal.dismissed, complaint % "was dismissed")
         is_dropped = conflict["field"] in TEXTS and conflict["lost"] not in {None, *host.ideal.kept_texts(key)}
         require(not is_dropped, complaint % "was dropped")
-        require(host.ideal.concurrent(key), complaint % "has no rival")
+        contested = host.ideal.contested(key)
+        require(contested, complaint % "has no rival")
+        if conflict["field"] in TEXTS and conflict["lost"]:
+            writers = {write.change.receipt or write for write in contested if gives(write, name[1], name[3])}
+            count = sum(other[:2] == name[:2] and other[3] == name[3] for other in listed)
+            require(count <= len(writers), complaint % f"comes {count} times, for {len(writers)} requests with a rival")
         require(names_its_node(world, conflict), complaint % "names no node")
 
 
@@ -251,8 +262,10 @@ def require_conflicts(host: Host) -> None:
     """If the last two writes of a record have each changed a text without seeing the other, the loser is listed."""
     names = {*conflicts_on(host), *host.ideal.dismissed}
     for key, field in itertools.product(KEYS, TEXTS):
+        firsts = first_executions(host.ideal.log(key))
         last = host.ideal.log(key)[-2:]
         are_plain = all(one.before and one.change.by == "api" and not one.is_beyond for one in last)
+        are_plain &= firsts.keys().isdisjoint(last)
         if len(last) < 2 or last[0].seen != last[1].seen or not are_plain or not host.ideal.record(key):
             continue
         lost, kept = (one.change.values.get(field) for one in last)

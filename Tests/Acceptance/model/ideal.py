@@ -2,6 +2,7 @@
 
 import collections
 import dataclasses
+import functools
 
 from harness.clients import Record
 
@@ -23,7 +24,9 @@ class Change:
     # The guarded fields of a user's new record. They lose to any written value, unless an undo revives them.
     creator: Record = dataclasses.field(default_factory=dict)
     deletes: bool = False
-    # Staff chooses the expiry with `?ttl`.
+    # A PUT leaves equal values alone.
+    is_put: bool = False
+    # Staff chooses the expiry with `?ttl` or `expires_at`.
     pins: bool = False
     # One of api, sql, undo, import, compact and drop.
     by: str = "api"
@@ -61,7 +64,7 @@ class Write:
     def before(self) -> Record | None:
         return unexpired(self.stored, self.at)
 
-    @property
+    @functools.cached_property
     def after(self) -> Record | None:
         return self.change.applied(self.before)
 
@@ -69,9 +72,31 @@ class Write:
     def creates(self) -> bool:
         return not self.before and not self.change.deletes
 
+    @functools.cached_property
+    def values(self) -> Record:
+        """Those that it writes."""
+        kept = self.before if self.change.is_put and self.before else {}
+        named = self.change.values.items()
+        return {name: value for name, value in named if name == "expires_at" or (name, value) not in kept.items()}
+
+    @functools.cached_property
+    def receipts(self) -> set[Receipt]:
+        return {old.change.receipt for old in self.seen if old.change.receipt}
+
+    def knows(self, other: "Write") -> bool:
+        """Whether it has seen that write, or another execution of its request."""
+        return other in self.seen or other.change.receipt in self.receipts
+
     def is_twin_of(self, other: "Write") -> bool:
         """Whether the two are executions of one request with a key."""
         return other is not self and bool(self.change.receipt) and self.change.receipt == other.change.receipt
+
+
+def first_executions(log: list[Write]) -> dict[Write, Write]:
+    """For each repeat among these writes, the first execution of its request."""
+    firsts: dict[Receipt, Write] = {}
+    keyed = {write: firsts.setdefault(write.change.receipt, write) for write in log if write.change.receipt}
+    return {write: first for write, first in keyed.items() if write is not first}
 
 
 class Ideal:
@@ -129,3 +154,11 @@ class Ideal:
         log = self.log(key)
         pairs = [(old, new) for index, new in enumerate(log) for old in log[:index] if old not in new.seen]
         return {write for pair in pairs for write in pair}
+
+    def contested(self, key: Key) -> set[Write]:
+        """The executions of the requests that are concurrent with another in the history without repeats."""
+        firsts = first_executions(self.log(key))
+        log = [write for write in self.log(key) if write not in firsts]
+        pairs = [(old, new) for index, new in enumerate(log) for old in log[:index] if not new.knows(old)]
+        found = {write for pair in pairs for write in pair}
+        return found | {repeat for repeat, first in firsts.items() if first in found}

@@ -188,6 +188,9 @@ class Audit:
         """A node with the `known` requests showed `before`. One of the new ones must have the right to each change."""
         if not before or (after and not changed(before, after) and not ends_earlier(before, after)):
             return
+        # A repeat counts at the time of its first execution, so what it has replaced may show again.
+        receipts = {one.receipt for one in arrived if one.receipt}
+        uncovered = {old for one in known if one.receipt in receipts for old in one.seen if old.after}
         # No delete excuses a change of a record that was created after it.
         born = first_living_create(known, arrived)
         if ends := [one for one in arrived if one.ends and (one.after or one.number > born)]:
@@ -199,7 +202,7 @@ class Audit:
         blame = f"requests of {sorted({one.caller for one in arrived})} on other nodes have"
         forbid(not after, f"{blame} ended {key}: {before}")
         for name in changed(before, after):
-            if not any(one.grants(name, after[name]) for one in arrived):
+            if not any(one.grants(name, after[name]) for one in arrived | uncovered):
                 undos = [one for one in arrived if one.revives(name, after[name])]
                 is_given = any(not has_grant(known - undo.seen, name, before[name]) for undo in undos)
                 forbid(not is_given, f"{blame} changed {name} of {key} from {before[name]} to {after[name]}")

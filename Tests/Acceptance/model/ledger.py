@@ -30,15 +30,12 @@ class Fate(enum.Enum):
     RESCUED = "rescued"
     EXPIRED = "expired"
     BEFORE_DROP = "written before a drop that lacked its record"
-    BESIDE_REPEAT = "assigned beside a repeated increment"
 
 
 class RareCase(enum.Enum):
     """The only exceptions, in the words of docs/rare-cases.md."""
 
-    SECOND_RESCUE = "A node rescues one copy of each record"
     SURVIVOR = "A record that only an absent node has survives a `drop`"
-    LISTED_ONCE = "The assignment of a counter is listed once"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -110,7 +107,12 @@ def standing(requests: frozenset[Request]) -> list[Value]:
 
     # An undo may create its record anew, and what a create leaves out is no value.
     values = [value for value in values if not (value.request.restores and value.is_absence)]
-    return [value for value in values if not is_replaced(value)]
+    return [value for value in values if is_first(value.request, requests) and not is_replaced(value)]
+
+
+def is_first(request: Request, requests: frozenset[Request]) -> bool:
+    """A request counts once, so a repeat has no values of its own."""
+    return request.number == min(one.number for one in executions_of(request, requests))
 
 
 def executions_of(request: Request, requests: frozenset[Request]) -> set[Request]:
@@ -190,10 +192,6 @@ class Ledger:
         key = value.request.key
         if any(first < number and key not in ended for number, ended in self.drops[key.partition("/")[0]]):
             return Fate.BEFORE_DROP
-        if value.field == COUNTER and not value.is_increment:
-            # A node dismisses the conflict while it knows of no other increment than a repeated one.
-            if any(one.add and len(executions_of(one, requests)) > 1 for one in requests):
-                return Fate.BESIDE_REPEAT
         has_expired = any(one.after and not unexpired(one.after) for one in requests - value.request.seen)
         return Fate.EXPIRED if has_expired else None
 

@@ -3,6 +3,7 @@
 The ledger looks for its trace when the nodes meet.
 """
 
+from harness.clients import same
 from harness.nodes import require
 
 from .hosts import Host
@@ -12,6 +13,7 @@ from .products import compact_one, drop_all, replace_all, write
 from .records import PRODUCT_KEYS
 from .scenes import Scene
 from .scripts import Script
+from .world import rescued_copies
 
 LOSSES: dict[str, Script] = {}
 TEA, MATE, *_ = PRODUCT_KEYS
@@ -61,3 +63,14 @@ def a_record_is_compacted(scene: Scene, a: Host, b: Host, c: Host) -> None:
     result = scene.take(a, compact_one, TEA)
     rejoin(scene.world, c)
     require(result.is_forced, "the compaction was not refused")
+
+
+@loss
+def a_record_is_rescued_twice(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    for title in ["first", "second"]:
+        scene.take(a, write, TEA, "PATCH", Change())
+        cut(scene.world, c)
+        scene.take(c, write, TEA, "PATCH", Change({"title": title}))
+        scene.take(a, drop_all)
+        rejoin(scene.world, c)
+    same([copy["title"] for _, copy in rescued_copies(c)], ["second", "first"], "the rescued titles")

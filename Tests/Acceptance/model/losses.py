@@ -5,7 +5,7 @@ import itertools
 from collections.abc import Iterator
 
 from .ideal import Change, Write
-from .merging import MOST_CHOICES, first_create
+from .merging import MOST_CHOICES
 from .records import EMPTY
 
 # A part of a write is this, or the name of a field, or an element of the set.
@@ -16,15 +16,6 @@ def logs_without_silent_losses(log: list[Write], to: str) -> Iterator[list[Write
     """The writes up to that time, without some parts that have lost to writes after it."""
     early, late = [write for write in log if write.at <= to], [write for write in log if write.at > to]
     pairs = [(write, rival) for write in early for rival in late if write not in rival.seen]
-    # A repeated create has the same values in all fields. And the conflict of a write that has lost to a compaction or
-    # a delete is dismissed if these have seen its repeat.
-    ends = [write for write in late if write.change.deletes or write.change.by == "compact"]
-    repeated = [(write, rival) for write, rival in pairs if write.is_twin_of(rival)]
-    for first, repeat in repeated:
-        is_ended = any(repeat in end.seen and first not in end.seen for end in ends)
-        if not is_ended and first_create(repeat, log) is not first:
-            continue
-        yield [write for write in early if first not in {write, *write.seen}]
     losses = dict.fromkeys((write, part) for write, rival in pairs for part in silent_parts(write, rival))
     for count in range(1, MOST_CHOICES + 1):
         for chosen in itertools.combinations(losses, count):
@@ -67,8 +58,8 @@ def silent_parts(write: Write, rival: Write) -> list[str]:
     if write.change.deletes:
         return [DELETE] if rival.change.deletes else []
     kept = rival.after or dict.fromkeys(EMPTY)
-    replaced = EMPTY if rival.change.deletes or rival.change.by == "compact" else rival.change.values
-    names = [name for name in write.change.values if name in replaced and name != "tags"]
+    replaced = EMPTY if rival.change.deletes or rival.change.by == "compact" else rival.values
+    names = [name for name in write.values if name in replaced and name != "tags"]
     tags = changed_elements(rival).items() if rival.after else []
     return [
         *(name for name in names if name == "expires_at" or write.after[name] == kept[name]),

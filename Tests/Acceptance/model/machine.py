@@ -42,16 +42,19 @@ LAST_STEPS = 6
 RIVALS = ["patch"] * 5 + ["put", "put", "post", "delete", "sql", "undo_to_time"]
 RIVAL_ATTEMPTS = 4
 # What happens to a record beside two executions of one request.
-BETWEEN = [None] * 5 + ["patch", "set_counter", "set_counter", "delete", "undo_to_time", "compact_this"]
+BETWEEN = ["patch"] * 4 + ["put", "put", "post", "delete", "delete", "set_counter", "set_counter", "edit_and_put"]
+BETWEEN += ["sql", "undo_to_time", "compact_this"]
+# The steps of the narrow runs, by a word in the names of their tests.
+NARROW = {
+    "alone": ["write_product", "repeat_product", "back_up_products"],
+    "nothing": [*BETWEEN, "write_with_key", "repeat_elsewhere", "repeat_any", "back_up_products"],
+}
 
 
 class Run:
-    def __init__(
-        self, transport: str, retention: str, seed: int, minutes: float, only: list[str] | None = None
-    ) -> None:
-        """`only` names the steps of a run that does not take all."""
-        self.steps = {name: STEPS[name] for name in only or STEPS}
-        self.is_narrow = bool(only)
+    def __init__(self, kind: str, transport: str, retention: str, seed: int, minutes: float) -> None:
+        self.kind, self.is_narrow = kind, kind in NARROW
+        self.steps = {name: STEPS[name] for name in NARROW.get(kind, STEPS)}
         self.retention = retention
         self.transport, self.seed, self.deadline = transport, seed, time.monotonic() + minutes * 60
         self.results: collections.Counter[tuple[str, str]] = collections.Counter()
@@ -77,8 +80,8 @@ class Run:
     def report(self, error: Exception) -> str:
         """The cause and the last steps come first, since the summary of a run shows only the start of a failure."""
         story, trace = self.world.story, "".join(traceback.format_exception(error, limit=-4))
-        kind = "alone" if self.is_narrow else "ideal"
-        options = f"--seed {self.seed} -k '{kind} and {self.transport} and {self.retention}'"
+        words = [self.kind, self.transport] + [self.retention] * (self.kind != "nothing")
+        options = f"--seed {self.seed} -k '{' and '.join(words)}'"
         head = [f"{type(error).__name__}: {error}", f"{options}; the last steps:"]
         return "\n".join([*head, *story[-LAST_STEPS:], "", "All steps of this cluster:", *story, "", trace])
 
@@ -156,20 +159,23 @@ class Run:
         for key in self.chance.sample(KEYS, len(KEYS) - 1) + UNEQUAL_KEYS:
             pair = [special, self.chance.choice([host for host in self.world.running if not host.is_cut])]
             self.chance.shuffle(pair)
-            if key in KEYS and self.chance.randrange(2):
+            if key in KEYS and (self.is_narrow or self.chance.randrange(3)):
                 yield from self.repeat_apart(key, *pair)
             for host in pair * RIVAL_ATTEMPTS:
                 if self.world.only_follows(host, key):
                     yield Cue(host, self.chance.choice(RIVALS), key) if key in KEYS else Cue(host, "try_rights")
         for host in self.chance.choices([special, *self.world.running], k=2 * len(PRODUCT_KEYS)):
             yield Cue(host, "write_product")
+            if self.chance.randrange(2):
+                yield Cue(self.chance.choice([special, *self.world.running]), "repeat_product")
 
     def repeat_apart(self, key: Key, first: Host, second: Host) -> Iterator[Cue]:
-        """Both sides execute one request, and either may write the record again before the repeat and after it."""
-        yield Cue(first, "write_with_key", key)
-        for name in [self.chance.choice(BETWEEN), "repeat_elsewhere", self.chance.choice(BETWEEN)]:
-            if name:
-                yield Cue(second if name == "repeat_elsewhere" else self.chance.choice([first, second]), name, key)
+        """Both sides execute a queue of requests. Both write the record before, between and after the executions."""
+        count = self.chance.choice([1, 1, 2, 3])
+        for cue in [Cue(first, "write_with_key", key)] * count + [Cue(second, "repeat_elsewhere", key)] * count:
+            yield cue
+            for _ in range(self.chance.choice([0, 1, 2, 3] if count == 1 else [0, 0, 1])):
+                yield Cue(self.chance.choice([first, second]), self.chance.choice(BETWEEN), key)
 
     def summary(self) -> str:
         kinds = ["done", "refused", "unknown", "skipped"]

@@ -1,17 +1,21 @@
 """What a record may be after writes that have not all seen each other.
 
 Each exception from their plain order is an excuse: a row of differences.md, and the one write that it concerns.
+
+A request with a key is one write, its first execution. A repeat only stands for it on another node. It leaves a trace
+in no other way than by `overrules`, or by one of the two choices of the row `repeat`.
 """
 
+import collections
 import dataclasses
 import itertools
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
 from harness.clients import Record
 
 from .differences import Row
-from .ideal import Write
+from .ideal import Write, first_executions
 from .records import EMPTY, unexpired
 from .rights import OWNERSHIP
 
@@ -22,10 +26,8 @@ ROWS = {
     "begins anew": Row.WRITTEN_ANEW, "displaces": Row.RESCUED, "is set aside": Row.RESCUED,
     "ends only what it saw": Row.FORGOTTEN_DELETE, "finds no row": Row.RENEWAL,
     "meets an unexpired create": Row.TWO_CREATES, "misses the expiry": Row.LATE_EXPIRY,
-    "is swept": Row.FORGOTTEN_DELETE,
+    "is swept": Row.FORGOTTEN_DELETE, "does its own part": Row.REPEAT, "counts at its own time": Row.REPEAT,
 }
-# A request with a key counts once. These are ways to do so, and no exceptions.
-ONCE = ["goes with its twin", "creates at its own time"]
 MOST_CHOICES = 4
 # The plainest outcome comes first.
 COUNTS = range(MOST_CHOICES + 1)
@@ -36,6 +38,17 @@ class Outcome:
     # The record, expired or not.
     stored: Record | None
     excuses: set[Excuse]
+
+
+@dataclasses.dataclass
+class Case:
+    """One way in which a log may have merged."""
+
+    chosen: set[Choice] = dataclasses.field(default_factory=set)
+    # For each repeat, the first execution of its request.
+    firsts: dict[Write, Write] = dataclasses.field(default_factory=dict)
+    # Each PUT that has outlived the repeated create of its record.
+    heirs: set[Write] = dataclasses.field(default_factory=set)
 
 
 def outcomes(log: list[Write], rescued_until: int, counts: Iterable[int] = COUNTS) -> Iterator[Outcome]:
@@ -50,12 +63,14 @@ def outcomes(log: list[Write], rescued_until: int, counts: Iterable[int] = COUNT
 def outcomes_by(chosen: set[Choice], log: list[Write]) -> Iterator[Outcome]:
     # A sweep waits for no outsider, however long deletes are remembered.
     rows = ROWS if any(write.is_beyond for write in log) else ROWS | {"is swept": Row.RENEWAL}
-    excuses = {(rows[what], write) for what, write in chosen if what not in ONCE}
-    life = last_life(log, chosen, excuses)
+    excuses = {(rows[what], write) for what, write in chosen}
+    firsts = first_executions(log)
+    case = Case(chosen, {one: first for one, first in firsts.items() if ("counts at its own time", one) not in chosen})
+    life = last_life(log, case, excuses)
     if not life:
         yield Outcome(None, excuses)
         return
-    for found in itertools.product(*(candidates(life, name, chosen) for name in EMPTY)):
+    for found in itertools.product(*(candidates(life, name, case) for name in EMPTY)):
         values, further = zip(*found, strict=True)
         yield Outcome(dict(zip(EMPTY, values, strict=True)), excuses.union(*further))
 
@@ -69,6 +84,7 @@ def since_last_common_delete(log: list[Write]) -> list[Write]:
 
 
 def choices(log: list[Write], rescued_until: int) -> Iterator[Choice]:
+    firsts = first_executions(log)
     for index, write in enumerate(log):
         unseen = [old for old in log[:index] if old not in write.seen]
         is_concurrent = unseen or any(write not in later.seen for later in log[index + 1 :])
@@ -76,10 +92,8 @@ def choices(log: list[Write], rescued_until: int) -> Iterator[Choice]:
         meets_outsider = any(old.is_outside or write.is_outside for old in creates)
         meets_late = any(old.is_beyond or write.is_beyond for old in creates)
         is_rescued = write.number <= rescued_until
-        if write.change.add and any(map(write.is_twin_of, log)):
-            yield "goes with its twin", write
-        if (first := first_create(write, log)) and not are_plain_creates(first, write, log):
-            yield "creates at its own time", write
+        if write in firsts:
+            yield from choices_of_repeat(write, firsts[write], log[:index])
         if is_concurrent and may_begin_anew(write):
             yield "begins anew", write
         if is_rescued and meets_late and begins(write):
@@ -100,18 +114,22 @@ def choices(log: list[Write], rescued_until: int) -> Iterator[Choice]:
             yield "finds no row", write
 
 
-def first_create(write: Write, log: list[Write]) -> Write | None:
-    """The create that this one repeats on another node."""
-    twins = [old for old in log if old.is_twin_of(write) and old.number < write.number and old.creates]
-    return twins[0] if twins and write.creates else None
+def choices_of_repeat(repeat: Write, first: Write, earlier: list[Write]) -> Iterator[Choice]:
+    news = [old for old in earlier if overrules(repeat, first, old)]
+    last_delete = [old for old in earlier if old.change.deletes and not old.is_twin_of(repeat)][-1:]
+    if repeat.change.deletes and (news or not first.change.deletes):
+        yield "does its own part", repeat
+    # An outsider's record may be rescued, or its delete forgotten, so that nothing is left of the first execution.
+    is_apart = any(write.is_beyond for write in [*earlier, repeat])
+    if repeat.creates and (any(old in news for old in last_delete) or repeat.stored or is_apart):
+        yield "does its own part", repeat
+    if repeat.change.by == "undo" and any(begins(old) and old.number > first.number for old in repeat.seen):
+        yield "counts at its own time", repeat
 
 
-def are_plain_creates(first: Write, repeat: Write, log: list[Write]) -> bool:
-    """Whether only edits and deletes of these two have followed. The repeat has to lose to those of the first."""
-    later = [write for write in log if write.number > first.number and write is not repeat]
-    is_apart = any(begins(write) or may_begin_anew(write) or write.seen.isdisjoint([first, repeat]) for write in later)
-    may_end = any(write.is_beyond or write.change.values.get("expires_at") for write in log)
-    return repeat.change.by == "api" and not is_apart and not may_end
+def overrules(repeat: Write, first: Write, other: Write) -> bool:
+    """Whether the repeat's node has acknowledged it after a write that is concurrent with the first execution."""
+    return repeat.knows(other) and not first.knows(other) and not other.knows(first)
 
 
 def begins(write: Write) -> bool:
@@ -134,19 +152,25 @@ def is_forgotten(write: Write, chosen: set[Choice]) -> bool:
     return any(write in delete.seen and write.is_outside == delete.is_outside for delete in deletes)
 
 
-def last_life(log: list[Write], chosen: set[Choice], excuses: set[Excuse]) -> list[Write]:
-    """The writes that show in the record. Adds the repeated creates among them to `chosen`."""
+def last_life(log: list[Write], case: Case, excuses: set[Excuse]) -> list[Write]:
+    """The writes that show in the record, and their repeats."""
     # Each write with the create that it belongs to.
     life: dict[Write, Write] = {}
-    cause = Row.DELETE_WINS
+    cause, chosen = Row.DELETE_WINS, case.chosen
     for write in log:
-        end = next(candidates(list(life), "expires_at", chosen))[0]
+        end = next(candidates(list(life), "expires_at", case))[0]
         has_expired = bool(end) and end <= write.at
         is_alone = (has_expired and ("misses the expiry", write) not in chosen) or ("displaces", write) in chosen
+        is_idle = write in case.firsts and ("does its own part", write) not in chosen
         if ("is set aside", write) in chosen:
             life = {old: create for old, create in life.items() if old not in write.seen}
+        elif is_idle and (write.change.deletes or write.creates):
+            if write.creates and case.firsts[write] in life:
+                life[write] = life[case.firsts[write]]
         elif {("ends only what it saw", write), ("is swept", write)} & chosen:
             life = {old: create for old, create in life.items() if create not in write.seen}
+        elif write.change.deletes and write in case.firsts:
+            life = {old: create for old, create in life.items() if not write.knows(create)}
         elif write.change.deletes:
             if write.stored and ("finds no row", write) not in chosen:
                 life, cause = {}, Row.DELETE_WINS
@@ -154,14 +178,10 @@ def last_life(log: list[Write], chosen: set[Choice], excuses: set[Excuse]) -> li
             life = {old: create for old, create in life.items() if create not in write.seen} | {write: write}
         elif is_anew(write, chosen):
             # It ends the record that its node has, and merges with a later create as any create does.
-            born = max(old.number for old in write.seen if old.creates or is_anew(old, chosen))
+            born = max(case.firsts.get(old, old).number for old in write.seen if old.creates or is_anew(old, chosen))
             later = {old: create for old, create in life.items() if create.number > born and not is_alone}
             excuses |= {(Row.WRITTEN_ANEW, old) for old in life if old not in write.seen}
             life, cause = later | {write: write}, Row.WRITTEN_ANEW
-        elif (first := first_create(write, log)) and ("creates at its own time", write) not in chosen:
-            if first in life:
-                life[write] = write
-                chosen.add(("repeats a create", write))
         elif write.creates:
             if ("meets an unexpired create", write) in chosen:
                 life = {old: create for old, create in life.items() if create not in write.seen}
@@ -172,32 +192,50 @@ def last_life(log: list[Write], chosen: set[Choice], excuses: set[Excuse]) -> li
             if life:
                 excuses.add((Row.TWO_CREATES, write))
             life[write] = write
-        elif creates := [create for create in life.values() if create in write.seen]:
+        elif creates := [life[old] for old in life if old in write.seen and (old is life[old] or old.creates)]:
             life[write] = max(creates, key=lambda create: create.number)
-            if has_expired:
+            if has_expired and not is_idle:
                 excuses.add((Row.RENEWAL, write))
+        elif not is_idle and is_heir(write, case):
+            case.heirs.add(write)
+            life = ({} if is_alone else life) | {write: write}
         else:
             excuses.add((cause, write))
     return list(life)
 
 
-def written(write: Write, chosen: set[Choice]) -> tuple[Record, Record]:
+def is_heir(write: Write, case: Case) -> bool:
+    """Whether it is a PUT that changes a record, and would have created it but for a repeat."""
+    create = max(filter(begins, write.seen), key=lambda old: old.number, default=None)
+    is_borrowed = create in case.firsts and case.firsts[create] not in write.seen
+    return write.change.is_put and is_borrowed and write.after != write.before
+
+
+def written(write: Write, case: Case) -> tuple[Record, Record]:
     """The values that a write names, and those that it replaces."""
-    if is_anew(write, chosen):
+    if is_anew(write, case.chosen):
         return write.after, EMPTY
-    if ("repeats a create", write) in chosen:
-        return {}, EMPTY
-    return write.change.values, write.before or EMPTY
+    if write in case.heirs:
+        return write.change.values, EMPTY
+    return write.values, write.before or EMPTY
 
 
-def candidates(life: list[Write], name: str, chosen: set[Choice]) -> Iterator[tuple[Any, set[Excuse]]]:
+def candidates(life: list[Write], name: str, case: Case) -> Iterator[tuple[Any, set[Excuse]]]:
     """The values that a field may have."""
     if name == "tags":
-        yield from (elements(life, chosen, keeps) for keeps in [False, True])
+        yield from distinct(found for keeps in [False, True] for found in elements(life, case, keeps))
         return
     revivals = [write for write in life if write.creates and write.change.by == "undo" and write.change.creator]
     for sources in itertools.product(*(grants(write, name) for write in revivals if name in OWNERSHIP)):
-        yield from latest(sorted({*life, *filter(None, sources)}, key=lambda write: write.number), name, chosen)
+        yield from distinct(latest(sorted({*life, *filter(None, sources)}, key=lambda one: one.number), name, case))
+
+
+def distinct(found: Iterable[tuple[Any, set[Excuse]]]) -> Iterator[tuple[Any, set[Excuse]]]:
+    values: list[Any] = []
+    for value, excuses in found:
+        if value not in values:
+            values.append(value)
+            yield value, excuses
 
 
 def grants(undo: Write, name: str) -> set[Write | None]:
@@ -207,62 +245,108 @@ def grants(undo: Write, name: str) -> set[Write | None]:
     """
     fitting = [old for old in undo.seen if old.after and old.after[name] == undo.after[name]]
     found = [None for old in fitting if old.creates and old.change.creator and old.change.by == "api"]
-    found += sorted((old for old in fitting if name in written(old, set())[0]), key=lambda old: old.number)
+    found += sorted((old for old in fitting if name in written(old, Case())[0]), key=lambda old: old.number)
     return {found[0], found[-1]} if found else {None}
 
 
-def latest(life: list[Write], name: str, chosen: set[Choice]) -> Iterator[tuple[Any, set[Excuse]]]:
-    """The last value that was written, and those that it may have left alone."""
-    found: list[Any] = []
+def winners(
+    writers: list[Write], case: Case, may_skip: Callable[[Write], bool]
+) -> Iterator[tuple[Write | None, set[Excuse]]]:
+    """The last of the writes to one field or element, and the others that may count in its place."""
+    repeats = [write for write in writers if write in case.firsts]
     passed: set[Excuse] = set()
-    creators = [old.change.creator for old in reversed(life) if old.creates]
-    creator = next(filter(None, creators), {})
-    for write in [*(write for write in reversed(life) if name in written(write, chosen)[0]), None]:
-        values, replaced = written(write, chosen) if write else (EMPTY | creator, EMPTY)
-        value, excuses = values[name], set()
-        if name == "hits":
-            increments = uncounted(life, write, chosen)
-            value += sum(other.change.add for other in increments)
-            excuses = {(Row.ON_TOP, other) for other in increments if write and other.number < write.number}
-        if value not in found:
-            found.append(value)
-            yield value, passed | excuses
-        if not write or values[name] != replaced[name] or (name == "expires_at" and write.change.by == "api"):
-            return
-        passed = passed | {(Row.EQUAL_VALUE, write)}
+    rivals: list[Write] = []
+    for write in [*(write for write in reversed(writers) if write not in case.firsts), None]:
+        yield write, passed
+        rivals += [write] if write else []
+        if write and may_skip(write):
+            passed = passed | {(Row.EQUAL_VALUE, write)}
+        elif write and any(overrules(repeat, case.firsts[repeat], write) for repeat in repeats):
+            passed = passed | {(Row.REPEAT, write)}
+        else:
+            break
+    for repeat in repeats:
+        first = case.firsts[repeat]
+        if not write or write.number <= first.number or any(overrules(repeat, first, rival) for rival in rivals):
+            yield repeat, {(Row.REPEAT, repeat)}
 
 
-def uncounted(life: list[Write], total: Write | None, chosen: set[Choice]) -> list[Write]:
-    """The increments that are not a part of the total that this write has set.
+def latest(life: list[Write], name: str, case: Case) -> Iterator[tuple[Any, set[Excuse]]]:
+    """The last value that was written, and those that it may have left alone."""
+    def is_equal(write: Write) -> bool:
+        values, replaced = written(write, case)
+        return values[name] == replaced[name] and not (name == "expires_at" and write.change.by == "api")
 
-    Of twins only one counts. If a delete or a compaction has taken one of them, it may have taken the other too.
+    creators = [old.change.creator for old in reversed(life) if old.creates or old in case.heirs]
+    unwritten = EMPTY | next(filter(None, creators), {})
+    writers = [write for write in life if name in written(write, case)[0]]
+    for write, excuses in winners(writers, case, is_equal):
+        value = (written(write, case)[0] if write else unwritten)[name]
+        if name != "hits":
+            yield value, excuses
+            continue
+        certain = [one for one in writers if one is write or (one not in case.firsts and not is_equal(one))]
+        for increments, further in uncounted(life, certain, writers, case):
+            on_top = {(Row.ON_TOP, other) for other in increments if write and other.number < write.number}
+            yield value + sum(other.change.add for other in increments), excuses | on_top | further
+
+
+def uncounted(
+    life: list[Write], certain: list[Write], assignments: list[Write], case: Case
+) -> Iterator[tuple[frozenset[Write], set[Excuse]]]:
+    """The increments that no assignment has seen, whichever of them wins. Only the `certain` ones must have written.
+
+    Where the first execution has gone with its record, a repeat in the next record may count.
     """
-    counted = total.seen | total.change.includes if total else frozenset()
-    found: list[Write] = []
-    for write in life:
-        twins = list(filter(write.is_twin_of, life))
-        is_once = counted.isdisjoint(twins) and not any(twin in found for twin in twins)
-        is_gone = not twins and ("goes with its twin", write) in chosen
-        if write.change.add and write not in counted and is_once and not is_gone:
-            found.append(write)
-    return found
+    def unseen_by(total: Write, increments: frozenset[Write]) -> frozenset[Write]:
+        included = total.change.includes
+        return frozenset(
+            one for one in increments
+            if not total.knows(one) and one not in included and not any(map(one.is_twin_of, included))
+        )
+
+    firsts = first_executions(life)
+    increments = frozenset(write for write in life if write.change.add and write not in firsts)
+    for total in certain:
+        increments = unseen_by(total, increments)
+    orphans = increments & case.firsts.keys()
+    found: dict[frozenset[Write], set[Excuse]] = {increments - orphans: set()}
+    for orphan in orphans:
+        found |= {others | {orphan}: excuses | {(Row.REPEAT, orphan)} for others, excuses in found.items()}
+    for total in assignments:
+        further = {(Row.REPEAT, total)} if total in case.firsts else set()
+        for others, excuses in list(found.items()):
+            found.setdefault(unseen_by(total, others), excuses | further)
+    yield from found.items()
 
 
-def elements(life: list[Write], chosen: set[Choice], keeps: bool) -> tuple[list[str], set[Excuse]]:
+def elements(life: list[Write], case: Case, keeps: bool) -> Iterator[tuple[list[str], set[Excuse]]]:
     """`keeps`: an empty set that is written anew leaves unseen elements alone."""
+    # For each element, whether each of its writes has added it.
+    edits: dict[str, dict[Write, bool]] = collections.defaultdict(dict)
     present: dict[str, bool] = {}
     excuses = set()
-    for write in [write for write in life if ("repeats a create", write) not in chosen]:
-        values, replaced = written(write, chosen)
-        is_whole = is_anew(write, chosen) or (write.change.by == "undo" and write.creates)
+    for write in life:
+        values, replaced = written(write, case)
+        tags = values.get("tags", replaced["tags"])
+        changed = {tag: tag in tags for tag in {*tags} ^ {*replaced["tags"]}}
+        is_whole = is_anew(write, case.chosen) or (write.change.by == "undo" and write.creates)
         if is_whole and (write.after["tags"] or not keeps):
-            present = {}
-        if "tags" in values:
-            present |= {tag: tag in values["tags"] for tag in set(values["tags"]) ^ set(replaced["tags"])}
-            if set(filter(present.get, present)) != set(values["tags"]):
+            changed = dict.fromkeys(edits, False) | changed
+        for tag, is_in in (changed | write.change.elements).items():
+            edits[tag][write] = is_in
+        if write not in case.firsts:
+            present |= changed
+            if "tags" in values and set(filter(present.get, present)) != set(values["tags"]):
                 excuses.add((Row.EQUAL_VALUE, write))
-        present |= write.change.elements
-    return sorted(filter(present.get, present)), excuses
+            present |= write.change.elements
+    states = [
+        list(distinct((adds.get(write, False), further) for write, further in winners([*adds], case, lambda _: False)))
+        for adds in edits.values()
+    ]
+    for found in itertools.product(*states):
+        tags = sorted(tag for tag, (is_in, _) in zip(edits, found, strict=True) if is_in)
+        yield tags, excuses.union(*(further for _, further in found))
 
 
 def undone(then: Record | None, present: Record | None, keeps_expiry: bool) -> Record | None:

@@ -27,7 +27,7 @@ def note(turn: Turn, changes: dict[Key, Change]) -> None:
         before = turn.ideal.observed.get(key)
         after = turn.ideal.observed[key] = change.applied(before)
         turn.world.note(key, after)
-        turn.world.acknowledge(turn.host, turn.caller, key, before, after, change.add)
+        turn.world.acknowledge(turn.host, turn.caller, key, before, after, change.add, turn.receipt)
     if any(change.by == "sql" for change in changes.values()):
         patiently(lambda: await_sql(turn, *changes))
     await_equal(turn.world.side(turn.host))
@@ -53,6 +53,9 @@ def write(turn: Turn, key: Key, method: str, change: Change) -> None:
     status = 204 if change.deletes else 200 if key in stored(turn) else 201
     turn.send(request, None if change.deletes else body, expect=status)
     note(turn, {key: change})
+    if turn.receipt:
+        turn.ideal.receipts[turn.receipt] = frozenset()
+        turn.world.outputs["keyed products"].append((turn.receipt, key, method, change))
 
 
 def some_values(turn: Turn) -> Record:
@@ -76,6 +79,8 @@ def some_patch(turn: Turn) -> Change:
 def write_product(turn: Turn) -> None:
     key = turn.pick([key for key in PRODUCT_KEYS if turn.world.only_follows(turn.host, key)] or PRODUCT_KEYS)
     kind = turn.pick(["patch"] * 5 + ["put", *(["delete", "sql"] if key in stored(turn) else [])])
+    if kind != "sql" and turn.one_in(2):
+        turn.receipt = "office", f"product-{next(turn.world.numbers)}"
     if kind == "patch":
         write(turn, key, "PATCH", some_patch(turn))
     elif kind == "put":
@@ -88,6 +93,17 @@ def write_product(turn: Turn) -> None:
         turn.world.tell(f"{turn.host.name} {update} in {key}")
         run_sql(turn.host, f"{update} WHERE id = '{key.partition('/')[2]}'")
         note(turn, {key: change})
+
+
+@step(weight=2)
+def repeat_product(turn: Turn) -> None:
+    """Takes a request that this node has not heard of."""
+    unheard = [one for one in turn.world.outputs["keyed products"] if one[0] not in turn.ideal.receipts]
+    turn.receipt, key, method, change = turn.pick(unheard[-4:])
+    if change.deletes and key not in stored(turn):
+        raise Skipped
+    write(turn, key, method, change)
+    turn.world.tally.twins += 1
 
 
 @step()

@@ -1,15 +1,18 @@
 """Short histories in which two nodes execute one request with an `Idempotency-Key`."""
 
+from collections.abc import Callable
+
 from harness.clients import same
 
 from .admin import backup, compact
-from .history import undo_to
+from .history import history, undo_to
 from .hosts import Host
 from .pasts import cut, rejoin, restore, start, stop
 from .repeats import begin, execution_of, misuse_key, read_latest, send_message_with_key, write_and_read_latest
-from .scenes import KEY, Scene
+from .scenes import KEY, Scene, plan_of
 from .scripts import Script, expect
-from .writes import delete, plan_delete
+from .steps import Turn
+from .writes import carry_out, delete, edit_tags, plan_delete, put_of
 
 REPEATS: dict[str, Script] = {}
 
@@ -119,8 +122,7 @@ def a_restored_node_takes_the_repeat(scene: Scene, a: Host, b: Host, c: Host) ->
     cut(scene.world, c)
     start(scene.world, c)
     scene.repeat(c)
-    # The repeat has not seen the assignment, and counts on top until the nodes take it back.
-    meet(scene, c, lost=(200,), hits=205)
+    meet(scene, c, hits=205)
 
 
 @repeated
@@ -178,7 +180,7 @@ def a_new_node_uses_the_id_after_the_record_is_collected(scene: Scene, a: Host, 
 def a_new_node_uses_the_id_after_its_delete_is_collected(scene: Scene, a: Host, b: Host, c: Host) -> None:
     scene.write(a, title="t1")
     cut(scene.world, c)
-    scene.take(a, lambda turn: begin(turn, execution_of(turn, {KEY: plan_delete(turn)})))
+    scene.send_with_key(a, plan_delete)
     scene.repeat(c)
     rejoin(scene.world, c)
     use_the_id_on_a_new_node(scene, b)
@@ -186,16 +188,13 @@ def a_new_node_uses_the_id_after_its_delete_is_collected(scene: Scene, a: Host, 
 
 @repeated
 def a_created_record_is_undone_to_an_earlier_one_in_between(scene: Scene, a: Host, b: Host, c: Host) -> None:
-    """The undo writes the record anew, so the repeat merges with it as any later create does."""
     earlier = scene.write(a, title="t1", text="t2")
     scene.take(a, delete)
     cut(scene.world, c)
     scene.write_with_key(c, title="t3")
     scene.take(c, undo_to, earlier)
     scene.repeat(a)
-    rejoin(scene.world, c)
-    expect(c, title="t3", text="t2")
-    same([one["lost"] for one in b.client().get("/api/_conflicts").json], ["t1"], "the lost values")
+    meet(scene, c, title="t1", text="t2")
 
 
 @repeated
@@ -220,3 +219,135 @@ def another_write_loses_beside_the_repeat(scene: Scene, a: Host, b: Host, c: Hos
     rejoin(scene.world, c)
     found = [(one["field"], one["lost"]) for one in b.client().get("/api/_conflicts").json]
     same(found, [("hits", 9_005)], "the conflicts")
+
+
+@repeated
+def values_elements_and_the_expiry_are_written_in_between(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    """A till repeats "paid" after a clerk's refund."""
+    scene.write(a, title="open", hits=100, tags=["a"])
+    cut(scene.world, c)
+    values = {"title": "paid", "text": "by card", "hits": 50, "tags": ["b"]}
+    scene.send_with_key(a, lambda turn: plan_of(turn, 0, values), ttl=3_600)
+    scene.write(b, "office", title="refunded", hits=60, tags=["a"])
+    scene.write(b, add=1)
+    scene.repeat(c)
+    meet(scene, c, title="refunded", text="by card", hits=61, tags=["a"], expires_at=None)
+
+
+@repeated
+def a_put_is_edited_in_between(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    scene.write(a, title="open", text="by cash")
+    cut(scene.world, c)
+    scene.send_with_key(a, lambda turn: put_of(turn, {"title": "paid", "tags": ["a", "b"]}))
+    scene.write(b, text="by card")
+    scene.take(b, edit_tags, ["a"], False)
+    scene.repeat(c)
+    scene.write(c, title="shipped")
+    meet(scene, c, title="shipped", text="by card", tags=["b"])
+
+
+@repeated
+def the_records_of_a_batch_are_written_in_between(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    def send(turn: Turn) -> None:
+        plans = {KEY: plan_of(turn, -1, {"title": "paid"})}
+        turn.aim(other)
+        turn.caller = "ann"
+        begin(turn, execution_of(turn, plans | {other: plan_delete(turn)}))
+
+    def create(turn: Turn, title: str) -> None:
+        turn.aim(other)
+        turn.caller = "ann"
+        carry_out(turn, put_of(turn, {"title": title}))
+
+    other = "sessions/ann:2"
+    scene.write(a, title="open", hits=100)
+    scene.take(a, create, "cart")
+    cut(scene.world, c)
+    scene.take(a, send, caller="ann")
+    scene.write(b, title="refunded")
+    scene.take(b, create, "next cart")
+    scene.repeat(c)
+    meet(scene, c, title="refunded", hits=99)
+    expect(c, other, title="next cart")
+
+
+@repeated
+def both_sides_create_the_id_after_a_delete(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    scene.write(a, title="old")
+    cut(scene.world, c)
+    scene.send_with_key(a, plan_delete)
+    scene.write(b, title="new", add=1)
+    scene.repeat(c)
+    scene.write(c, text="newer", add=2)
+    meet(scene, c, title="new", text="newer", hits=3)
+
+
+@repeated
+def a_whole_queue_is_repeated(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    cut(scene.world, c)
+    for title in ["open", "paid", "refunded"]:
+        scene.write_with_key(a, title=title)
+    scene.repeat(c, count=3)
+    meet(scene, c, title="refunded")
+    for host in [a, c]:
+        scene.take(host, history)
+
+
+@repeated
+def a_put_follows_the_repeated_create_of_a_deleted_record(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    cut(scene.world, c)
+    scene.write_with_key(a, title="first", text="first")
+    scene.take(a, delete)
+    scene.repeat(c)
+    scene.put(c, title="second")
+    meet(scene, c, title="second", text=None)
+
+
+@repeated
+def a_patch_follows_the_repeated_create_of_a_deleted_record(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    cut(scene.world, c)
+    scene.write_with_key(a, title="first")
+    scene.take(a, delete)
+    scene.repeat(c)
+    scene.write(c, text="second")
+    rejoin(scene.world, c)
+    c.client().expect(404, f"GET /api/{KEY}")
+    same([one["lost"] for one in b.client().get("/api/_conflicts").json], ["second"], "the lost values")
+
+
+def write_on_three_sides(scene: Scene, a: Host, b: Host, c: Host, *sides: Callable[[Host], object]) -> None:
+    """`a`, `b` and `c` write in turn, each alone. `b` and `c` then meet before they hear of `a`."""
+    stop(scene.world, b)
+    stop(scene.world, c)
+    for host, write in zip([a, b, c], sides, strict=True):
+        if not host.is_up:
+            cut(scene.world, host)
+            start(scene.world, host)
+        write(host)
+        stop(scene.world, host)
+        host.set_cut(False)
+    start(scene.world, b)
+    rejoin(scene.world, c)
+
+
+@repeated
+def a_third_node_creates_the_id_between_its_delete_and_the_repeat(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    def create_and_delete(host: Host) -> None:
+        scene.write_with_key(host, title="first")
+        scene.take(host, delete)
+
+    write_on_three_sides(scene, a, b, c, create_and_delete, lambda host: scene.write(host, text="own"), scene.repeat)
+    meet(scene, a, title=None, text="own")
+
+
+@repeated
+def three_nodes_execute_it(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    def repeat_and_refund(host: Host) -> None:
+        scene.repeat(host)
+        scene.write(host, title="refunded")
+
+    scene.write(a, title="open", hits=100)
+    write_on_three_sides(
+        scene, a, b, c, lambda host: scene.write_with_key(host, add=-1, title="paid"), repeat_and_refund, scene.repeat
+    )
+    meet(scene, a, title="refunded", hits=99)

@@ -1,7 +1,7 @@
 """Steps of clients that repeat a write with its `Idempotency-Key`, or that read what other nodes have acknowledged.
 
 A node that has heard of the first write replays its answer. Any other node executes the repeat as a new request. The
-two writes are then twins, and merging.py counts them once.
+two writes are then twins, and merging.py counts the first.
 """
 
 import copy
@@ -23,6 +23,7 @@ from .writes import (
     carry_out,
     carry_out_batch,
     change_of,
+    patch_with_ttl,
     plan_batch,
     plan_delete,
     plan_patch,
@@ -58,8 +59,9 @@ def outline(request: str, answer: Answer) -> str:
 def judged_again(turn: Turn, plan: Plan, was_missing: bool) -> Plan:
     """The same request, with its statuses and its effect on the node of this turn."""
     creates = plan.method != "DELETE" and (plan.method != "PATCH" or plan.url.endswith("create=true"))
-    if creates and not turn.record and not was_missing:
-        # The body of an update may lack the owner or the team of a new record.
+    needed = ["author"] * (not turn.owner) + ["board"] * bool(turn.team)
+    if creates and not turn.record and not was_missing and not all(name in plan.body for name in needed):
+        # The body of an update lacks the owner or the team of a new record.
         raise Skipped
     if plan.method == "DELETE":
         if turn.ideal.stored[turn.key] and not turn.record:
@@ -74,8 +76,8 @@ def judged_again(turn: Turn, plan: Plan, was_missing: bool) -> Plan:
     return post_of(turn, {name: value for name, value in plan.body.items() if name != "id"})
 
 
-def execution_of(turn: Turn, plans: dict[Key, Plan]) -> Execution:
-    """Several plans are a batch."""
+def execution_of(turn: Turn, plans: dict[Key, Plan], ttl: float | None = None) -> Execution:
+    """Several plans are a batch. `ttl` is for a single PATCH that may create."""
     caller, missing = turn.caller, {key for key in plans if not turn.ideal.record(key)}
 
     def execute(turn: Turn) -> None:
@@ -86,6 +88,8 @@ def execution_of(turn: Turn, plans: dict[Key, Plan]) -> Execution:
             judged[key] = judged_again(turn, plan, key in missing)
         if len(judged) > 1:
             carry_out_batch(turn, judged)
+        elif ttl:
+            patch_with_ttl(turn, judged[turn.key], ttl)
         else:
             carry_out(turn, judged[turn.key])
 
@@ -104,9 +108,12 @@ def some_execution(turn: Turn) -> Execution:
         return lambda turn: undo_to(turn, to)
     if turn.one_in(5):
         return execution_of(turn, plan_batch(turn))
-    if turn.record and turn.one_in(2):
+    if turn.collection == "sessions" and turn.one_in(4):
+        plan = dataclasses.replace(plan_patch(turn), url=f"{turn.path}?create=true")
+        return execution_of(turn, {turn.key: plan}, ttl=86_400)
+    if turn.record and turn.one_in(5):
         return execution_of(turn, {turn.key: plan_increment(turn, turn.chance.randrange(1, 100))})
-    plan = turn.pick([plan_patch] * 3 + [plan_put, plan_delete if turn.record else plan_post])
+    plan = turn.pick([plan_patch, plan_patch, plan_put, plan_delete if turn.record else plan_post])
     return execution_of(turn, {turn.key: plan(turn)})
 
 
@@ -197,8 +204,10 @@ def repeat_any(turn: Turn) -> None:
 
 @step(weight=2)
 def repeat_elsewhere(turn: Turn) -> None:
-    """Takes the last request that this node has not heard of."""
-    repeat(turn, turn.pick([one for one in turn.world.outputs["keyed"] if one.receipt not in turn.ideal.receipts][-1:]))
+    """Takes a request that this node has not heard of: mostly the next in the record's queue, or else the last."""
+    unheard = [one for one in turn.world.outputs["keyed"] if one.receipt not in turn.ideal.receipts]
+    queue = [one for one in unheard[-3:] if one.key == turn.key]
+    repeat(turn, turn.pick((queue if turn.one_in(4) else queue[:1]) or unheard[-1:]))
 
 
 @step()

@@ -1,6 +1,7 @@
 """The verbs of a scripted history. The model judges them as it judges random steps."""
 
 import contextlib
+import itertools
 import random
 from collections.abc import Callable, Iterator
 from typing import Any
@@ -14,7 +15,7 @@ from .repeats import begin, execution_of, repeat
 from .steps import Turn
 from .unequal import attempt, versions
 from .world import Tally, World
-from .writes import Plan, carry_out, change_of, patch_with_ttl, write_statuses
+from .writes import Plan, carry_out, change_of, patch_with_ttl, put_of, write_statuses
 
 KEY = "sessions/ann:1"
 
@@ -52,14 +53,20 @@ class Scene:
         self.take(host, step, caller=caller)
         return self.world.outputs["times"][-1]
 
+    def put(self, host: Host, **values: object) -> None:
+        self.take(host, lambda turn: carry_out(turn, put_of(turn, values)), caller="ann")
+
     def write_with_key(self, host: Host, add: int = 0, **values: object) -> None:
         """Creates or updates `KEY` with a new `Idempotency-Key`."""
-        self.take(host, lambda turn: begin(turn, execution_of(turn, {KEY: plan_of(turn, add, values)})), caller="ann")
+        self.send_with_key(host, lambda turn: plan_of(turn, add, values))
 
-    def repeat(self, *hosts: Host) -> None:
-        """Sends the last request with a key to each of these nodes."""
-        for host in hosts:
-            self.take(host, repeat, self.world.outputs["keyed"][-1])
+    def send_with_key(self, host: Host, plan: Callable[[Turn], Plan], ttl: float | None = None) -> None:
+        self.take(host, lambda turn: begin(turn, execution_of(turn, {KEY: plan(turn)}, ttl)), caller="ann")
+
+    def repeat(self, *hosts: Host, count: int = 1) -> None:
+        """Sends so many of the last requests with a key to each of these nodes."""
+        for host, keyed in itertools.product(hosts, self.world.outputs["keyed"][-count:]):
+            self.take(host, repeat, keyed)
 
     def send(self, host: Host, caller: str, method: str, key: Key, body: Record | None = None, query: str = "") -> None:
         """A request for one of `UNEQUAL_KEYS`, which has to succeed."""

@@ -15,6 +15,7 @@ from .hosts import Host
 from .migrations import migrate, migrate_a_part
 from .pasts import cut, evict, joined_from_outside, rejoin, restore, start, stop
 from .scenes import KEY, Scene
+from .steps import Refused
 from .unequal import attempt, versions
 from .world import patiently, rescued
 from .writes import delete
@@ -99,6 +100,17 @@ def provoke_written_anew(scene: Scene, a: Host, b: Host, c: Host) -> None:
     scene.write(c, title="t2")
     rejoin(scene.world, c)
     expect(c, title="t1")
+
+
+@difference
+def provoke_repeat(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    scene.write(a, title="t1")
+    cut(scene.world, c)
+    scene.write_with_key(a, title="t2")
+    scene.write(c, title="t3")
+    scene.repeat(c)
+    rejoin(scene.world, c)
+    expect(a, title="t2")
 
 
 @difference
@@ -342,6 +354,37 @@ def a_backup_brings_a_deleted_record_of_another_owner(scene: Scene, a: Host, b: 
     rejoin(scene.world, b)
     expect(a, author="ann", title="t2", text=None)
     same(rescued(b)[KEY]["text"], "t1", "the rescued text")
+
+
+@breach
+def both_sides_count_their_stock(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    """The shop's count has ended its sale, although the office's count wins."""
+    scene.write(a, hits=100)
+    cut(scene.world, c)
+    scene.write(c, add=-5)
+    scene.write(c, hits=90)
+    scene.write(a, hits=90)
+    rejoin(scene.world, c)
+    expect(c, hits=90)
+    cut(scene.world, c)
+    scene.write(c, add=30)
+    scene.write(c, hits=0)
+    scene.write(c, add=2)
+    scene.write(a, hits=0)
+    rejoin(scene.world, c)
+    expect(c, hits=2)
+
+
+@breach
+def a_stale_form_is_saved(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    scene.write(a, title="old", text="old", hits=100)
+    cut(scene.world, c)
+    scene.write(a, title="new", add=-20)
+    scene.put(c, title="old", text="new", hits=100)
+    rejoin(scene.world, c)
+    expect(c, title="new", text="new", hits=80)
+    with pytest.raises(Refused):
+        scene.put(c, title="newer", hits=100)
 
 
 @breach

@@ -20,7 +20,7 @@ from .ideal import Change, Ideal, Receipt, Write
 from .invariants import Audit, Caveat, Request
 from .ledger import Fate, Ledger, RareCase, executions_of
 from .merging import Outcome, outcomes
-from .records import KEYS, PRODUCT_KEYS, TRANSFER_KEYS, UNEQUAL_KEYS, Key, by_key, collection_of, now, unexpired
+from .records import EMPTY, KEYS, PRODUCT_KEYS, TRANSFER_KEYS, UNEQUAL_KEYS, Key, by_key, collection_of, now, unexpired
 from .rights import reaches
 
 COLLECTIONS = list(dict.fromkeys(map(collection_of, KEYS)))
@@ -64,7 +64,8 @@ def rescued_copies(host: Host) -> list[tuple[Key, Record]]:
 
 
 def rescued(host: Host) -> dict[Key, Record]:
-    return dict(rescued_copies(host))
+    """The latest copy of each record, which is listed first."""
+    return dict(reversed(rescued_copies(host)))
 
 
 @dataclasses.dataclass
@@ -174,11 +175,12 @@ class World:
         host.ideal.requests[key] |= {request}
 
     def acknowledge(
-        self, host: Host, caller: str, key: Key, before: Record | None, after: Record | None, add: int = 0
+        self, host: Host, caller: str, key: Key, before: Record | None, after: Record | None, add: int = 0,
+        receipt: Receipt | None = None,
     ) -> None:
         """Notes a write for the next merge, without judging its caller's rights."""
         seen = host.ideal.requests[key]
-        request = Request(next(self.numbers), caller, key, before, after, set(), False, seen, add=add)
+        request = Request(next(self.numbers), caller, key, before, after, set(), False, seen, receipt, add=add)
         host.ideal.requests[key] |= {request}
 
     def note_drop(self, collection: str) -> None:
@@ -257,8 +259,9 @@ class World:
             for key, record in copies:
                 self.ledger.note_rescued(number, key, record)
             for key, record in [copy for copy in host.rescued_copies if copy not in copies]:
-                require(key in dict(copies), f"{host.name} no longer lists {key} as rescued: {record}")
-                self.tally.rare_cases[RareCase.SECOND_RESCUE] += 1
+                values = [item for item in record.items() if item[0] in EMPTY and item[1] != EMPTY[item[0]]]
+                is_kept = any(name == key and all(item in copy.items() for item in values) for name, copy in copies)
+                require(is_kept, f"{host.name} no longer lists {key} as rescued: {record}")
             host.rescued_copies = copies
         for key, requests in merged.requests.items():
             self.ledger.judge(key, requests, found.get(key))

@@ -15,7 +15,7 @@ from .merging import begins
 from .records import EMPTY, TEXTS, Key, fields, keys_of, now
 from .rights import GUARDED, OWNERS, TEAMS, USERS, bars_delete, name_of
 from .steps import Refused, Skipped, Turn, step
-from .world import patiently
+from .world import patiently, read
 
 TAGS = ["a", "b", "c", "d"]
 
@@ -111,9 +111,17 @@ def plan_put(turn: Turn) -> Plan:
     return put_of(turn, guarded | some_values(turn))
 
 
-def put_of(turn: Turn, values: Record) -> Plan:
+def put_of(turn: Turn, values: Record, names_version: bool = False) -> Plan:
     cleared = {"title": None, "text": None, "tags": [], "link": None} if turn.record else {}
-    return Plan("PUT", turn.path, values, write_statuses(turn, values), change_of(turn, cleared | values))
+    change = dataclasses.replace(change_of(turn, cleared | values), is_put=True)
+    sets_counter = turn.may("update") and values.get("hits", turn.record["hits"]) != turn.record["hits"]
+    statuses = with_faults(write_statuses(turn, values), {428: sets_counter and not names_version})
+    return Plan("PUT", turn.path, values, statuses, change)
+
+
+def with_faults(statuses: list[int], faults: dict[int, object]) -> list[int]:
+    found = [status for status, applies in faults.items() if applies]
+    return found + [status for status in statuses if status >= 400 or not found]
 
 
 def plan_patch(turn: Turn) -> Plan:
@@ -210,11 +218,55 @@ def put_back(turn: Turn) -> None:
     """Writes a body that some node gave earlier, with its tag or without."""
     key, body, tag = turn.pick(turn.world.outputs["bodies"][-4:])
     turn.aim(key)
-    plan = Plan("PUT", turn.path, body, write_statuses(turn, body), change_of(turn, fields(body)))
-    if turn.one_in(2):
+    has_tag = turn.one_in(2)
+    plan = dataclasses.replace(put_of(turn, fields(body), has_tag), body=body)
+    obey_managed(turn, plan)
+    if not has_tag:
         return carry_out(turn, plan)
     plan.statuses = [412, *(status for status in plan.statuses if status >= 400 or turn.record == fields(body))]
     carry_out(turn, plan, {"If-Match": tag})
+
+
+@step(weight=3)
+def edit_and_put(turn: Turn) -> None:
+    """A form reads a record, changes one field, and saves all of them."""
+    if not turn.may("update"):
+        raise Skipped
+    answer, has_tag = turn.send(f"GET {turn.path}"), turn.one_in(2)
+    edit = turn.pick([{"title": turn.text()}, {"text": turn.text()}, {"hits": turn.record["hits"] + 1_000}, {}])
+    body = answer.json | edit
+    plan = dataclasses.replace(put_of(turn, fields(body), has_tag), body=body)
+    obey_managed(turn, plan)
+    carry_out(turn, plan, {"If-Match": answer.headers["ETag"]} if has_tag else None)
+
+
+def obey_managed(turn: Turn, plan: Plan) -> None:
+    """`created_at`, `changed_by` and `expires_at` in the body repeat the record, or are obeyed, or are refused."""
+    body = plan.body
+    stored = read(turn.host, turn.path).json if turn.record else {}
+    repeats = {name for name in body if name in stored and body[name] == stored[name]}
+    is_refused = "created_at" in body.keys() - repeats and bool(stored or turn.owner)
+    is_refused |= "changed_by" in body.keys() - repeats and body["changed_by"] not in [None, name_of(turn.caller)]
+    if "expires_at" in repeats:
+        del plan.change.values["expires_at"]
+    elif "expires_at" in body and (stored or body["expires_at"]):
+        # Only staff chooses an end, and this property never shortens a life.
+        end, earliest = body["expires_at"], stored["expires_at"] if stored else now()
+        is_refused |= bool(turn.owner) or not end or not earliest or end <= earliest
+        plan.change.values["expires_at"], plan.change.pins = end, True
+    plan.statuses = with_faults(plan.statuses, {422: is_refused})
+
+
+@step(weight=2)
+def write_end(turn: Turn) -> None:
+    """Names an `expires_at`, mostly for a record that has one."""
+    ending = [key for key, record in turn.ideal.records("sessions").items() if record["expires_at"]]
+    turn.aim(turn.pick(ending * 3 + keys_of("sessions")))
+    ends = [None, now(-60), now(3_600), now(2 * 86_400), now(2 * 86_400), (turn.record or EMPTY)["expires_at"]]
+    plan = plan_patch(turn)
+    plan.body["expires_at"] = turn.pick(ends)
+    obey_managed(turn, plan)
+    carry_out(turn, plan)
 
 
 @step("POST /api/_batch", weight=3)
@@ -270,11 +322,13 @@ def patch_with_ttl(turn: Turn, plan: Plan, seconds: float) -> None:
         patiently(turn.world.compare, host, turn.collection)
 
 
-@step("records put", "records rm")
+@step("records put", "records patch", "records rm")
 def write_by_command(turn: Turn) -> None:
     plan = plan_delete(turn) if turn.may("delete") and turn.one_in(2) else plan_put(turn)
+    if turn.may("update") and turn.one_in(3):
+        plan = plan_patch(turn)
     record = [turn.collection, turn.id]
-    words = ["rm", *record] if plan.change.deletes else ["put", *record, json.dumps(plan.body)]
+    words = ["rm", *record] if plan.change.deletes else [plan.method.lower(), *record, json.dumps(plan.body)]
     is_allowed = plan.statuses[0] < 400
     turn.command("records", *words, caller=turn.caller, refusal=None if is_allowed else "")
     require(is_allowed, f"{turn.caller} has written {turn.key}")
