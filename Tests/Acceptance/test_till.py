@@ -26,7 +26,7 @@ COLLECTIONS = {
 }
 # Even sales leave the key to the client. Odd ones store their own, so they can outlast a reload.
 TILL = """import("/client.js").then(({ Client, newIdempotencyKey }) => {
-    const client = new Client(location.origin, { timeout: 5000 });
+    const client = new Client(location.origin, { timeout: 5000, allowStale: true });
     async function sell({ number, product, count }) {
         let idempotencyKey = number % 2 ? localStorage[number] ??= newIdempotencyKey() : undefined;
         for (;;) {
