@@ -9,7 +9,7 @@ extension RecordCollection {
     /// try await products.withIdempotencyKey(sale.id).update("tea", set: ["stock": Node.FieldOperation.add(-2)])
     /// ```
     ///
-    /// For 24 hours, a repeat on a node that has the first write writes nothing, and returns the record as it is now. If
+    /// For a week, a repeat on a node that has the first write writes nothing, and returns the record as it is now. If
     /// that is gone, the repeat throws ``NodeError/Code/notFound``. Another write with the same key throws
     /// ``NodeError/Code/invalid``, but all closures for one id count as the same write. A ``Node/Batch`` takes a key of its own.
     ///

@@ -18,7 +18,7 @@ struct KeyedRequest {
             }),
         "1 to 255 characters of printable ASCII that you choose anew for each write, such as a UUID. "
             + "If you repeat the write with them "
-            + "within 24 hours, on any node, it counts once.")
+            + "within a week, on any node, it counts once.")
 
     /// The header as it was sent.
     private let text: String

@@ -21,7 +21,7 @@ final class KeyedWrites: Sendable {
     private let lateReplays = LockedBox(RateLimiter(lateReplayCount, per: .seconds(60)))
     private let start: ContinuousClock.Instant = .now
     private let allowance = LockedBox(
-        RateLimiter(maximumDailyCount, per: .milliseconds(IdempotencyKey.lifeMilliseconds)))
+        RateLimiter(maximumDailyCount, per: .seconds(86_400)))
 
     init(_ node: Node) { self.node = node }
 

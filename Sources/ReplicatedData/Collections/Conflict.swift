@@ -19,6 +19,9 @@ package struct Conflict: Hashable, Sendable {
     private static let ownerFieldName: ArraySlice<UInt8> = ArraySlice("owner_field".utf8)
     private static let teamFieldName: ArraySlice<UInt8> = ArraySlice("team_field".utf8)
     private static let assignmentName: ArraySlice<UInt8> = ArraySlice("assignment".utf8)
+    private static let seenName: ArraySlice<UInt8> = ArraySlice("seen".utf8)
+    /// The deleter of a withdrawn conflict.
+    private static let withdrawer: String = "correction"
 
     package let key: RowKey
     /// The stored name of the field.
@@ -31,6 +34,8 @@ package struct Conflict: Hashable, Sendable {
     package let stamp: Stamp
     /// Whether the write is still in the record, as the base of a counter on top of which unseen increments count.
     package let isAssignment: Bool
+    /// The winning side had each of these writes, and the earlier ones of its node. Two finders may differ in that.
+    var seen: [Stamp] = []
     /// The owner and the team that the record had on both sides; null where they differed, or the finder knew of none.
     package var ownership: Ownership = .init()
     /// The stored names of the fields that `ownership` comes from, as strings. A finder of 0.5.0 leaves them null.
@@ -55,6 +60,15 @@ package struct Conflict: Hashable, Sendable {
         if ownershipFields.team != .null, ownershipFields.team != fields.team { ownership.team = .null }
         ownershipFields = fields
     }
+
+    /// Compares all but `seen`.
+    package static func == (left: Self, right: Self) -> Bool {
+        (left.key, left.field, left.stamp, left.isAssignment) == (right.key, right.field, right.stamp, right.isAssignment)
+            && (left.lost, left.kept) == (right.lost, right.kept)
+            && (left.ownership, left.ownershipFields) == (right.ownership, right.ownershipFields)
+    }
+
+    package func hash(into hasher: inout Hasher) { hasher.combine(stamp) }
 
     /// Whether this is the key of a conflict's own record.
     package static func isKey(_ key: RowKey) -> Bool { key.kind == .record && key.text.utf8.starts(with: prefix) }
@@ -90,12 +104,23 @@ package struct Conflict: Hashable, Sendable {
         if ownership.owner != .null { write.defaults.append((Self.ownerFieldName, ownershipFields.owner)) }
         if ownership.team != .null { write.defaults.append((Self.teamFieldName, ownershipFields.team)) }
         if isAssignment { write.defaults.append((Self.assignmentName, FieldValue(.boolean(true)))) }
+        var stamps: [UInt8] = []
+        for stamp in seen { stamp.append(to: &stamps) }
+        write.defaults.append((Self.seenName, FieldValue(tag: 0, bytes: stamps[...])))
         write.timeToLive = .milliseconds(life)
         return write
     }
 
     /// Blanks the conflict's own record, which stays until it expires. After a delete, a late finder would create it again.
     package var dismissal: RecordWrite { RecordWrite(.patch, ownKey, [0, 2, 3, 6, 7].map { (Self.names[$0], .null) }) }
+
+    /// Deletes the own record of a conflict that has turned out to be none. Another finder may know better, and list it again.
+    static func withdrawal(of own: UserRecord, by node: NodeID) -> UserRecord {
+        own.swept(by: node).naming(deleter: withdrawer)
+    }
+
+    /// Whether a conflict's own record is such a tombstone.
+    package static func isWithdrawn(_ own: UserRecord?) -> Bool { own?.isDeleted(by: withdrawer) == true }
 
     /// The `stamp` in a conflict's own record, dismissed or not.
     package static func lostStamp(in record: UserRecord) -> Stamp {
@@ -114,6 +139,8 @@ extension Conflict {
         self.init(
             key: RowKey(.record, ByteString(text)), field: values[1].bytes, lost: values[2], kept: values[3],
             stamp: Self.lostStamp(in: record), isAssignment: record[Self.assignmentName] != .null)
+        var reader = ByteReader(record[Self.seenName].bytes)
+        while let stamp = try? Stamp(from: &reader) { seen.append(stamp) }
         // A finder of 0.4.0 writes no owner, and its values beat the defaults.
         if record.fields.shown(Self.names[0])?.stamp == .least {
             ownership = Ownership(owner: values[6], team: values[7])

@@ -144,6 +144,9 @@ extension RecordWriter {
         }
         guard !changes.values.isEmpty || !changes.operations.isEmpty || write.emptied.contains(where: \.isFirm)
         else { return (.unchanged(living), nil) }
+        if write.action == .put || write.action == .sync, record.awaitsPut {
+            changes.values.append((UserRecord.putName, .null))
+        }
         let stamp: Stamp = try stamp(after: record.latestStamp.time)
         var terms: WriteTerms = terms(for: write.key)
         if write.isCopy {

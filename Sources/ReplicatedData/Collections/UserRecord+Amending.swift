@@ -37,11 +37,9 @@ extension UserRecord {
         }
         let stamp: Stamp = base.map { Stamp(time: $0.stamp.time.successor, origin: Stamp.least.origin) } ?? .least
         // An offset counts only with the stamp of its base.
-        let offsets: [Field] = entries.shown(.offset, of: name).filter { $0.stamp == base?.stamp }.map {
-            Field(name: $0.name, value: $0.value, stamp: stamp, life: $0.life)
-        }
+        let moved: [Field] = (base.map(offsets) ?? []).map { $0.moved(to: stamp, life: $0.life) }
         let written: [Field] = [Field(name: name, value: amendment.value, stamp: stamp, life: base?.life ?? life)]
-        return writing(written, entries: offsets, marks: marksAfterWriting(written, entries: [], by: stamp))
+        return writing(written, entries: moved, marks: marksAfterWriting(written, entries: [], by: stamp))
     }
 
     /// The stamp of the client's write that a register stands for, if a merge with `registers` can lose that write.

@@ -3,7 +3,7 @@ internal import Transport
 /// How a record says that `drop` or `compact` has ended its lives. See DESIGN.md, "Ends by a command".
 extension UserRecord {
     /// The mark of the latest such command.
-    private var commandMark: Stamp? { marks.last.flatMap { $0.origin.isOfCommands ? $0 : nil } }
+    private var commandMark: Stamp? { marks.last.flatMap { $0.origin == .ofCommands ? $0 : nil } }
 
     /// This tombstone or compacted version, as a command writes it.
     package var markedByCommand: UserRecord {
@@ -39,7 +39,4 @@ extension UserRecord.Field {
 extension NodeID {
     /// The greatest id, so its mark is the last one.
     fileprivate static let ofCommands = NodeID(.max)
-
-    /// Whether this is the origin of a command's mark, which stands for no write.
-    package var isOfCommands: Bool { self == .ofCommands }
 }

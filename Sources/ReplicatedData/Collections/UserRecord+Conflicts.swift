@@ -10,42 +10,73 @@ extension UserRecord {
     )
         -> [Conflict]
     {
-        var found: [Conflict] = losses(to: other, in: merged) { missed.covers($0) }
-        found += other.losses(to: self, in: merged) { watermark.covers($0) }
-        if merged !== self, merged !== other {
-            found += assignments(meetingIncrementsOf: other, in: merged)
-            found += other.assignments(meetingIncrementsOf: self, in: merged)
-        }
-        return found
+        contest(with: other, in: merged, watermark, missed: missed) ?? []
     }
 
-    /// The values that a delete ends which has seen only these writes.
-    func conflicts(besides seen: [Stamp], endedBy tombstone: UserRecord) -> [Conflict] {
-        losses(to: UserRecord(key: key, presence: tombstone.presence, marks: seen), in: tombstone) { _ in false }
+    /// The same, or `nil` if no write has lost unseen. An equal value, an expiry or an empty record loses without a conflict.
+    package func contest(with other: UserRecord, in merged: UserRecord, _ watermark: Watermark, missed: Watermark)
+        -> [Conflict]?
+    {
+        var isContested: Bool = false
+        var found: [Conflict] = losses(to: other, in: merged, isContested: &isContested) { field, stamp in
+            other.hasMark(for: stamp) || missed.covers(field) && isCollected(field, by: other)
+        }
+        found += other.losses(to: self, in: merged, isContested: &isContested) { field, stamp in
+            hasMark(for: stamp) || watermark.covers(field) && other.isCollected(field, by: self)
+        }
+        if merged !== self, merged !== other { found += assignments(meeting: other, in: merged) }
+        guard isContested || !found.isEmpty || presence.stamp != other.presence.stamp && hasRivalLife(other)
+        else { return nil }
+        return key.hasConflicts ? found : nil
     }
 
     /// Whether a conflict would list an old value of a life that the winner lacks.
     func losesOldValues(to winner: UserRecord, in merged: UserRecord, isOld: (Field) -> Bool) -> Bool {
-        let all: [Conflict] = losses(to: winner, in: merged) { _ in false }
-        return !all.isEmpty && all != losses(to: winner, in: merged, isOld: isOld)
+        var isContested: Bool = false
+        let all: [Conflict] = losses(to: winner, in: merged, isContested: &isContested) { winner.hasMark(for: $1) }
+        return !all.isEmpty
+            && all
+                != losses(to: winner, in: merged, isContested: &isContested) { field, stamp in
+                    winner.hasMark(for: stamp) || isOld(field) && isCollected(field, by: winner)
+                }
+    }
+
+    /// For a register under a watermark. The marks of a collected tombstone are gone, and every replica had seen this write
+    /// before.
+    private func isCollected(_ field: Field, by winner: UserRecord) -> Bool {
+        !winner.has(life: min(field.life, presence.stamp))
+    }
+
+    /// For two versions with different creates or deletes: whether the later one may not have seen the earlier.
+    private func hasRivalLife(_ other: UserRecord) -> Bool {
+        let (early, late): (UserRecord, UserRecord) = presence.stamp < other.presence.stamp ? (self, other) : (other, self)
+        guard early.presence.stamp < late.since, !late.hasAliases else { return true }
+        return !early.isDeleted && !late.hasMark(for: early.presence.stamp) && late.unmarkedUpTo == .zero
     }
 
     /// Records travel whole. So a side that has replaced a write of some node has seen all its earlier writes too.
-    private func losses(to winner: UserRecord, in merged: UserRecord, isOld: (Field) -> Bool) -> [Conflict] {
+    ///
+    /// - Parameters:
+    ///   - isContested: becomes `true` if a write loses unseen, also without a conflict.
+    ///   - isSeen: whether the winner has seen a register, whose write has this stamp.
+    func losses(to winner: UserRecord, in merged: UserRecord, isContested: inout Bool, isSeen: (Field, Stamp) -> Bool)
+        -> [Conflict]
+    {
         guard merged !== self, !isDeleted else { return [] }
         var latest: [ArraySlice<UInt8>: Stamp] = [:]
         var dropped: DroppedEntries?
         func note(_ field: Field, among all: [Field]) {
-            guard field.stamp != .least, let stamp = writeStamp(of: field, among: all), !winner.hasMark(for: stamp),
+            guard field.stamp != .least, let stamp = writeStamp(of: field, among: all), !isSeen(field, stamp),
                 all.shown(field.name).map({ $0.stamp.origin != stamp.origin || $0.stamp < stamp }) ?? true,
-                field.name != Self.expiryName, field.entryKind != .offset, !field.isNote, !field.isCorrection,
-                field.entryKind != .element || all.shown(field.name)?.value != field.value,
+                field.entryKind != .offset, !field.isNote, !field.isCorrection,
                 !winner.mayHaveReplacedUnmarked(field, of: self)
             else { return }
             dropped = dropped ?? DroppedEntries(merged.notes)
-            // The marks of a collected tombstone are gone, and every replica had seen this write before.
-            let isCollected: Bool = isOld(field) && !winner.has(life: min(field.life, presence.stamp))
-            guard !isCollected, dropped?.contains(field) == false else { return }
+            guard dropped?.contains(field) == false else { return }
+            isContested = true
+            guard field.name != Self.expiryName,
+                field.entryKind != .element || all.shown(field.name)?.value != field.value
+            else { return }
             latest[field.fieldName] = max(stamp, latest[field.fieldName] ?? stamp)
         }
         fields.forEachShown(replacedIn: merged.fields) { note($0, among: merged.fields) }
@@ -53,8 +84,16 @@ extension UserRecord {
         guard !latest.isEmpty, key.hasConflicts else { return [] }
         return latest.sorted { $0.key.lexicographicallyPrecedes($1.key) }.compactMap { name, stamp in
             let (lost, kept): (FieldValue, FieldValue) = (self[name], merged.isDeleted ? .null : merged[name])
-            return lost == kept ? nil : Conflict(key: key, field: name, lost: lost, kept: kept, stamp: stamp)
+            guard lost != kept else { return nil }
+            var conflict = Conflict(key: key, field: name, lost: lost, kept: kept, stamp: stamp)
+            conflict.seen = winner.marks + [winner.fields.shown(name)?.stamp].compactMap(\.self)
+            return conflict
         }
+    }
+
+    /// The assignments of counters in either version on top of which the other brings increments.
+    func assignments(meeting other: UserRecord, in merged: UserRecord) -> [Conflict] {
+        assignments(meetingIncrementsOf: other, in: merged) + other.assignments(meetingIncrementsOf: self, in: merged)
     }
 
     /// The assignments of counters in this version on top of which `other` brings increments.
@@ -69,11 +108,7 @@ extension UserRecord {
                 let stamp = writeStamp(of: base, among: other.fields), stamp > theirs?.stamp ?? .least
             else { return nil }
             // The increments have followed an equal assignment, as after the repeat of a request on another node.
-            // An edit that has moved above a repeated create has the time of that create, and a mark for its original.
-            if let theirs, theirs.value == base.value, theirs.stamp != .least {
-                let hasMoved: Bool = stamp.time == presence.stamp.time && stamp != presence.stamp
-                guard hasMark(for: theirs.stamp), !hasMoved else { return nil }
-            }
+            if let theirs, theirs.value == base.value, theirs.stamp != .least, !hasMark(for: theirs.stamp) { return nil }
             let hasUnseenIncrement: Bool = merged.entries.shown(.share, of: name).contains {
                 !$0.isCorrection && $0 != entries.shown($0.name) && $0 == other.entries.shown($0.name)
             }
@@ -82,15 +117,6 @@ extension UserRecord {
             else { return nil }
             return Conflict(key: key, field: name, lost: base.value, kept: kept, stamp: stamp, isAssignment: true)
         }
-    }
-
-    /// The stamp of a counter's assignment, if nothing counts on top of it but the later increments of its own node.
-    func undisturbedAssignment(of name: ArraySlice<UInt8>) -> Stamp? {
-        guard let base = fields.shown(name), base.stamp != .least else { return nil }
-        let own: Int64 = entries.shown(.share, of: name)
-            .filter { $0.stamp.origin == base.stamp.origin && $0.stamp > base.stamp && !$0.isCorrection }
-            .reduce(0) { $0 &+ contribution(of: $1, base: base) }
-        return self[name].count &- own == base.value.count ? base.stamp : nil
     }
 }
 

@@ -15,9 +15,9 @@ extension UserRecord {
         writing([Field(name: Self.registerName(of: deleter), value: .null, stamp: presence.stamp)])
     }
 
-    /// The lives of all registers but those of deleters, which stay in the record after a concurrent create.
+    /// The lives of all registers but those of a tombstone, which stay in the record after a concurrent create.
     package var livesOfCreates: [Stamp] {
-        (fields + entries).filter { !Self.namesDeleter($0) }.map(\.life)
+        (fields + entries).filter { !$0.isOfNoLife }.map(\.life)
     }
 
     static func namesDeleter(_ register: Field) -> Bool { register.name.starts(with: deleterPrefix) }
@@ -25,4 +25,9 @@ extension UserRecord {
     private static func registerName(of deleter: String) -> ArraySlice<UInt8> {
         (deleterPrefix + SipHash(key0: 0, key1: 0).hash(Array(deleter.utf8)).hexText.utf8)[...]
     }
+}
+
+extension UserRecord.Field {
+    /// Whether a tombstone may have this register. Its life is then that of the delete.
+    var isOfNoLife: Bool { UserRecord.namesDeleter(self) || StampAliases.isAlias(self) }
 }

@@ -3,13 +3,13 @@ internal import Transport
 /// How a create ends earlier lives. See DESIGN.md, "Presumed ends".
 extension UserRecord {
     /// The origins in a `since` that follows all stamps of its time. A merge gives them no meaning.
-    private static let (seenEnd, presumedEnd): (NodeID, NodeID) = (NodeID(.max), NodeID(.max - 1))
+    static let (seenEnd, presumedEnd): (NodeID, NodeID) = (NodeID(.max), NodeID(.max - 1))
 
     /// Whether `since` may end a life that was neither deleted nor has expired.
     package var isEndPresumed: Bool { since.origin == Self.presumedEnd }
 
-    /// Whether `since` is that of a delete, which no create has followed.
-    var endsByDelete: Bool { since < presence.stamp && since.origin < Self.presumedEnd }
+    /// Whether a create has raised `since`, and no delete.
+    var endsByCreate: Bool { since.origin >= Self.presumedEnd }
 
     /// The `since` of a create with this stamp.
     static func end(of old: UserRecord?, collectedUpTo: HybridTime, before stamp: Stamp) -> Stamp {
@@ -58,8 +58,8 @@ extension UserRecord {
 }
 
 extension EncodedRow {
-    /// The row that a store merges in place of this one, so that a create after an expiry begins anew, and a repeated create
-    /// beats no edit. If it `isWritten` here, the store broadcasts the result.
+    /// The row that a store merges in place of this one, so that a create after an expiry begins anew. If it `isWritten`
+    /// here, the store broadcasts the result.
     ///
     /// Only the holder of the expired version ends it. An arriving one is left out, since its renewal may come next.
     package func meeting(_ stored: EncodedRow?, at wall: WallReading) -> (row: EncodedRow, isWritten: Bool) {
@@ -68,7 +68,6 @@ extension EncodedRow {
             return (row.repairing(stored.row).map { EncodedRow($0) } ?? self, false)
         }
         if theirs.succeeds(ours, at: wall.confirmedMilliseconds) { return (EncodedRow(theirs.ending(ours)), true) }
-        if ours.succeeds(theirs, at: wall.confirmedMilliseconds) { return (stored, false) }
-        return theirs.keepingEdits(beside: ours).map { (EncodedRow($0), true) } ?? (self, false)
+        return (ours.succeeds(theirs, at: wall.confirmedMilliseconds) ? stored : self, false)
     }
 }

@@ -28,10 +28,14 @@ extension UserRecord {
     /// What a share adds to the base. Totals wrap around, so only this difference has to fit into 64 bits.
     func contribution(of share: Field, base: Field?) -> Int64 {
         guard let base, !entries.shown(.offset, of: base.name).isEmpty else { return share.value.count }
-        let offset: Field? = entries.shown(EntryKind.offset.name(share.fieldName, share.suffix))
-        // An offset has the life of its share, so it never applies to a share that has begun anew.
-        let applies: Bool = offset?.stamp == base.stamp && offset?.life == share.life
-        return share.value.count &- (applies ? offset?.value.count ?? 0 : 0)
+        return share.value.count &- (offset(of: share, base: base)?.value.count ?? 0)
+    }
+
+    /// The offset that applies to a share. It has the life of its share, so it never applies to one that has begun anew.
+    func offset(of share: Field, base: Field) -> Field? {
+        entries.shown(EntryKind.offset.name(share.fieldName, share.suffix)).flatMap {
+            $0.stamp == base.stamp && $0.life == share.life ? $0 : nil
+        }
     }
 
     /// The stamp of the last increment of each share.

@@ -3,7 +3,7 @@ package import Transport
 /// The marks tell an overwrite from a conflict. See DESIGN.md, "Conflicts".
 extension UserRecord {
     /// The origin of the mark that tells `unmarkedUpTo`. No node has it.
-    package static let unmarkedOrigin: NodeID = NodeID(.max - 1)
+    private static let unmarkedOrigin: NodeID = NodeID(.max - 1)
 
     /// Writes up to this time may have replaced values without a mark; 0: none has. Releases up to 0.8.0 wrote marks
     /// only in collections with history.

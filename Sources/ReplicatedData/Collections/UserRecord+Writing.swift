@@ -40,8 +40,6 @@ package struct FieldChanges: Sendable {
     package var operations: [(name: ArraySlice<UInt8>, operation: Operation)] = []
     /// The fields that are sets. A value for one of them writes its difference from what the record shows.
     package var sets: [ArraySlice<UInt8>] = []
-    /// Whether the request has an `IdempotencyKey`.
-    var isKeyed: Bool = false
 
     package init(_ values: [RecordWrite.Value] = []) { self.values = values }
 }
@@ -108,7 +106,6 @@ extension UserRecord {
             switch operation {
             case .add(let amount, let range):
                 new.append(try share(of: name, adding: amount, within: range, stamp, life, terms.writer))
-                if changes.isKeyed { new += firstShareTime(of: name, at: stamp, life: life) }
             case .edit(let adding, let removing): try edit(name, adding.elements, removing.elements)
             }
         }

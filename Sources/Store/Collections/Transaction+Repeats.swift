@@ -7,8 +7,11 @@ extension Transaction {
     mutating func noteForRepeats(from before: EncodedRow?, to after: EncodedRow?, isMerged: Bool) -> Bool {
         guard let record = (after ?? before)?.record else { return false }
         guard Receipt.isKey(record.key) else {
-            guard state.mayHaveRepeats else { return false }
-            if isMerged { repeats.note(merged: record, over: before?.record) } else { repeats.note(conflict: record) }
+            if isMerged, before != nil || state.mayHaveRepeats {
+                repeats.note(merged: record, over: before?.record, mayHaveLinks: state.mayHaveRepeats)
+            } else if state.mayHaveRepeats {
+                repeats.note(conflict: record)
+            }
             return false
         }
         let (old, new): (UserRecord?, UserRecord?) = (before?.record, after?.record)
@@ -22,8 +25,8 @@ extension Transaction {
         guard !repeats.isEmpty else { return }
         let news: RepeatNews = exchange(&repeats, with: RepeatNews())
         if try database.connection.kind(of: "acs_repeats").isEmpty {
-            state.mayHaveRepeats = news.hasLinks
-            guard news.hasLinks else { return }
+            state.mayHaveRepeats = news.isUrgent
+            guard news.isUrgent else { return }
             try database.connection.execute(
                 """
                 CREATE TABLE acs_repeats (record TEXT, receipt TEXT, is_open INTEGER NOT NULL,
@@ -74,6 +77,15 @@ private struct Corrector: RepeatCorrector {
     }
 
     var nodeID: NodeID { transaction.nodeID }
+    var wallReading: WallReading { transaction.wallReading }
+    var contestedMerges: ContestedMerges {
+        get { transaction.context.contestedMerges }
+        _modify { yield &transaction.context.contestedMerges }
+    }
+
+    func creation(after earlier: HybridTime) throws(StoreError) -> Stamp {
+        try transaction.creation(after: earlier, atMilliseconds: nil).1
+    }
 
     mutating func latest(_ key: RowKey) throws(StoreError) -> (stored: StoredRow, row: EncodedRow)? {
         try transaction.takeEdit(of: key)

@@ -92,7 +92,7 @@ final class HistoryReader {
         guard versions.count < limit else { return (versions, place) }
         let stamp: Stamp = first.header.latestStamp
         let version: RecordVersion = RecordVersion(
-            id: name ?? first.version, milliseconds: min(stamp.time.milliseconds, end), origin: stamp.origin,
+            id: name ?? first.version, milliseconds: min(stamp.time.milliseconds, end), origin: first.writer,
             record: first.record, mayFollowUnseenWrites: false)
         return (versions + [version], nil)
     }

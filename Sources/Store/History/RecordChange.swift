@@ -99,11 +99,10 @@ struct SeenWrites {
     init(_ record: UserRecord?) { for stamp in record?.stamps ?? [] { latest.raise(to: stamp) } }
 
     /// The correction of a repeated increment has the origin of no node. It replaces no write, so it hides none. Nor does
-    /// the mark of a command, or that of `UserRecord.unmarkedOrigin`.
+    /// an alias, or a mark that stands for no write. Those have the greatest origins.
     func unseen(_ stamps: [Stamp]) -> [Stamp] {
         stamps.filter {
-            $0.origin != Stamp.least.origin && !$0.origin.isOfCommands && $0.origin != UserRecord.unmarkedOrigin
-                && $0.time > latest[$0.origin] ?? .zero
+            $0.origin != Stamp.least.origin && !$0.origin.isOfAliases && $0.time > latest[$0.origin] ?? .zero
         }
     }
 

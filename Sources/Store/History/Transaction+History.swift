@@ -61,7 +61,8 @@ extension Transaction {
         for var conflict in conflicts where layout?.automatic.contains(conflict.field) != true {
             guard drop.map({ conflict.stamp.time > $0 }) != false else { continue }
             if conflict.lost.bytes.count > FieldValue.maxBytes { unlisted.append(conflict) }
-            guard try row(conflict.ownKey) == nil else { continue }
+            let old: StoredRow? = try row(conflict.ownKey)
+            guard old == nil || Conflict.isWithdrawn(old?.encoded.record) else { continue }
             guard try database.rows.records.takeRoom(forConflictOf: name, at: wallReading.milliseconds) else {
                 changes.conflictCount += 1
                 unlisted.append(conflict)
@@ -71,8 +72,8 @@ extension Transaction {
             defer { arrival = nil }
             conflict.ownership = owners.reduce(owners.first ?? Ownership()) { $0.intersection($1) }
             conflict.bindOwnership(owner: layout?.owner, team: layout?.team)
-            if let row = try plan(conflict.create(forMilliseconds: life), over: nil).1 {
-                try writeLocal(row, over: nil)
+            if let row = try plan(conflict.create(forMilliseconds: life), over: old?.encoded).1 {
+                try writeLocal(row, over: old)
             }
         }
         return unlisted

@@ -12,6 +12,8 @@ package protocol RowMerger {
     var nodeID: NodeID { get }
     var gc: ReplicaGC { get set }
     var limits: RecordLimits { get }
+    /// See `WriteTerms.compaction`.
+    var appliedCompaction: Compaction { get }
     /// `false` while the disk is so full that it takes only deletes.
     var hasRoomForMerges: Bool { get }
 
@@ -20,7 +22,11 @@ package protocol RowMerger {
         merging row: EncodedRow, over stored: EncodedRow?, _ trust: ResurrectionFilter.Trust, at wall: WallReading
     )
         -> MergePlan
-    /// Writes those of one record's conflicts that have no record yet. `sides`: the two versions. Returns those
+    /// The same for a merge in which a write loses unseen.
+    mutating func remerge(_ ours: UserRecord, _ theirs: UserRecord, in merged: UserRecord) -> Remerge?
+    /// Adds to the `ContestedMerges`. `isDue`: the record needs a correction, with or without a receipt.
+    mutating func note(_ merge: ContestedMerges.Merge, of key: RowKey, isDue: Bool)
+    /// Writes those of one record's conflicts that have no record yet, or a withdrawn one. `sides`: the two versions. Returns those
     /// whose lost values the list has no room for.
     mutating func keep(_ conflicts: [Conflict], of sides: [UserRecord], at wall: WallReading) throws(Failure)
         -> [Conflict]
@@ -67,6 +73,10 @@ extension RowMerger {
         MergePlan(row.meeting(stored, at: wall), over: stored, gc, trust, at: wall)
     }
 
+    package mutating func remerge(_ ours: UserRecord, _ theirs: UserRecord, in merged: UserRecord) -> Remerge? {
+        Remerge(ours, theirs, in: merged)
+    }
+
     /// Merges a peer's row with the one that the store has under its key: `old`, which encodes as `stored`.
     @inline(__always)
     package mutating func merge(
@@ -79,7 +89,7 @@ extension RowMerger {
         guard plan.verdict == .merge else { return plan.verdict == .refuse ? .refused : .postponed }
         var merged: EncodedRow = plan.merged
         guard limits.admits(merged, over: stored) else { return .passedOver }
-        let isNews: Bool = merged != stored
+        var isNews: Bool = merged != stored
         // A full node goes on serving reads, so it has to learn of a withdrawn right.
         if isNews, !hasRoomForMerges, !merged.header.isDeleted, header.key != .sharedDeclarations { return .lacksRoom }
         var isWritten: Bool = plan.isWritten
@@ -92,9 +102,20 @@ extension RowMerger {
             isWritten = true
         }
         var losesUnlisted: Bool = false
-        if let ours = stored?.record, let theirs = plan.theirs.record, let both = merged.record {
-            let found: [Conflict] = ours.conflicts(
-                with: theirs, in: both, gc.state.watermark, missed: gc.pendingWatermark)
+        if let stored, let ours = stored.record, let theirs = plan.theirs.record, let both = merged.record,
+            var found = ours.contest(with: theirs, in: both, gc.state.watermark, missed: gc.pendingWatermark)
+        {
+            // A new life is left to the end of the transaction.
+            let remerge: Remerge? = remerge(ours, theirs, in: both)
+            let changesLife: Bool = remerge?.changesLife == true
+            if let remerge, !changesLife, case let corrected = remerge.record(appliedCompaction), corrected != both {
+                guard hasRoomForMerges else { return .lacksRoom }
+                merged = EncodedRow(corrected)
+                isNews = true
+                isWritten = true
+            }
+            found = remerge?.conflicts ?? found
+            note(ContestedMerges.Merge([stored, plan.theirs], listed: found, at: wall), of: ours.key, isDue: changesLife)
             if !found.isEmpty {
                 // A stamp of now would advance the clock before the writes that wait behind this merge.
                 let arrived: WallReading = wall.forWrite(arrivedAt: both.latestStamp.time.milliseconds)
@@ -110,7 +131,7 @@ extension RowMerger {
         {
             try rescue(old)
         }
-        try store(merged: merged, over: old, from: header.latestStamp.origin, broadcasts: isWritten)
+        try store(merged: merged, over: old, from: row.writer, broadcasts: isWritten)
         return isOutlived ? .outlived(isNews: true) : .news(over: stored?.header.latestStamp)
     }
 

@@ -170,7 +170,7 @@ extension Transaction {
             let stored: StoredRow = StoredRow(
                 reference: RowReference(RowSpace(kind, isDeleted: false), id), encoded: row)
             if areLocal { noteWrite(of: row, over: nil) }
-            let origin: NodeID? = areLocal ? nil : row.header.latestStamp.origin
+            let origin: NodeID? = areLocal ? nil : row.writer
             if source != .bulkLoad { try keepHistory(from: nil, to: row, origin: origin) }
             noteChange(from: nil, to: stored, origin: origin)
         }
@@ -267,6 +267,13 @@ extension Transaction: RowMerger {
     var hasRoomForMerges: Bool { room?.admitsMerges != false }
 
     func note(_ version: EncodedRow, replacedBy result: EncodedRow) { context.note(version, replacedBy: result) }
+
+    var appliedCompaction: Compaction { compaction }
+
+    mutating func note(_ merge: ContestedMerges.Merge, of key: RowKey, isDue: Bool) {
+        context.contestedMerges.append(merge)
+        if isDue || state.mayHaveRepeats { repeats.note(due: key) }
+    }
 
     func observe(_ time: HybridTime, at wall: WallReading) { context.clock.observe(time, at: wall) }
 

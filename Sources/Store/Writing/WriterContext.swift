@@ -15,6 +15,7 @@ final class WriterContext {
     var shareWriter: UInt64
     /// As of the last commit.
     var compactions = CompactionQueue()
+    var contestedMerges = ContestedMerges()
     /// Readers of changes know of all expiries up to here.
     var reportedExpiry: ExpiryPlace
     /// How often all rows were read.

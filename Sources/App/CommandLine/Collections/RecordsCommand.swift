@@ -188,7 +188,7 @@ struct RecordsCommand: ParsableCommand {
         @Option(
             name: CommandLineNames.both("idempotency-key"),
             help: ArgumentHelp(
-                "With the same key, the command counts once however often you run it within 24 hours.", valueName: "key"
+                "With the same key, the command counts once however often you run it within a week.", valueName: "key"
             ))
         var idempotencyKey: String?
 

@@ -19,7 +19,7 @@ extension World {
             }
             checkSum(
                 of: all.filter { !$0.tally.isAssignment }, in: record,
-                after: assignments.first { $0.tally.amount == base?.value.count })
+                after: assignments.first { $0.tally.amount == base?.value.count }, among: assignments)
             let shown: Set<String> = Set(record.shownTags)
             let edits: [String?: [Entry]] = Dictionary(grouping: all) { $0.tally.tag?.element }
             for element in shown.union(edits.keys.compactMap { $0 }).sorted() {
@@ -75,13 +75,15 @@ extension World {
         return isRescued ? .rescued : nil
     }
 
-    /// An increment counts once, unless the assignment has seen it. It may be lost if a delete has ended its life.
-    private func checkSum(of increments: [Entry], in record: UserRecord, after assignment: Entry?) {
+    /// An increment counts once, unless any assignment has seen it. It may be lost if a delete has ended its life.
+    private func checkSum(of increments: [Entry], in record: UserRecord, after assignment: Entry?, among all: [Entry]) {
         let (key, sum): (ByteString, Int64) = (record.key.text, record[Things.count].count)
         let ends: (certain: Stamp, possible: Stamp) = ledger.todos[key]?.ends ?? (.least, .least)
-        let (counted, seen): (Set<Int64>, Set<Int64>) = (
-            amounts(of: increments, in: record), amounts(of: increments, in: assignment?.record)
-        )
+        let counted: Set<Int64> = amounts(of: increments, in: record)
+        var seen: Set<Int64> = amounts(of: increments, in: assignment?.record)
+        for other in all where assignment != nil && isJoined(other, in: record) {
+            seen.formUnion(amounts(of: increments, in: other.record))
+        }
         var (least, most): (Int64, Int64) = (assignment?.tally.amount ?? 0, assignment?.tally.amount ?? 0)
         // By how much the sum may differ, and why.
         var excusable: [(stamp: Stamp, excuse: Excuse, change: Int64)] = []
@@ -97,7 +99,7 @@ extension World {
             } else if let contest, !seen.contains(amount), record.holds(share) {
                 excusable.append((share.stamp, contest, amount))
             }
-            let mayBeSeen: Bool = assignment.map { $0.record?.holds(share) ?? true } ?? false
+            let mayBeSeen: Bool = assignment != nil && all.contains { $0.record?.holds(share) ?? true }
             let isDue: Bool = entry.promised.contains(share) && share.life >= ends.possible && !mayBeSeen
             if isDue { least += amount }
             // An assignment subtracts what it has seen, even if the share has lost that since.
@@ -116,6 +118,15 @@ extension World {
                 unless: excuse(forDamageTo: record))
         }
         for (stamp, excuse, _) in excusable { excuses.exempt(.init(key: key, stamp: stamp), excuse) }
+    }
+
+    /// Whether the record must have the offsets of this assignment, even if that has lost. A sum hides the shares that they
+    /// belong to.
+    private func isJoined(_ assignment: Entry, in record: UserRecord) -> Bool {
+        guard let write = assignment.count, assignment.promised.contains(write), !assignment.isOutside else { return false }
+        let key: ByteString = record.key.text
+        return write.life >= ledger.todos[key]?.ends.possible ?? .least && record.holds(write)
+            && graveyard.excuse(for: key, life: write.life) == nil && !record.entries.contains { $0.dropsEntries && !$0.isCut }
     }
 
     /// The increments that the shares of a record certainly contain: each total, less its amount, is the total before.

@@ -246,8 +246,12 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case corrections
     /// An assignment tells which increments it has seen, with `StoreKind.memory`.
     case shareTimes
-    /// A repeated create beats no edit of the first, with `StoreKind.memory`.
+    /// An increment that a losing assignment has seen does not count on top, with `StoreKind.memory`.
+    case joinedOffsets
+    /// A repeat beats no write that has followed the first execution, with `StoreKind.memory`.
     case keptEdits
+    /// That holds also if the receipt comes after the record, with `StoreKind.memory`.
+    case contestedMerges
     /// A record that only a repeated create has brought back is deleted again, with `StoreKind.memory`.
     case repeatedDelete
     /// A node dismisses the conflicts that only a repeat has caused, with `StoreKind.memory`.

@@ -5,8 +5,15 @@ internal import Transport
 extension MemoryReplica: RepeatCorrector {
     /// Call this after writes and merges.
     mutating func correctRepeats() {
-        guard !repeatNews.isEmpty else { return }
-        correct(exchange(&repeatNews, with: RepeatNews()))
+        let news: RepeatNews = exchange(&repeatNews, with: RepeatNews())
+        if !news.isEmpty { correct(news) }
+    }
+
+    /// See the protocol.
+    package var wallReading: WallReading { correctionTime }
+
+    package mutating func creation(after earlier: HybridTime) -> Stamp {
+        nextStamp(after: max(earlier, gc.timeBeforeCreate(by: nodeID, at: correctionTime)), at: correctionTime)
     }
 
     package func latest(_ key: RowKey) -> (stored: EncodedRow, row: EncodedRow)? { self[key].map { ($0, $0) } }
@@ -24,8 +31,7 @@ extension MemoryReplica: RepeatCorrector {
 
     /// See the protocol. It is asked only for conflicts, which all have a time to live.
     package func keys(startingWith prefix: String) -> [RowKey] {
-        without.contains(.repeatedConflicts)
-            ? [] : expiries.keys.filter { $0.text.utf8.starts(with: prefix.utf8) }.sorted()
+        expiries.keys.filter { $0.text.utf8.starts(with: prefix.utf8) }.sorted()
     }
 
     package mutating func link(_ record: RowKey, to receipt: RowKey, as link: RepeatLink?) {
@@ -35,8 +41,11 @@ extension MemoryReplica: RepeatCorrector {
 
     package mutating func store(correction: EncodedRow, over old: EncodedRow) {
         let isOff: Bool = without.contains(correction.header.isDeleted ? .repeatedDelete : .corrections)
-        guard !isOff || Conflict.isKey(correction.key) else { return }
-        if correction.header.isDeleted { gc.noteSuperseded(old.header, at: correctionTime) }
+        guard Conflict.isKey(correction.key) ? !without.contains(.repeatedConflicts) : !isOff else { return }
+        if correction.header.presenceStamp != old.header.presenceStamp {
+            gc.noteSuperseded(old.header, at: correctionTime)
+            noteWrite(of: correction, over: old, at: correctionTime)
+        }
         writtenByMerges.append(put(correction).withDelta(from: old))
     }
 

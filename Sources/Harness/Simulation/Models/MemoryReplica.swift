@@ -50,6 +50,8 @@ package struct MemoryReplica: Replica, Sendable {
     /// See `RepeatCorrector`: the receipts of each record.
     var repeatLinks: [RowKey: [RowKey: RepeatLink]] = [:]
     var repeatNews = RepeatNews()
+    /// See `RepeatCorrector`.
+    package var contestedMerges = ContestedMerges()
     /// The wall time of the last write or merge.
     private(set) var correctionTime = WallReading(milliseconds: 0)
     /// Mechanisms that are switched off.
@@ -88,6 +90,7 @@ package struct MemoryReplica: Replica, Sendable {
         writtenByMerges = []
         compactions = CompactionQueue()
         replaced = ReplacedRegisters()
+        contestedMerges = ContestedMerges()
         if without.contains(.durableLinks) { repeatLinks = [:] }
         let now: UInt64 = UInt64(clamping: wall.milliseconds)
         lastStart = now > lastStart ? now : lastStart + 2 + shareWriter % 1_021
@@ -258,14 +261,14 @@ package struct MemoryReplica: Replica, Sendable {
 
     mutating func endBulkLoad() { (resumeKey, isBulkLoadOver) = (nil, true) }
 
-    private mutating func noteWrite(of row: EncodedRow, over old: EncodedRow?, at wall: WallReading) {
+    mutating func noteWrite(of row: EncodedRow, over old: EncodedRow?, at wall: WallReading) {
         guard !without.contains(.offlineCreates), let tag = gc.tag(of: shareWriter, on: nodeID, at: wall) else {
             return
         }
         gc.noteWrite(of: row, over: old, by: nodeID, clock: clock.latest, tag: tag)
     }
 
-    private mutating func nextStamp(after earlier: HybridTime, at wall: WallReading) -> Stamp {
+    mutating func nextStamp(after earlier: HybridTime, at wall: WallReading) -> Stamp {
         let tag: StartTag? = gc.tag(of: shareWriter, on: nodeID, at: wall)
         return Stamp(time: clock.next(wall, after: earlier, tag: tag), origin: nodeID)
     }
@@ -352,12 +355,7 @@ extension MemoryReplica: RowMerger {
     )
         -> MergePlan
     {
-        var met: EncodedRow? = stored
-        if !without.isEmpty, let ours = stored?.record, let theirs = row.record {
-            let time: Int64 = wall.confirmedMilliseconds
-            let isAfterExpiry: Bool = ours.succeeds(theirs, at: time) || theirs.succeeds(ours, at: time)
-            if without.contains(isAfterExpiry ? .unseenExpiry : .keptEdits) { met = nil }
-        }
+        let met: EncodedRow? = without.contains(.unseenExpiry) ? nil : stored
         var plan = MergePlan(row.meeting(met, at: wall), over: stored, gc, trust, at: wall)
         if without.contains(.oldLives) { plan.verdict = .merge }
         if without.contains(.fieldDrop) { plan.merged = plan.merged.keepingFields(of: stored) }
@@ -365,12 +363,28 @@ extension MemoryReplica: RowMerger {
     }
 
     package mutating func keep(_ conflicts: [Conflict], of _: [UserRecord], at wall: WallReading) -> [Conflict] {
-        for conflict in conflicts where self[conflict.ownKey] == nil && !without.contains(.conflicts) {
+        for conflict in conflicts where !without.contains(.conflicts) {
+            guard self[conflict.ownKey].map({ Conflict.isWithdrawn($0.record) }) != false else { continue }
             if conflict.isAssignment, without.contains(.assignmentConflicts) { continue }
             writtenByMerges += write([conflict.create(forMilliseconds: historyMilliseconds)], at: wall).map(\.new)
             if let record = self[conflict.ownKey]?.record, !repeatLinks.isEmpty { repeatNews.note(conflict: record) }
         }
         return []
+    }
+
+    /// See `RowMerger`.
+    package var appliedCompaction: Compaction { terms.compaction }
+
+    /// See `RowMerger`.
+    package func remerge(_ ours: UserRecord, _ theirs: UserRecord, in merged: UserRecord) -> Remerge? {
+        let remerge: Remerge? = Remerge(ours, theirs, in: merged)
+        return without.contains(remerge?.hasAliases == true ? .keptEdits : .joinedOffsets) ? nil : remerge
+    }
+
+    package mutating func note(_ merge: ContestedMerges.Merge, of key: RowKey, isDue: Bool) {
+        guard without.isDisjoint(with: [.keptEdits, .joinedOffsets, .contestedMerges]) else { return }
+        contestedMerges.append(merge)
+        if isDue || !repeatLinks.isEmpty { repeatNews.note(due: key) }
     }
 
     package mutating func note(_ version: EncodedRow, replacedBy result: EncodedRow) {
@@ -392,8 +406,9 @@ extension MemoryReplica: RowMerger {
     /// A new row gets bytes of its own, so that it does not keep its message alive.
     package mutating func store(merged: EncodedRow, over old: EncodedRow?, from _: NodeID, broadcasts: Bool) {
         put(old == nil ? merged.compacted : merged)
-        if let record = merged.record, !repeatLinks.isEmpty, !Receipt.isKey(merged.key) {
-            repeatNews.note(merged: record, over: old?.record)
+        if let record = merged.record, !Receipt.isKey(merged.key) {
+            let before: UserRecord? = without.contains(.keptEdits) ? nil : old?.record
+            repeatNews.note(merged: record, over: before, mayHaveLinks: !repeatLinks.isEmpty)
         }
         if broadcasts { writtenByMerges.append(merged) }
     }

@@ -2,8 +2,8 @@ internal import Transport
 
 /// What identifies a request that may be repeated. It has only hashes of the caller, the key and the request.
 package struct IdempotencyKey: Hashable, Sendable {
-    /// How long a node answers a repeat.
-    package static let lifeMilliseconds: Int64 = 86_400_000
+    /// How long a receipt lasts. A repeat whose record exists needs none.
+    package static let lifeMilliseconds: Int64 = 7 * 86_400_000
 
     /// The key of the `Receipt`. It depends on the caller and the client's key.
     package let receipt: RowKey
@@ -27,10 +27,9 @@ package struct IdempotencyKey: Hashable, Sendable {
     ///
     /// - Parameters:
     ///   - index: the place of the write in its batch.
-    ///   - reuse: tells apart the uses of one key on different days.
     ///   - scope: see `RecordWrite.idScope`.
-    package func recordID(at index: Int, reuse: Int64 = 0, scope: ArraySlice<UInt8> = []) -> String {
-        let seed = SipHash(key0: fingerprint, key1: UInt64(truncatingIfNeeded: reuse) << 32 | UInt64(index))
+    package func recordID(at index: Int, scope: ArraySlice<UInt8> = []) -> String {
+        let seed = SipHash(key0: fingerprint, key1: UInt64(index))
         let hash: UInt128 = seed.hash(Array(receipt.text.utf8) + scope)
         let start: UInt64 = tick.map { $0 &+ UInt64(index) } ?? UInt64(truncatingIfNeeded: hash >> 64)
         let version: UInt64 = tick == nil ? 8 : 7

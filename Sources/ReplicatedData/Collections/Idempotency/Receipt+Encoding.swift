@@ -93,6 +93,7 @@ extension Receipt.Effect {
         let time: HybridTime = flags & 2 != 0 ? HybridTime(rawValue: try reader.integer()) : register.time
         let stamp = Stamp(time: time, origin: register.origin)
         self.init(header: header, key: key, stamp: stamp, life: flags & 4 != 0 ? try Stamp(from: &reader) : stamp)
+        receiptStamp = register
         isCreate = flags & 1 != 0
         if flags & 8 != 0 { mergedDigest = try reader.integer() }
         for _ in 0..<(try reader.integer(UInt8.self)) { written.append(try reader.integer()) }

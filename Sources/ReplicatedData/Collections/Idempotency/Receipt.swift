@@ -12,6 +12,8 @@ package struct Receipt {
         let key: RowKey
         /// That of the record's new registers.
         var stamp: Stamp
+        /// That of the receipt's register.
+        var receiptStamp: Stamp = .least
         /// The life that the writes belong to.
         var life: Stamp
         /// Whether the execution has begun that life.
@@ -76,13 +78,23 @@ package struct Receipt {
         return Dictionary(grouping: Receipt(record).effects) { $0.key }.compactMapValues { (all: [Effect]) in
             let requests: [[Effect]] = Dictionary(grouping: all) { $0.header.fingerprint }.values
                 .filter { $0.count > 1 }
-                .map { $0.sorted { ($0.stamp, $0.header.execution) < ($1.stamp, $1.header.execution) } }
+                .map { $0.sorted { ($0.date, $0.header.execution) < ($1.date, $1.header.execution) } }
             return requests.isEmpty ? nil : requests.sorted { $0[0].header.fingerprint < $1[0].header.fingerprint }
         }
     }
 }
 
 extension Receipt.Effect {
+    /// When it was executed. One that has found nothing to change has no stamp of its own.
+    var date: Stamp { stamp.time == .zero ? receiptStamp : stamp }
+
+    /// The effect with the shares of its increments in other lives.
+    func movingIncrements(to life: (Stamp) -> Stamp) -> Self {
+        var moved: Self = self
+        for index in increments.indices { moved.increments[index].life = life(increments[index].life) }
+        return moved
+    }
+
     /// Whether a node that stores this version has the effect, or has seen it end. A receipt and its records are
     /// separate rows, so an interrupted catch-up may bring one without the other.
     func hasArrived(in record: UserRecord) -> Bool {

@@ -43,7 +43,7 @@ extension RecordWriter {
         for effect in earlier {
             guard try follow(effect, of: key, &progress) else { return RecordPlan(rejecting: .incompleteRepeat) }
         }
-        try findCreates(by: key, isExpired: found != nil && !isAlive, &progress)
+        try findCreates(by: key, isReceiptAlive: found.map { _ in isAlive }, &progress)
         if !progress.replays.isEmpty, progress.replays.count == earlier.first?.header.writeCount ?? writes.count {
             return RecordPlan(outcomes: progress.outcomes)
         }
@@ -89,33 +89,36 @@ extension RecordWriter {
         return true
     }
 
-    /// Gives new records their ids, and finds those of an earlier execution that have come before its receipt.
-    private func findCreates(by key: IdempotencyKey, isExpired: Bool, _ progress: inout Progress) throws(Failure) {
+    /// Gives new records their ids, and finds those of an earlier execution without its receipt. That is either still to
+    /// come, or it has expired. `isReceiptAlive` is `nil` if the node has none.
+    private func findCreates(by key: IdempotencyKey, isReceiptAlive: Bool?, _ progress: inout Progress) throws(Failure) {
+        var isOver: Bool = false
         for index in progress.writes.indices where progress.replays[index] == nil {
-            guard progress.writes[index].action.mayCreate else { continue }
-            let isGenerated: Bool = progress.writes[index].hasGeneratedID
-            func generate(reuse: Int64) {
-                let name: String = progress.writes[index].key.collection
-                let id: String = key.recordID(at: index, reuse: reuse, scope: progress.writes[index].idScope)
-                progress.writes[index].key = RowKey(.record, ByteString(name + "/" + id))
+            let write: RecordWrite = progress.writes[index]
+            guard write.action.mayCreate else { continue }
+            if write.hasGeneratedID {
+                let id: String = key.recordID(at: index, scope: write.idScope)
+                progress.writes[index].key = RowKey(.record, ByteString(write.key.collection + "/" + id))
             }
-            if isGenerated { generate(reuse: 0) }
             guard let row = try record(progress.writes[index].key)?.row, let stored = row.record else { continue }
-            // No other request makes this id, so its tombstone tells of an execution too.
-            let created: Stamp? =
-                isGenerated && stored.isDeleted ? stored.presence.stamp : stored.creation(by: key.fingerprint)
-            let age: Int64 = wallReading.confirmedMilliseconds - (created ?? stored.presence.stamp).time.milliseconds
-            // A writer whose time was slow makes a create look old. Its receipt is still to come, unless it was collected.
-            // A detached or repaired file has forgotten what was collected, so the wait ends after a week.
-            let isAwaited: Bool = !stored.isDeleted && terms(for: key.receipt).collectedUpTo < created?.time ?? .zero
-            if created != nil, age < IdempotencyKey.lifeMilliseconds * (isAwaited ? 7 : 1), !isExpired {
-                let steps: [(index: Int, status: Replay.Status)] = progress.writes.enumerated()
-                    .filter { $0.element.key == row.key }
-                    .map { ($0, $0 == index ? .created : $1.action == .delete ? .deleted : .updated) }
-                progress.note(steps, of: row.key, row, at: wallReading)
-            } else if isGenerated, !stored.isDeleted {
-                generate(reuse: max(1, age / IdempotencyKey.lifeMilliseconds))
+            let created: Stamp? = stored.creation(by: key.fingerprint)
+            // No other request makes a generated id, so any version of its record tells of an execution.
+            guard created != nil || write.hasGeneratedID else { continue }
+            // A compaction or an undo has written such a record anew, after all replicas were asked.
+            let date: Stamp = created ?? (stored.isDeleted ? stored.presence.stamp : .least)
+            let age: Int64 = wallReading.confirmedMilliseconds - date.time.milliseconds
+            let hasExpired: Bool = isReceiptAlive.map(!) ?? (age >= key.receiptMilliseconds)
+            guard !hasExpired || write.hasGeneratedID || stored.isAlive(at: wallReading.confirmedMilliseconds) else {
+                continue
             }
+            let steps: [(index: Int, status: Replay.Status)] = progress.writes.enumerated()
+                .filter { $0.element.key == row.key }.map { ($0, $0 == index ? .created : $1.usualStatus) }
+            progress.note(steps, of: row.key, row, at: wallReading)
+            isOver = isOver || hasExpired
+        }
+        // The other writes of the request have had as long to arrive.
+        for (index, write) in progress.writes.enumerated() where isOver && progress.replays[index] == nil {
+            progress.note([(index, write.usualStatus)], of: write.key, try record(write.key)?.row, at: wallReading)
         }
     }
 
@@ -153,10 +156,12 @@ extension RecordWriter {
 }
 
 extension RecordWrite {
-    /// The write with the traces by which merges know a repeat.
+    /// For a replay without a receipt.
+    fileprivate var usualStatus: Replay.Status { action == .delete ? .deleted : action == .create ? .created : .updated }
+
+    /// The write with the trace by which merges know a repeat.
     fileprivate func keyed(by key: IdempotencyKey) -> RecordWrite {
         var write: RecordWrite = self
-        write.changes.isKeyed = true
         if action.mayCreate { write.defaults.append((UserRecord.creationName(of: key.fingerprint), .null)) }
         return write
     }

@@ -59,33 +59,27 @@ extension UserRecord {
 
     // MARK: What an assignment has seen
 
-    /// An offset has the total of its share, which does not tell which increments are in it. So in a counter with keyed
-    /// increments, an assignment also writes the time of each share. It is an offset without a share and with no integer,
-    /// which counts as 0 in every release.
+    /// An offset has the total of its share, which does not tell which increments are in it. So an assignment also writes
+    /// the time of each share. It is an offset without a share and with no integer, which counts as 0 in every release.
     func shareTimes(of name: ArraySlice<UInt8>, assignedAt stamp: Stamp) -> [Field] {
-        guard hasShareTimes(of: name) else { return [] }
-        return entries.shown(.share, of: name).filter { !$0.isCorrection }.map {
-            Field(shareTime: $0.stamp.time, of: name, writer: $0.writer, stamp: stamp, life: $0.life)
+        entries.shown(.share, of: name).filter { !$0.isCorrection }.map { (share: Field) -> Field in
+            var bytes: [UInt8] = []
+            bytes.append(bigEndian: share.stamp.time.rawValue)
+            return Field(
+                name: EntryKind.offset.name(name, ~share.writer), value: FieldValue(tag: 0, bytes: bytes[...]),
+                stamp: stamp, life: share.life)
         }
     }
 
-    /// What a keyed increment adds to its counter, so that assignments write `shareTimes`.
-    func firstShareTime(of name: ArraySlice<UInt8>, at stamp: Stamp, life: Stamp) -> [Field] {
-        // Each life has a name of its own. Else a compaction could drop an entry that has replaced that of another life.
-        let writer: UInt64 = life.time.rawValue ^ life.origin.rawValue
-        return hasShareTimes(of: name)
-            ? [] : [Field(shareTime: .zero, of: name, writer: writer, stamp: stamp, life: life)]
-    }
-
-    private func hasShareTimes(of name: ArraySlice<UInt8>) -> Bool {
-        entries.shown(.offset, of: name).contains { $0.isShareTime }
+    /// That entry for one share.
+    func shareTime(of writer: UInt64, assigning base: Field) -> Field? {
+        entries.shown(EntryKind.offset.name(base.name, ~writer)).flatMap {
+            $0.isShareTime && $0.stamp == base.stamp ? $0 : nil
+        }
     }
 
     private func hasSeen(_ effect: Receipt.Effect, assigning base: Field) -> Bool {
-        guard let entry = entries.shown(EntryKind.offset.name(base.name, ~effect.header.writer)), entry.isShareTime,
-            entry.stamp == base.stamp
-        else { return false }
-        return entry.value.bytes.reduce(0) { $0 << 8 | UInt64($1) } >= effect.stamp.time.rawValue
+        shareTime(of: effect.header.writer, assigning: base).map { $0.shareTime >= effect.stamp.time } == true
     }
 }
 
@@ -98,12 +92,5 @@ extension UserRecord.Field {
     /// See `UserRecord.shareTimes`.
     package var isShareTime: Bool { value.tag == 0 && value.bytes.count == 8 && !isNote && entryKind == .offset }
 
-    fileprivate init(shareTime time: HybridTime, of field: ArraySlice<UInt8>, writer: UInt64, stamp: Stamp, life: Stamp)
-    {
-        var bytes: [UInt8] = []
-        bytes.append(bigEndian: time.rawValue)
-        self.init(
-            name: UserRecord.EntryKind.offset.name(field, ~writer), value: FieldValue(tag: 0, bytes: bytes[...]),
-            stamp: stamp, life: life)
-    }
+    var shareTime: HybridTime { HybridTime(rawValue: value.bytes.reduce(0) { $0 << 8 | UInt64($1) }) }
 }

@@ -1,0 +1,147 @@
+internal import Transport
+
+/// The write that makes a record show what it should. It is an ordinary one, so nodes of every release merge it.
+extension Remerge {
+    /// Whether it takes a delete, or a new life. `record` does neither.
+    package var changesLife: Bool {
+        guard !ideal.isDeleted, !current.isDeleted else { return ideal.isDeleted != current.isDeleted }
+        return current.lives.contains { aliases.life($0) < ideal.since } || ideal.lives.contains { place(of: $0) == nil }
+    }
+
+    /// The record after a correction that `changesLife`. `creation` gives the stamp of a new life.
+    func renewed<Failure>(on node: NodeID, creation: (HybridTime) throws(Failure) -> Stamp) throws(Failure)
+        -> UserRecord
+    {
+        var named: StampAliases = aliases
+        var lives: [Stamp: Stamp] = [:]
+        var last: Stamp = Stamp(time: current.latestStamp.time.successor, origin: node)
+        for life in ideal.isDeleted ? [] : ideal.lives.sorted() {
+            last = try creation(last.time)
+            lives[life] = last
+            named.add(last, for: life)
+        }
+        // A tombstone has the least stamp that ends the record, so it ends no later create.
+        let since: Stamp = lives.values.min() ?? last
+        named.add(since.asEnd, for: ideal.since)
+        // The values keep their stamps, so each wins and loses as before.
+        func kept(_ all: [Field]) -> [Field] {
+            all.compactMap { register in lives[register.life].map { register.moved(to: register.stamp, life: $0) } }
+        }
+        return UserRecord(
+            key: current.key, presence: Register(ideal.presence.value, last), since: since,
+            fields: kept(ideal.fields) + named.registers(for: usedStamps.union(lives.values + [since]), life: last),
+            entries: kept(ideal.entries), marks: current.marks)
+    }
+
+    /// The record with the registers that should show, each just above the one that hides it.
+    package func record(_ compaction: Compaction) -> UserRecord {
+        guard !current.isDeleted else { return current }
+        let due: [Field] = dueRegisters
+        let revived: [Field] = ideal.entries.filter { entry in
+            (entry.isNote || entry.entryKind == .share) && entry.life < current.since
+                && !current.entries.all(named: entry.name).contains { $0.stamp >= entry.stamp }
+        }
+        guard !due.isEmpty || !revived.isEmpty else { return current }
+
+        let (stamps, named): ([Stamp: Stamp], StampAliases) = newStamps(for: due)
+        var plain: [Field] = named.registers(for: usedStamps.union(stamps.values), life: current.life)
+        var entries: [Field] = revived.map { $0.moved(to: $0.stamp, life: place(of: $0.life) ?? current.life) }
+        for register in due {
+            let stamp: Stamp = stamps[register.stamp] ?? register.stamp
+            let moved: Field = register.moved(to: stamp, life: place(of: register.life) ?? current.life)
+            guard !register.isElement else {
+                entries.append(moved)
+                continue
+            }
+            plain.append(moved)
+            entries += ideal.offsets(of: register).map { $0.moved(to: stamp, life: life(ofOffset: $0)) }
+        }
+        for (stamp, elements) in Dictionary(grouping: entries.filter(\.isElement), by: \.stamp) {
+            entries += current.seenNotes(for: elements, at: stamp, life: current.life, compaction)
+        }
+        // A stale copy of any of these versions then raises no conflict.
+        let replaced: [Stamp] = due.flatMap { register in versions.compactMap { $0.shown(register)?.stamp } }
+        return current.writing(plain, entries: entries, marks: current.firstMarks + replaced.filter { $0 != .least })
+    }
+
+    /// The life of `current` in which a register of this original life belongs; `nil`: it has ended there.
+    func place(of life: Stamp) -> Stamp? {
+        let lives: Set<Stamp> = current.lives
+        if lives.contains(life) { return life }
+        return lives.filter { aliases.life($0) == life }.min() ?? (life >= current.since ? life : nil)
+    }
+
+    /// The values and elements of `ideal` that `current` lacks or hides.
+    private var dueRegisters: [Field] {
+        func isBehind(_ register: Field) -> Bool {
+            // A compaction may have dropped an element.
+            current.shown(register).map { aliases[$0.stamp] < register.stamp } ?? (register.life < current.since)
+        }
+        var due: [Field] = ideal.fields.shown.filter { isBehind($0) || lacksOffsets(of: $0) }
+        if due.contains(where: { $0.name == UserRecord.expiryName }),
+            let note = ideal.expiryNote.flatMap({ ideal.fields.shown($0.register.name) }), !due.contains(note)
+        {
+            due.append(note)
+        }
+        let bases: Set<ArraySlice<UInt8>> = Set(due.map(\.name))
+        return due
+            + ideal.entries.shown.filter { (element: Field) -> Bool in
+                guard element.isElement, element.stamp >= ideal.fields.shown(element.fieldName)?.stamp ?? .least else {
+                    return false
+                }
+                guard !isBehind(element), let shown = current.shown(element) else { return isBehind(element) }
+                return bases.contains(element.fieldName)
+                    || shown.stamp < current.fields.shown(element.fieldName)?.stamp ?? .least
+            }
+    }
+
+    private func lacksOffsets(of base: Field) -> Bool {
+        ideal.entries.shown(.share, of: base.name).contains { (share: Field) -> Bool in
+            guard let due = ideal.offset(of: share, base: base) else { return false }
+            guard let own = current.entries.shown(share.name) else { return share.life < current.since }
+            return current.fields.shown(base.name).flatMap { current.offset(of: own, base: $0) }?.value != due.value
+        }
+    }
+
+    /// An offset applies only in the life of its share.
+    private func life(ofOffset offset: Field) -> Stamp {
+        let share: Field? = current.entries.shown(UserRecord.EntryKind.share.name(offset.fieldName, offset.suffix))
+        if let share, aliases.life(share.life) == offset.life { return share.life }
+        return place(of: offset.life) ?? current.life
+    }
+
+    /// For each write among these registers that has to move, its alias. They keep their order.
+    private func newStamps(for due: [Field]) -> ([Stamp: Stamp], StampAliases) {
+        func rival(of register: Field) -> Stamp {
+            max(current.shown(register)?.stamp ?? .least, current.fields.shown(register.fieldName)?.stamp ?? .least)
+        }
+        let hidden: [Field] = due.filter { $0.stamp != .least && rival(of: $0) >= $0.stamp }
+        var stamps: [Stamp: Stamp] = [:]
+        var named: StampAliases = aliases
+        guard var last = hidden.map(rival).max(), let first = hidden.map(\.stamp).min() else { return (stamps, named) }
+        let moving: [Stamp: [Field]] = Dictionary(grouping: due.filter { $0.stamp >= first }, by: \.stamp)
+        for (original, registers) in moving.sorted(by: { $0.key < $1.key }) {
+            let offsets: [UInt8] = registers.flatMap(ideal.offsets).flatMap { $0.name + $0.value.bytes }
+            let hash: UInt128 = SipHash(key0: original.time.rawValue, key1: original.origin.rawValue).hash(offsets)
+            last = max(last, original).nextAlias(hash: UInt64(truncatingIfNeeded: hash))
+            stamps[original] = last
+            named.add(last, for: original)
+        }
+        return (stamps, named)
+    }
+
+    /// Those whose aliases a node has to know, to come to the same result.
+    private var usedStamps: Set<Stamp> {
+        versions.reduce(into: []) { (all: inout Set<Stamp>, version: UserRecord) in
+            all.formUnion(version.lives.union([version.since]))
+            all.formUnion((version.fields + version.entries.filter(\.isElement)).map(\.stamp))
+        }
+    }
+}
+
+extension UserRecord {
+    /// The register that this record shows under the name of that one.
+    fileprivate func shown(_ register: Field) -> Field? {
+        (register.entryKind == nil ? fields : entries).shown(register.name)
+    }
+}

@@ -1,0 +1,126 @@
+internal import Transport
+
+/// The merge of a record's versions as it would have been without repeats, and with all offsets. See DESIGN.md,
+/// "Corrections".
+package struct Remerge {
+    typealias Field = UserRecord.Field
+
+    /// The plain merge of the versions.
+    let current: UserRecord
+    let versions: [UserRecord]
+    let aliases: StampAliases
+    /// What `current` should show. It has only original stamps, and no node stores it.
+    private(set) var ideal: UserRecord
+    /// Those that the versions would have raised.
+    package private(set) var conflicts: [Conflict] = []
+
+    /// For a merge of two versions; `nil`: that is right as it is.
+    package init?(_ ours: UserRecord, _ theirs: UserRecord, in merged: UserRecord) {
+        let aliases = StampAliases(in: [ours, theirs])
+        guard !aliases.isEmpty || merged.joiningOffsets(of: ours, theirs) != merged else { return nil }
+        self.init([ours, theirs], in: merged, aliases)
+    }
+
+    /// - Parameters:
+    ///   - versions: in the order in which the node has met them.
+    ///   - requests: each has its effects in order.
+    ///   - listed: the conflicts that their plain merges have raised.
+    init(
+        _ versions: [UserRecord], in current: UserRecord, _ aliases: StampAliases, requests: [[Receipt.Effect]] = [],
+        listed: [Conflict] = []
+    ) {
+        self.current = current
+        self.versions = versions
+        self.aliases = aliases
+        ideal = UserRecord(key: current.key, presence: Register(.deleted, .least))
+        let executions = Executions(requests, aliases)
+        for version in versions {
+            // A plain merge with a repeat leaves marks that cover the writes which it has dropped.
+            let isDoubtful: Bool = !version.hasAliases && aliases.stamps.contains(where: version.hasMark)
+            let (living, end): (UserRecord, UserRecord?) = resolving(version)
+            merge(living, executions) { field, stamp in
+                !isDoubtful || !listed.contains { $0.field == field.fieldName && aliases[$0.stamp] == aliases[stamp] }
+            }
+            // The marks of such a version are those of the delete and of the repeat's side together.
+            if let end { merge(end, executions) { executions.isRepeated($1) } }
+        }
+    }
+
+    /// Whether any stamp stands for another.
+    package var hasAliases: Bool { !aliases.isEmpty }
+
+    /// `trusts`: whether the marks of `next` prove that it has seen this write.
+    private mutating func merge(_ next: UserRecord, _ executions: Executions, trusts: (Field, Stamp) -> Bool) {
+        let before: UserRecord = ideal
+        ideal = before.merged(with: next).joiningOffsets(of: before, next)
+        guard before.presence.stamp != .least else { return }
+        let (ours, theirs, both): (UserRecord, UserRecord, UserRecord) = (
+            executions.countingOnce(in: before), executions.countingOnce(in: next), executions.countingOnce(in: ideal)
+        )
+        var isContested: Bool = false
+        var found: [Conflict] = ours.losses(to: theirs, in: both, isContested: &isContested) { field, stamp in
+            trusts(field, stamp) && executions.stamps(of: field, stamp).contains(where: theirs.hasMark)
+        }
+        found += theirs.losses(to: ours, in: both, isContested: &isContested) { field, stamp in
+            executions.stamps(of: field, stamp).contains(where: ours.hasMark)
+        }
+        for conflict in found + ours.assignments(meeting: theirs, in: both)
+        where !conflicts.contains(where: { isSame($0, conflict) }) {
+            conflicts.append(conflict)
+        }
+    }
+
+    /// Whether both are about the same write.
+    func isSame(_ one: Conflict, _ other: Conflict) -> Bool {
+        one.field == other.field && aliases[one.stamp] == aliases[other.stamp]
+    }
+
+    /// The version with original stamps. If its own `since` then ends a life, that comes as a tombstone of its own.
+    private func resolving(_ version: UserRecord) -> (UserRecord, end: UserRecord?) {
+        let since: Stamp = aliases.end(version.since)
+        let tombstone = UserRecord(key: version.key, presence: Register(.deleted, since), marks: version.marks)
+        guard !version.isDeleted else { return (tombstone, nil) }
+        func resolved(_ field: Field) -> Field {
+            // A share or a note stands for many writes of its node.
+            let keepsStamp: Bool = field.isNote || field.entryKind == .share
+            return field.moved(to: keepsStamp ? field.stamp : aliases[field.stamp], life: aliases.life(field.life))
+        }
+        let lives: [Stamp] = version.lives.map(aliases.life).sorted()
+        let isWhole: Bool = lives[0] >= since
+        let living = UserRecord(
+            key: version.key, presence: Register(version.presence.value, lives[lives.count - 1]),
+            since: isWhole ? since : .least, fields: version.fields.filter { !$0.isOfNoLife }.map(resolved),
+            entries: version.entries.map(resolved), marks: version.marks)
+        return (living, isWhole ? nil : tombstone)
+    }
+}
+
+/// The executions of the repeated requests of one record.
+private struct Executions {
+    private let requests: [[Receipt.Effect]]
+    /// By the original.
+    private let aliases: [Stamp: [Stamp]]
+    /// For each execution, those after which the counters have shown the same. Their shares stand for each other.
+    private var equals: [Stamp: [Stamp]] = [:]
+
+    init(_ requests: [[Receipt.Effect]], _ aliases: StampAliases) {
+        self.requests = requests.map { effects in effects.map { $0.movingIncrements(to: aliases.life) } }
+        self.aliases = Dictionary(grouping: aliases.stamps) { aliases[$0] }
+        for effects in requests {
+            for effect in effects {
+                equals[effect.stamp] = effects.filter { $0.mergedDigest == effect.mergedDigest }.map(\.stamp)
+            }
+        }
+    }
+
+    func isRepeated(_ stamp: Stamp) -> Bool { aliases[stamp] != nil || equals[stamp] != nil }
+
+    /// The stamps under which a node may have seen this write.
+    func stamps(of field: UserRecord.Field, _ stamp: Stamp) -> [Stamp] {
+        [stamp] + ((field.entryKind == .share ? equals : aliases)[stamp] ?? [])
+    }
+
+    func countingOnce(in record: UserRecord) -> UserRecord {
+        record.isDeleted ? record : record.correctingIncrements(of: requests)
+    }
+}

@@ -1,0 +1,141 @@
+package import Transport
+
+/// The stamps of one record that stand for earlier ones. See DESIGN.md, "Corrections".
+///
+/// The stamp of a repeat stands for that of the first execution. So does each stamp that a correction gives out. A corrected
+/// record names its aliases, so a node needs no receipt to agree with it.
+struct StampAliases {
+    typealias Field = UserRecord.Field
+
+    private static let prefix: [UInt8] = Array("acs_as_".utf8)
+    /// Of a stamp in base 36. Two of them fit into the name of a field.
+    fileprivate static let digitCount: Int = 25
+
+    /// Each value is less than its key.
+    private var originals: [Stamp: Stamp] = [:]
+    /// The lives of repeated creates that a `PUT` has taken over, after a delete of the first record.
+    private var takenOver: [Stamp: Stamp] = [:]
+
+    /// Those that the versions name or prove, and those of the requests. Each request has its effects in order.
+    init(in versions: [UserRecord], requests: [[Receipt.Effect]] = []) {
+        for register in versions.flatMap(\.fields) where Self.isAlias(register) {
+            let digits: ArraySlice<UInt8> = register.name.dropFirst(Self.prefix.count)
+            if let alias = Stamp(digits: digits.prefix(Self.digitCount)),
+                let original = Stamp(digits: digits.dropFirst(Self.digitCount))
+            {
+                add(alias, for: original)
+            }
+        }
+        // A key may have been used again after a delete, so only lives that stand side by side prove a repeat.
+        let since: Stamp = versions.reduce(.least) { max($0, $1.since) }
+        let creations: [Field] = versions.flatMap(\.creations).filter { $0.life >= since }
+        for lives in Dictionary(grouping: creations, by: \.name).values.map({ $0.map(\.life).sorted() }) {
+            for life in lives { add(life, for: lives[0]) }
+        }
+        let repeats: [(stamp: Stamp, first: Stamp)] = requests.flatMap { effects in
+            effects.dropFirst().map { ($0.stamp, effects[0].date) }
+        }
+        for (stamp, first) in repeats.sorted(by: { $0.stamp < $1.stamp }) where canDate(stamp, to: first, in: versions) {
+            add(stamp, for: first)
+        }
+        guard !isEmpty else { return }
+        let end: Stamp = versions.reduce(.least) { max($0, self.end($1.since)) }
+        for version in versions {
+            guard let put = version.fields.shown(UserRecord.putName), put.life != version.since,
+                self[put.life] < min(put.life, end), self[put.stamp] > end
+            else { continue }
+            takenOver[put.life] = min(self[put.stamp], takenOver[put.life] ?? put.stamp)
+        }
+    }
+
+    var isEmpty: Bool { originals.isEmpty }
+
+    /// All aliases.
+    var stamps: some Collection<Stamp> { originals.keys }
+
+    static func isAlias(_ register: Field) -> Bool { register.stamp == .least && register.name.starts(with: prefix) }
+
+    /// The original; any other stamp stands for itself.
+    subscript(stamp: Stamp) -> Stamp { originals[stamp].map { self[$0] } ?? stamp }
+
+    func life(_ life: Stamp) -> Stamp { takenOver[life] ?? self[life] }
+
+    /// What a `since` stands for.
+    func end(_ since: Stamp) -> Stamp {
+        if let original = originals[since.asEnd] { return end(original) }
+        guard since.origin == UserRecord.seenEnd else { return self[since] }
+        // A create has only the time of the life or the tombstone that it has replaced.
+        let replaced: [Stamp] = originals.keys.filter { $0.time == since.time && !$0.origin.isOfAliases }
+        return replaced.map { Stamp(time: self[$0].time, origin: since.origin) }.max() ?? since
+    }
+
+    mutating func add(_ alias: Stamp, for original: Stamp) {
+        guard original < alias, original < originals[alias] ?? alias else { return }
+        if let other = originals.updateValue(original, forKey: alias) { add(other, for: original) }
+    }
+
+    /// The registers that name the aliases among these stamps. They are null, so no read shows them.
+    func registers(for stamps: Set<Stamp>, life: Stamp) -> [Field] {
+        let times: Set<HybridTime> = Set(stamps.filter { $0.origin == UserRecord.seenEnd }.map(\.time))
+        return originals.keys.filter { stamps.contains($0) || stamps.contains($0.asEnd) || times.contains($0.time) }.map {
+            Field(name: (Self.prefix + $0.digits + self[$0].digits)[...], value: .null, stamp: .least, life: life)
+        }
+    }
+
+    /// A repeat that has itself ended a life or a delete from after the first execution keeps its own time. Otherwise it
+    /// would end its own record. That is right only if a delete has seen the first execution.
+    private func canDate(_ stamp: Stamp, to first: Stamp, in versions: [UserRecord]) -> Bool {
+        let holders: [UserRecord] = versions.filter { !$0.isDeleted && $0.lives.contains(stamp) }
+        return holders.isEmpty || holders.contains { !$0.endsByCreate || end($0.since) <= first }
+            || versions.contains { $0.isDeleted && $0.since < stamp && $0.hasMark(for: first) }
+    }
+}
+
+extension NodeID {
+    /// The origins of the stamps that corrections give to values begin here.
+    fileprivate static let firstOfAliases = NodeID(.max - 1 << 44)
+
+    /// Whether this is such an origin, which belongs to no node.
+    package var isOfAliases: Bool { self >= .firstOfAliases }
+}
+
+extension Stamp {
+    /// The alias of this stamp as a `since`. A life that a correction begins has one stamp for both.
+    var asEnd: Stamp { Stamp(time: time, origin: NodeID(origin.rawValue ^ 1 << 63)) }
+
+    /// A stamp just above this one, which beats no later write. Nodes that correct alike have the same `hash`.
+    func nextAlias(hash: UInt64) -> Stamp {
+        let steps: UInt64 = 1 << 24
+        let isFull: Bool = origin.rawValue > .max - 2 * steps
+        let start: NodeID = isFull ? .firstOfAliases : max(origin, .firstOfAliases)
+        return Stamp(time: isFull ? time.successor : time, origin: NodeID(start.rawValue + 1 + hash % steps))
+    }
+
+    fileprivate var digits: [UInt8] {
+        let text = String(UInt128(time.rawValue) << 64 | UInt128(origin.rawValue), radix: 36)
+        return Array(repeating: UInt8(ascii: "0"), count: StampAliases.digitCount - text.utf8.count) + text.utf8
+    }
+
+    fileprivate init?(digits: ArraySlice<UInt8>) {
+        guard let number = UInt128(String(decoding: digits, as: UTF8.self), radix: 36) else { return nil }
+        self.init(time: HybridTime(rawValue: UInt64(number >> 64)), origin: NodeID(UInt64(truncatingIfNeeded: number)))
+    }
+}
+
+extension UserRecord {
+    /// Those of a living record.
+    var lives: Set<Stamp> { Set(livesOfCreates + [presence.stamp]) }
+
+    var hasAliases: Bool { fields.contains(where: StampAliases.isAlias) }
+}
+
+extension EncodedRow {
+    /// The node that has made the row's latest write.
+    package var writer: NodeID {
+        let latest: Stamp = header.latestStamp
+        guard latest.origin.isOfAliases, let record else { return latest.origin }
+        // Release 0.8.0 has named no aliases.
+        let origin: NodeID = StampAliases(in: [record])[latest].origin
+        return origin.isOfAliases ? record.presence.stamp.origin : origin
+    }
+}

@@ -1,0 +1,166 @@
+@testable import ACSReplicatedData
+@testable import ACSSimulation
+import Transport
+
+/// Three nodes write one record, repeat requests and hand rows to each other. Three twins do the same, but in place of a repeat
+/// they get what the first execution has left.
+struct RepeatHistory {
+    private struct Request {
+        let write: RecordWrite
+        let key: IdempotencyKey
+        /// The twin's record before and after the first execution.
+        let before: EncodedRow?
+        let after: EncodedRow?
+    }
+
+    private static let key = RowKey(.record, "things/one")
+    private static let (count, tags) = (ArraySlice("count".utf8), ArraySlice("tags".utf8))
+
+    private(set) var log: [String] = []
+    private(set) var repeatCount = 0
+    /// Nodes repeat whatever they have, restart, and get single rows. Their twins then prove nothing.
+    private let isFree: Bool
+    private var generator: SeededGenerator
+    private var nodes = (1...3).map { MemoryReplica(nodeID: NodeID($0 * 0x1111_1111_1111)) }
+    private var twins = (1...3).map { MemoryReplica(nodeID: NodeID($0 * 0x1111_1111_1111)) }
+    private var requests: [Request] = []
+    private var number: Int64 = 0
+
+    init(seed: UInt64, isFree: Bool) {
+        generator = SeededGenerator(seed: seed)
+        self.isFree = isFree
+    }
+
+    private var wall: WallReading { WallReading(milliseconds: 1_000_000 + 1_000 * number) }
+
+    private mutating func pick(_ count: Int) -> Int { Int.random(in: 0..<count, using: &generator) }
+
+    /// Returns what is wrong at the end.
+    mutating func play() -> String? {
+        for index in nodes.indices {
+            _ = nodes[index].restart(wall, shareWriter: 100 + UInt64(index))
+            _ = twins[index].restart(wall, shareWriter: 100 + UInt64(index))
+        }
+        if pick(4) > 0 {
+            _ = write(someWrite(.create), on: 0)
+            for index in 1...2 { deliver(from: 0, to: index) }
+        }
+        for _ in 0..<3 + pick(12) {
+            number += 1
+            let (node, choice) = (pick(3), pick(10))
+            if choice < 5 {
+                // A client that is told something else may go on in another way.
+                guard write(someWrite(), on: node) || isFree else { return nil }
+            } else if choice < 8 {
+                repeatRequest()
+            } else {
+                deliver(from: (node + 1 + pick(2)) % 3, to: node)
+            }
+        }
+        return settle()
+    }
+
+    private mutating func someWrite(_ given: RecordWrite.Action? = nil) -> RecordWrite {
+        let action = given ?? [.patch, .patch, .patch, .patch, .upsert, .create, .create, .delete][pick(8)]
+        var write = RecordWrite(action, Self.key)
+        var text = "\(action)"
+        for kind in action == .delete ? [] : Set([pick(6), pick(6)].map { $0 == 3 ? 2 : $0 }).sorted() {
+            if kind < 2 {
+                write.changes.values.append((ArraySlice("f\(kind)".utf8), FieldValue(.integer(number))))
+                text += " f\(kind)=\(number)"
+            } else if kind == 2, pick(2) == 0 {
+                write.changes.values.append((Self.count, FieldValue(.integer(number * 1_000_000))))
+                text += " count=\(number * 1_000_000)"
+            } else if kind == 2 {
+                write.changes.operations.append((Self.count, .add(1 << number, within: .min ... .max)))
+                text += " count+\(1 << number)"
+            } else if kind == 4 {
+                let (element, isAdded) = (StringSet([["a", "b"][pick(2)]]), pick(2) == 0)
+                let (adding, removing) = isAdded ? (element, StringSet()) : (StringSet(), element)
+                write.changes.operations.append((Self.tags, .edit(adding: adding, removing: removing)))
+                text += " tags\(isAdded ? "+" : "-")\(Self.text(element.value))"
+            } else {
+                write.changes.values.append((ArraySlice("f2".utf8), FieldValue(.integer(number % 2))))
+                text += " f2=\(number % 2)"
+            }
+        }
+        log.append("\(number): \(text)")
+        return write
+    }
+
+    /// Returns whether the node has answered as its twin.
+    private mutating func write(_ write: RecordWrite, on node: Int) -> Bool {
+        log[log.count - 1] += " on \(node)"
+        let key = pick(3) > 0 ? IdempotencyKey(hashOfKey: UInt128(number), fingerprint: UInt64(number)) : nil
+        let before = twins[node].rows[Self.key.text]
+        let isAlike = Self.shown(by: nodes[node]) == Self.shown(by: twins[node])
+        let isWritten = !nodes[node].write([write], key: key, at: wall).rows.isEmpty
+        _ = twins[node].write([write], key: key, at: wall)
+        if let key, isWritten {
+            requests.append(Request(write: write, key: key, before: before, after: twins[node].rows[Self.key.text]))
+        }
+        return isAlike
+    }
+
+    private mutating func repeatRequest() {
+        let open = nodes.indices.flatMap { node in
+            requests.filter { request in
+                nodes[node].rows[request.key.receipt.text] == nil
+                    && (isFree || request.before == twins[node].rows[Self.key.text])
+            }.map { (node, $0) }
+        }
+        guard let (node, request) = open.randomElement(using: &generator) else { return }
+        log.append("\(number): repeat \(request.key.fingerprint) on \(node)")
+        repeatCount += 1
+        _ = nodes[node].write([request.write], key: request.key, at: wall)
+        _ = twins[node].merge([request.after].compactMap(\.self), at: wall)
+    }
+
+    private mutating func deliver(from: Int, to: Int) {
+        var rows = nodes[from].rows.values.sorted { $0.key < $1.key }.shuffled(using: &generator)
+        let isSplit = pick(2) == 0
+        if isFree, pick(3) == 0 { rows = Array(rows.prefix(1 + pick(3))) }
+        log.append("\(from) to \(to)" + (isSplit ? ": \(rows.map { $0.key.text.string.prefix(6) })" : ""))
+        for part in isSplit ? rows.map({ [$0] }) : [rows] { _ = nodes[to].merge(part, at: wall) }
+        _ = twins[to].merge(twins[from].rows.values.sorted { $0.key < $1.key }, at: wall)
+        if isFree, pick(6) == 0 { _ = nodes[to].restart(wall, shareWriter: 200 + UInt64(log.count)) }
+    }
+
+    private mutating func settle() -> String? {
+        for _ in 0..<30 where nodes.contains(where: { $0.rows != nodes[0].rows }) {
+            number += 1
+            for node in [0, 1, 2].shuffled(using: &generator) { deliver(from: (node + 1 + pick(2)) % 3, to: node) }
+        }
+        guard nodes.allSatisfy({ $0.rows == nodes[0].rows }) else { return "the nodes differ" }
+        if let conflict = Self.conflicts(on: nodes[0]).first(where: { $0.stamp.origin.isOfAliases }) {
+            return "\(conflict) names no node"
+        }
+        guard !isFree else { return nil }
+        for (from, to) in [(1, 0), (2, 0), (0, 1), (0, 2), (1, 0), (2, 0)] {
+            _ = twins[to].merge(twins[from].rows.values.sorted { $0.key < $1.key }, at: wall)
+        }
+        let (found, expected) = (Self.shown(by: nodes[0]), Self.shown(by: twins[0]))
+        guard found == expected else { return "\(found) is shown, and not \(expected)" }
+        let (listed, due) = (Self.lostValues(on: nodes[0]), Self.lostValues(on: twins[0]))
+        return listed == due ? nil : "\(listed) are listed, and not \(due)"
+    }
+
+    private static func conflicts(on node: MemoryReplica) -> [Conflict] {
+        node.rows.values.compactMap { $0.record.flatMap(Conflict.init) }
+    }
+
+    /// What a counter or a set has lost depends on the order of the merges.
+    private static func lostValues(on node: MemoryReplica) -> [String] {
+        conflicts(on: node).filter { $0.field == ArraySlice("f0".utf8) || $0.field == ArraySlice("f1".utf8) }
+            .map { "\(String(decoding: $0.field, as: UTF8.self))=\(text($0.lost))" }.sorted()
+    }
+
+    private static func shown(by node: MemoryReplica) -> String {
+        guard let record = node.rows[key.text]?.record, !record.isDeleted else { return "nothing" }
+        return record.values.map { "\(String(decoding: $0.name, as: UTF8.self))=\(text($0.value))" }.description
+    }
+
+    private static func text(_ value: FieldValue) -> String {
+        value.type == .integer ? "\(value.count)" : String(decoding: value.bytes, as: UTF8.self)
+    }
+}
