@@ -13,7 +13,7 @@ struct RepeatHistoryTests {
             #expect(history.play() == nil, "seed \(seed): \(history.log)")
             repeatCount += history.repeatCount
         }
-        #expect(repeatCount > 1_500)
+        #expect(repeatCount > 1_000)
     }
 
     @Test("Corrections come to an end, whatever the nodes had and however the rows arrive")

@@ -63,7 +63,9 @@ package struct Conflict: Hashable, Sendable {
 
     /// Compares all but `seen`.
     package static func == (left: Self, right: Self) -> Bool {
-        (left.key, left.field, left.stamp, left.isAssignment) == (right.key, right.field, right.stamp, right.isAssignment)
+        (left.key, left.field, left.stamp, left.isAssignment) == (
+            right.key, right.field, right.stamp, right.isAssignment
+        )
             && (left.lost, left.kept) == (right.lost, right.kept)
             && (left.ownership, left.ownershipFields) == (right.ownership, right.ownershipFields)
     }

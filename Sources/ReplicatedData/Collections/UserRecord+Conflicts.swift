@@ -49,7 +49,8 @@ extension UserRecord {
 
     /// For two versions with different creates or deletes: whether the later one may not have seen the earlier.
     private func hasRivalLife(_ other: UserRecord) -> Bool {
-        let (early, late): (UserRecord, UserRecord) = presence.stamp < other.presence.stamp ? (self, other) : (other, self)
+        let (early, late): (UserRecord, UserRecord) =
+            presence.stamp < other.presence.stamp ? (self, other) : (other, self)
         guard early.presence.stamp < late.since, !late.hasAliases else { return true }
         return !early.isDeleted && !late.hasMark(for: early.presence.stamp) && late.unmarkedUpTo == .zero
     }
@@ -81,6 +82,10 @@ extension UserRecord {
         }
         fields.forEachShown(replacedIn: merged.fields) { note($0, among: merged.fields) }
         entries.forEachShown(replacedIn: merged.entries) { note($0, among: merged.entries) }
+        for element in entries.isEmpty ? [] : elements(hiddenIn: merged)
+        where winner.entries.shown(element.name)?.stamp != element.stamp {
+            note(element, among: [])
+        }
         guard !latest.isEmpty, key.hasConflicts else { return [] }
         return latest.sorted { $0.key.lexicographicallyPrecedes($1.key) }.compactMap { name, stamp in
             let (lost, kept): (FieldValue, FieldValue) = (self[name], merged.isDeleted ? .null : merged[name])
@@ -88,6 +93,17 @@ extension UserRecord {
             var conflict = Conflict(key: key, field: name, lost: lost, kept: kept, stamp: stamp)
             conflict.seen = winner.marks + [winner.fields.shown(name)?.stamp].compactMap(\.self)
             return conflict
+        }
+    }
+
+    /// The elements that count here, and that `merged` has behind a later value of their whole set.
+    private func elements(hiddenIn merged: UserRecord) -> [Field] {
+        entryFieldNames.flatMap { (name: ArraySlice<UInt8>) -> [Field] in
+            let own: Stamp = fields.shown(name)?.stamp ?? .least
+            guard let base = merged.fields.shown(name)?.stamp, own < base else { return [] }
+            return entries.shown(.element, of: name).filter {
+                own <= $0.stamp && $0.stamp < base && merged.entries.shown($0.name)?.stamp == $0.stamp
+            }
         }
     }
 
@@ -108,7 +124,9 @@ extension UserRecord {
                 let stamp = writeStamp(of: base, among: other.fields), stamp > theirs?.stamp ?? .least
             else { return nil }
             // The increments have followed an equal assignment, as after the repeat of a request on another node.
-            if let theirs, theirs.value == base.value, theirs.stamp != .least, !hasMark(for: theirs.stamp) { return nil }
+            if let theirs, theirs.value == base.value, theirs.stamp != .least, !hasMark(for: theirs.stamp) {
+                return nil
+            }
             let hasUnseenIncrement: Bool = merged.entries.shown(.share, of: name).contains {
                 !$0.isCorrection && $0 != entries.shown($0.name) && $0 == other.entries.shown($0.name)
             }

@@ -1,4 +1,4 @@
-package import Transport
+internal import Transport
 
 /// The marks tell an overwrite from a conflict. See DESIGN.md, "Conflicts".
 extension UserRecord {

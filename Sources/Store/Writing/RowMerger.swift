@@ -115,7 +115,8 @@ extension RowMerger {
                 isWritten = true
             }
             found = remerge?.conflicts ?? found
-            note(ContestedMerges.Merge([stored, plan.theirs], listed: found, at: wall), of: ours.key, isDue: changesLife)
+            note(
+                ContestedMerges.Merge([stored, plan.theirs], listed: found, at: wall), of: ours.key, isDue: changesLife)
             if !found.isEmpty {
                 // A stamp of now would advance the clock before the writes that wait behind this merge.
                 let arrived: WallReading = wall.forWrite(arrivedAt: both.latestStamp.time.milliseconds)

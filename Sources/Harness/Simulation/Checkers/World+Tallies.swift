@@ -123,10 +123,13 @@ extension World {
     /// Whether the record must have the offsets of this assignment, even if that has lost. A sum hides the shares that they
     /// belong to.
     private func isJoined(_ assignment: Entry, in record: UserRecord) -> Bool {
-        guard let write = assignment.count, assignment.promised.contains(write), !assignment.isOutside else { return false }
+        guard let write = assignment.count, assignment.promised.contains(write), !assignment.isOutside else {
+            return false
+        }
         let key: ByteString = record.key.text
         return write.life >= ledger.todos[key]?.ends.possible ?? .least && record.holds(write)
-            && graveyard.excuse(for: key, life: write.life) == nil && !record.entries.contains { $0.dropsEntries && !$0.isCut }
+            && graveyard.excuse(for: key, life: write.life) == nil
+            && !record.entries.contains { $0.dropsEntries && !$0.isCut }
     }
 
     /// The increments that the shares of a record certainly contain: each total, less its amount, is the total before.

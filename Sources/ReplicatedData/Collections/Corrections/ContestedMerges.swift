@@ -74,7 +74,8 @@ extension Conflict {
     var copy: Conflict {
         func own(_ value: FieldValue) -> FieldValue { FieldValue(tag: value.tag, bytes: Array(value.bytes)[...]) }
         var copy = Conflict(
-            key: key, field: Array(field)[...], lost: own(lost), kept: own(kept), stamp: stamp, isAssignment: isAssignment)
+            key: key, field: Array(field)[...], lost: own(lost), kept: own(kept), stamp: stamp,
+            isAssignment: isAssignment)
         copy.seen = seen
         return copy
     }

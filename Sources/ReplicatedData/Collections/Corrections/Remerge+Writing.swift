@@ -5,7 +5,8 @@ extension Remerge {
     /// Whether it takes a delete, or a new life. `record` does neither.
     package var changesLife: Bool {
         guard !ideal.isDeleted, !current.isDeleted else { return ideal.isDeleted != current.isDeleted }
-        return current.lives.contains { aliases.life($0) < ideal.since } || ideal.lives.contains { place(of: $0) == nil }
+        return current.lives.contains { aliases.life($0) < ideal.since }
+            || ideal.lives.contains { place(of: $0) == nil }
     }
 
     /// The record after a correction that `changesLife`. `creation` gives the stamp of a new life.

@@ -104,7 +104,7 @@ private struct Executions {
     private var equals: [Stamp: [Stamp]] = [:]
 
     init(_ requests: [[Receipt.Effect]], _ aliases: StampAliases) {
-        self.requests = requests.map { effects in effects.map { $0.movingIncrements(to: aliases.life) } }
+        self.requests = requests.map { effects in effects.map { $0.movingIncrements { aliases.life($0.life) } } }
         self.aliases = Dictionary(grouping: aliases.stamps) { aliases[$0] }
         for effects in requests {
             for effect in effects {

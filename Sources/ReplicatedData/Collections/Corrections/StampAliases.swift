@@ -33,9 +33,10 @@ struct StampAliases {
             for life in lives { add(life, for: lives[0]) }
         }
         let repeats: [(stamp: Stamp, first: Stamp)] = requests.flatMap { effects in
-            effects.dropFirst().map { ($0.stamp, effects[0].date) }
+            effects.dropFirst().map { ($0.stamp, $0.date(after: effects[0])) }
         }
-        for (stamp, first) in repeats.sorted(by: { $0.stamp < $1.stamp }) where canDate(stamp, to: first, in: versions) {
+        for (stamp, first) in repeats.sorted(by: { $0.stamp < $1.stamp }) where canDate(stamp, to: first, in: versions)
+        {
             add(stamp, for: first)
         }
         guard !isEmpty else { return }
@@ -77,7 +78,8 @@ struct StampAliases {
     /// The registers that name the aliases among these stamps. They are null, so no read shows them.
     func registers(for stamps: Set<Stamp>, life: Stamp) -> [Field] {
         let times: Set<HybridTime> = Set(stamps.filter { $0.origin == UserRecord.seenEnd }.map(\.time))
-        return originals.keys.filter { stamps.contains($0) || stamps.contains($0.asEnd) || times.contains($0.time) }.map {
+        return originals.keys.filter { stamps.contains($0) || stamps.contains($0.asEnd) || times.contains($0.time) }.map
+        {
             Field(name: (Self.prefix + $0.digits + self[$0].digits)[...], value: .null, stamp: .least, life: life)
         }
     }

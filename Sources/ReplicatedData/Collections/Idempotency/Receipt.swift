@@ -88,10 +88,18 @@ extension Receipt.Effect {
     /// When it was executed. One that has found nothing to change has no stamp of its own.
     var date: Stamp { stamp.time == .zero ? receiptStamp : stamp }
 
+    /// The stamp that this repeat stands for. An undo may delete on one node and not on another, and the first one counts.
+    func date(after first: Self) -> Stamp {
+        let deletes: Bool = steps.last?.status == .deleted
+        guard deletes != (first.steps.last?.status == .deleted), first.life.time > .zero else { return first.date }
+        let next: Stamp = deletes ? first.life : first.stamp
+        return Stamp(time: HybridTime(rawValue: next.time.rawValue - 1), origin: next.origin)
+    }
+
     /// The effect with the shares of its increments in other lives.
-    func movingIncrements(to life: (Stamp) -> Stamp) -> Self {
+    func movingIncrements(to life: (Receipt.Increment) -> Stamp) -> Self {
         var moved: Self = self
-        for index in increments.indices { moved.increments[index].life = life(increments[index].life) }
+        for index in increments.indices { moved.increments[index].life = life(increments[index]) }
         return moved
     }
 

@@ -91,7 +91,8 @@ extension RecordWriter {
 
     /// Gives new records their ids, and finds those of an earlier execution without its receipt. That is either still to
     /// come, or it has expired. `isReceiptAlive` is `nil` if the node has none.
-    private func findCreates(by key: IdempotencyKey, isReceiptAlive: Bool?, _ progress: inout Progress) throws(Failure) {
+    private func findCreates(by key: IdempotencyKey, isReceiptAlive: Bool?, _ progress: inout Progress) throws(Failure)
+    {
         var isOver: Bool = false
         for index in progress.writes.indices where progress.replays[index] == nil {
             let write: RecordWrite = progress.writes[index]
@@ -157,7 +158,9 @@ extension RecordWriter {
 
 extension RecordWrite {
     /// For a replay without a receipt.
-    fileprivate var usualStatus: Replay.Status { action == .delete ? .deleted : action == .create ? .created : .updated }
+    fileprivate var usualStatus: Replay.Status {
+        action == .delete ? .deleted : action == .create ? .created : .updated
+    }
 
     /// The write with the trace by which merges know a repeat.
     fileprivate func keyed(by key: IdempotencyKey) -> RecordWrite {

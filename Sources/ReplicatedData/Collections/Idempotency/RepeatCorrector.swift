@@ -169,7 +169,9 @@ extension RepeatCorrector {
     }
 
     private mutating func withdraw(_ conflict: Conflict) throws(Failure) {
-        guard let (stored, row) = try latest(conflict.ownKey), let own = row.record, Conflict(own) != nil else { return }
+        guard let (stored, row) = try latest(conflict.ownKey), let own = row.record, Conflict(own) != nil else {
+            return
+        }
         try store(correction: EncodedRow(Conflict.withdrawal(of: own, by: nodeID)), over: stored)
     }
 
@@ -190,7 +192,9 @@ extension RepeatCorrector {
                 else { continue }
                 let others: [Stamp] = effect.equals(for: conflict, among: effects)
                 guard
-                    others.contains(where: { other in conflict.seen.contains { $0.origin == other.origin && $0 >= other } })
+                    others.contains(where: { other in
+                        conflict.seen.contains { $0.origin == other.origin && $0 >= other }
+                    })
                         || standing.contains(where: { $0.field == conflict.field && others.contains($0.stamp) })
                 else {
                     standing.append(conflict)
@@ -220,9 +224,16 @@ extension UserRecord {
     fileprivate func placing(_ requests: [[Receipt.Effect]], _ earlier: StampAliases) -> [[Receipt.Effect]] {
         guard hasAliases else { return requests }
         let own = StampAliases(in: [self])
-        let places: [Stamp: [Stamp]] = Dictionary(grouping: lives) { earlier.life(own[$0]) }
         return requests.map { effects in
-            effects.map { $0.movingIncrements { $0 < since ? places[earlier.life($0)]?.min() ?? $0 : $0 } }
+            effects.map { (effect: Receipt.Effect) -> Receipt.Effect in
+                effect.movingIncrements { (increment: Receipt.Increment) -> Stamp in
+                    let share: Field? = entries.shown(EntryKind.share.name(increment.field, effect.header.writer))
+                    guard let life = share?.life, earlier.life(own[life]) == earlier.life(increment.life) else {
+                        return increment.life
+                    }
+                    return life
+                }
+            }
         }
     }
 }
