@@ -10,7 +10,8 @@ Like invariants.py, this must import neither the ideal node nor its merge.
 import collections
 import dataclasses
 import enum
-from collections.abc import Iterator
+import itertools
+from collections.abc import Collection, Iterable, Iterator
 
 from harness.clients import Record
 
@@ -196,10 +197,28 @@ class Ledger:
         return Fate.EXPIRED if has_expired else None
 
     def totals_with(self, executions: set[Request], requests: frozenset[Request]) -> set[int]:
-        """A trace has a counter's total. These are the ones that nodes have shown which had the request."""
+        """A trace has a counter's total. These are the ones that nodes can have shown which had the request.
+
+        While two sides meet, a node may merge any version of the one with any of the other.
+        """
+        def added(some: Iterable[Request]) -> int:
+            return sum({one.receipt or one: one.add for one in some}.values())
+
         shown = [({one, *one.seen}, one.after) for one in requests if one.after]
         shown += self.merges[next(iter(executions)).key]
-        return {record[COUNTER] for known, record in shown if not executions.isdisjoint(known)}
+        own = [(known, record[COUNTER]) for known, record in shown if not executions.isdisjoint(known)]
+        others = [({one, *one.seen}, one.after[COUNTER]) for one in requests if one.after]
+        totals = {total for _, total in own}
+        for (known, total), (other, its_total) in itertools.product(own, others):
+            if executions.isdisjoint(other) and not other <= known:
+                totals |= {total + added(news(other, known)), its_total + added(news(known, other))}
+        return totals
+
+
+def news(requests: Collection[Request], known: Collection[Request]) -> list[Request]:
+    """Those of which no execution is known."""
+    names = {one.receipt or one for one in known}
+    return [one for one in requests if (one.receipt or one) not in names]
 
 
 def is_shown(value: Value, found: Record | None) -> bool:

@@ -3,6 +3,7 @@
 import dataclasses
 import json
 import random
+import re
 import time
 from collections.abc import Callable
 from typing import Any
@@ -128,7 +129,7 @@ class Turn:
         is_keyed = self.receipt and not request.startswith("GET")
         if is_keyed:
             headers = {"Idempotency-Key": self.receipt[1], **(headers or {})}
-        said = [f"{json.dumps(part):.600}" for part in [body, headers] if part]
+        said = [f"{re.sub('0{100,}', '…', json.dumps(part)):.900}" for part in [body, headers] if part]
         self.world.tell(" ".join([self.host.name, self.caller, request, *said]))
         try:
             answer = self.host.client(self.caller).send(request, body, headers)
