@@ -83,7 +83,7 @@ def test_each_integer_stays_exact_or_throws(node: Node, program: Program) -> Non
             (await answer("/api/products/a/history"))[0].record.serial,
             (await products.list({ _total: "min:serial" }))[0].min_serial,
             (await products.patch("b", { stock: { $add: serial } })).stock,
-            (await client.batch([{ method: "PATCH", url: "/api/products/b", body: { tree: [serial] } }]))[0].body.tree[0],
+            (await client.batch([{ method: "PUT", url: "/api/products/c", body: { tree: serial } }]))[0].body.tree,
             await products.create({ id: "a" }).catch((error) => error.problem.record.serial),
             await failure(products.patch("a", { serial: Number(serial) })),
             await failure(products.list({ serial: Number(serial) })),
@@ -147,7 +147,8 @@ def test_a_missed_write_concern_and_a_lost_sync_token_throw(tmp_path: pathlib.Pa
                 products.create({ id: "a", stock: 1 }).catch((error) => error),
                 products.put("b", {}, { allowMissedConcern: true }),
             ]);
-            return [[error.status, error.isWritten, error.replicas, error.result?.stock], allowed.id, client.syncToken];""")
+            const { status, isWritten, replicas, result } = error;
+            return [[status, isWritten, replicas, result?.stock], allowed.id, client.syncToken];""")
         assert (missed, allowed) == ([202, True, 1, 1], "b")
         first.kill()
         second.start_ready()
