@@ -313,6 +313,7 @@ def test_the_command_records_takes_a_key(pair):
         return subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_SECONDS)
 
     client, put, remove = Client(pair[0]), ["--idempotency-key", "put-1"], ["--idempotency-key", "rm-1"]
+    client.expect(204, f"DELETE {TEA}")
     assert records("put", "products", "tea", json.dumps({"stock": 5}), *put).returncode == 0
     client.expect(200, f"PATCH {TEA}", SELL)
     assert records("put", "products", "tea", json.dumps({"stock": 5}), *put).returncode == 0

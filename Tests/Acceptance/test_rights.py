@@ -332,10 +332,10 @@ def test_a_refused_request_takes_its_batch_along(node):
 
 def test_only_a_wider_role_chooses_the_time_of_a_create(node):
     ann, body = user(node, "ann", "red"), {"created_at": "2999-01-01T00:00:00.000Z"}
-    for status in [201, 200]:
-        assert ann.expect(status, "PUT /api/cards/ann:red:b", body).json["created_at"] < "2999"
-    for request in ["POST /api/cards", "PATCH /api/cards/ann:red:c?create=true"]:
-        assert ann.send(request, body).json.get("created_at", "") < "2999"
+    for request in [
+        "PUT /api/cards/ann:red:b", f"PUT {CARD}", "POST /api/cards", "PATCH /api/cards/ann:red:c?create=true"
+    ]:
+        assert locations(ann.expect(422, request, body)) == ["body.created_at"]
     assert staff(node).expect(201, "PUT /api/cards/b", body).json["created_at"] == body["created_at"]
 
 

@@ -25,10 +25,12 @@ struct IdempotencyKeyTests {
         try await node.run {
             try await products.put(Product(id: "tea", stock: 100))
             let version = try await products.history(of: "tea")[0].version
+            let tag = try await products.entry("tea")?.version
             var created: Set<String?> = []
             for _ in 0..<2 {
+                try await products.withIdempotencyKey("put").put(Product(id: "tea", stock: 50), ifVersion: tag)
                 try await products.withIdempotencyKey("undo").undo("tea", toVersion: version)
-                try await products.withIdempotencyKey("put").put(Product(id: "tea", stock: 50))
+                try await products.withIdempotencyKey("set").update("tea", set: ["stock": 50])
                 try await products.withIdempotencyKey("add").update("tea", set: ["stock": Node.FieldOperation.add(-2)])
                 try await products.withIdempotencyKey("change").update("tea") { tea in
                     guard tea.stock >= 48 else { throw CancellationError() }
@@ -38,13 +40,13 @@ struct IdempotencyKeyTests {
                 #expect(try await products.get("tea")?.stock == 45)
             }
             #expect(try await products.count() == 2 && created.count == 1)
-            for key in ["add", ""] {
+            for key in ["add", "", "Süd", "a\tb"] {
                 let error = try await failure { try await products.withIdempotencyKey(key).delete("tea") }
                 #expect(error.code == .invalid && error.faults.map(\.field) == ["Idempotency-Key"])
             }
             for _ in 0..<2 { #expect(try await products.withIdempotencyKey("delete").delete("tea")) }
             let gone = try await failure {
-                try await products.withIdempotencyKey("put").put(Product(id: "tea", stock: 50))
+                try await products.withIdempotencyKey("put").put(Product(id: "tea", stock: 50), ifVersion: tag)
             }
             #expect(try await products.count() == 1 && gone.code == .notFound)
         }

@@ -57,7 +57,12 @@ struct MergingTests {
             for product in [first, second, nil] {
                 // Versions of one millisecond have the same time.
                 try await Task.sleep(for: .milliseconds(5))
-                if let product { try await products.put(product) } else { try await products.delete("tea") }
+                let version = try await products.entry("tea")?.version
+                if let product {
+                    try await products.put(product, ifVersion: version)
+                } else {
+                    try await products.delete("tea")
+                }
             }
             let versions = try await products.history(of: "tea")
             try #require(versions.map(\.record) == [nil, second, first])
@@ -71,7 +76,7 @@ struct MergingTests {
             for version in try await products.history(of: "tea").reversed() {
                 #expect(try await products.undo("tea", toVersion: version.version) == version.record)
             }
-            try await products.put(second)
+            try await products.put(second, ifVersion: products.entry("tea")?.version)
             let mixed = Product(price: 1, stock: 4, tags: ["a"])
             #expect(try await products.undo("tea", to: versions[2].at, fields: ["price"]) == mixed)
             #expect(try await products.undo("tea", toVersion: versions[1].version, fields: ["price"]) == second)

@@ -127,7 +127,8 @@ struct ListParameterTests {
     func formatsAndTimes() async throws {
         try await expect(
             """
-            PUT /api/people/a {"mail": "a+b@example.org", "page": "urn:isbn:0", "changed": "2001-01-01T00:00:00Z"} -> 201
+            PUT /api/people/a {"changed": "2001-01-01T00:00:00Z"} -> 422 body.changed
+            PUT /api/people/a {"mail": "a+b@example.org", "page": "urn:isbn:0"} -> 201
             GET /api/people?changed:gt=2002-01-01T00:00:00Z&fields=id -> 200 [{"id":"a"}]
             PATCH /api/people/a {"mail": "a@example"} -> 422 name@example.org
             PATCH /api/people/a {"mail": "a b@example.org"} -> 422 body.mail
