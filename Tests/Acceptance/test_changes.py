@@ -418,7 +418,8 @@ def test_the_nightly_job_of_the_manual(tmp_path):
 
         Client(node).load("products", [{"id": f"p{number}"} for number in range(1_200)])
         run_job()
-        put(node, "p1", "new")
+        node.ask("PATCH", "/api/products/p1", {"name": "p1", "stock": 1})
+        put(node, "new")
         node.ask("DELETE", "/api/products/p2")
         run_job()
         drop(node, "products")

@@ -173,7 +173,8 @@ def repeated_value(a, b):
     yield
     a.patch(price=400)
     tag = b.get(b.path).headers["ETag"]
-    assert b.put(name="Tea", price=350).headers["ETag"] != tag
+    assert b.put(name="Tea", price=350).headers["ETag"] == tag
+    assert b.patch(price=350).headers["ETag"] != tag
     yield
     a.shows(price=350)
     a.has_lost(price=400)

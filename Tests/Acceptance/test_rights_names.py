@@ -91,7 +91,7 @@ def test_an_undo_gives_no_record_to_another(node):
         client.expect(403, f"POST {path}/undo", anns)
 
 
-def test_each_write_names_its_caller_whatever_it_sends(node):
+def test_each_write_names_its_caller_and_takes_no_other_name(node):
     path, forged = "/api/signed/a", {"changed_by": "mallory"}
     callers = {
         "ann": user(node, "ann"), "staff": Client(node, LOGIN.token(None, "other", "staff")), "public": Client(node),
@@ -100,20 +100,25 @@ def test_each_write_names_its_caller_whatever_it_sends(node):
     user(node, "ben").expect(201, f"PUT {path}", {})
     first = {"to": moment()}
     for request, body in [
-        ("POST /api/signed", forged), (f"PUT {path}", forged), (f"PUT {path}", {}), (f"PATCH {path}", forged),
-        (f"PATCH {path}", {"changed_by": None}), (f"PATCH {path}", {"likes": {"$add": 1}}),
+        ("POST /api/signed", forged), (f"PUT {path}", forged), (f"PATCH {path}", forged),
+        (f"PATCH {path}", {"changed_by": None}), ("POST /api/_batch", batch((f"PATCH {path}", forged))),
+    ]:
+        assert {client.send(request, body).status for client in callers.values()} == {422}, request
+    for request, body in [
+        ("POST /api/signed", {}), (f"PUT {path}", {}), (f"PATCH {path}", {"likes": {"$add": 1}}),
         (f"PATCH {path}?create=true", {}), (f"POST {path}/undo", first),
         (f"POST {path}/undo", first | {"fields": ["changed_by"]}),
     ]:
         assert [client.send(request, body).json["changed_by"] for client in callers.values()] == [*callers], request
     for name, client in callers.items():
-        [response] = client.expect(200, "POST /api/_batch", batch((f"PATCH {path}", forged))).json["responses"]
+        own = {"changed_by": name}
+        [response] = client.expect(200, "POST /api/_batch", batch((f"PATCH {path}", own))).json["responses"]
         assert response["body"]["changed_by"] == name
     versions = callers["ann"].get(f"{path}/history?limit={len(callers)}").json
     assert [version["record"]["changed_by"] for version in reversed(versions)] == [*callers]
     callers["ann"].expect(204, f"DELETE {path}")
     assert callers["staff"].expect(200, f"POST {path}/undo", first).json["changed_by"] == "staff"
-    assert Client(node).expect(201, "POST /api/open", forged).json["changed_by"] == "public"
+    assert Client(node).expect(201, "POST /api/open", {}).json["changed_by"] == "public"
     assert node.ask("GET", "/api")[-1]["fields"]["changed_by"]["auto"] == "user"
 
 

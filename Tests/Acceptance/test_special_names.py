@@ -25,7 +25,7 @@ RECORD = dict.fromkeys(FIELDS, "tea") | {"tags": ["red"], "stock": 1}
 def use(node, names):
     client = Client(node, ADMIN)
     for name in names:
-        client.send(f"PUT /api/{name}/a", RECORD)
+        client.send(f"PATCH /api/{name}/a?create=true", RECORD)
         assert client.expect(200, f"PATCH /api/{name}/a", {"stock": {"$add": 1}}).json["stock"] > 1
         for query in ["q=tea", "tags:contains=red", "name=tea&sort=rowid"]:
             assert client.get(f"/api/{name}?{query}").ids == ["a"]
