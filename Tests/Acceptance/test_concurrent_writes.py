@@ -306,9 +306,9 @@ def total_that_is_put_back(a, b):
     a.create(**TEA)
     yield
     a.add(stock=-20)
-    b.put(**a.get(a.path).json)
+    b.expect(428, f"PUT {b.path}", a.get(a.path).json)
     yield
-    a.shows(stock=60)
+    a.shows(stock=80)
 
 
 @script()
