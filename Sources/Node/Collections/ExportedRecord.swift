@@ -52,7 +52,9 @@ package struct ExportedRecord: Sendable {
     /// `nil` unless the line is as an export of this collection has written it.
     package init?(line: JSONObject, of collection: String) {
         var stored: JSONObject = line.object(Self.member)
-        guard line.members.last?.name == Self.member, let check = stored.members.popLast()?.value else { return nil }
+        guard line.members.last?.name == Self.member, stored.members.last?.name == "check",
+            let check = stored.members.popLast()?.value
+        else { return nil }
         var text: ByteBuffer = ByteBuffer()
         let shown: JSONObject = JSONObject(line.members.dropLast().map { ($0.name, $0.value) })
         guard check == .string(Self.write(shown, stored, of: collection, to: &text)),
