@@ -81,7 +81,8 @@ def test_a_removed_history_returns_whole_and_only_0s_erases_it(way):
     with serving(history="1h") as [node]:
         write(node, 1, 2)
         change(node, way, orders())
-        assert Client(node).send("GET /api/orders/a/history").status == 404
+        has(Client(node).expect(404, "GET /api/orders/a/history").text, "orders keeps no history")
+        has(Client(node).expect(404, "POST /api/orders/a/undo", {"to": "1m"}).text, "orders keeps no history")
         write(node, 3)
         change(node, way, orders(history="1h"))
         assert versions(node) == [3, 2, 1]
@@ -241,7 +242,10 @@ def test_apply_needs_force_for_a_loss_and_for_nothing_else():
         before = node.info()["fingerprint"], command(node, "declare")
         for members in [*LOSSES.values(), {"history": "0s"}]:
             file = {"orders": BEFORE | members}
-            has(apply(node, file)[0], "add --force")
+            output = apply(node, file)[0]
+            has(output, "add --force")
+            warnings = [line.lower().split(" (")[0].rstrip(".") for line in output.splitlines() if "Warning" in line]
+            assert len(set(warnings)) == len(warnings)
             has(apply(node, file, "--yes", status=1)[1], "orders", "add --force", "Nothing is changed")
             body = {"yaml": json.dumps({"collections": file})}
             status, text = node.request("PUT", "/admin/declarations", body)

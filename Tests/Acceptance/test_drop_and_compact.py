@@ -79,6 +79,56 @@ def test_a_forced_drop_leaves_only_the_unseen_writes(sites: list[Node], steps: s
     assert office.ask("GET", TEA)["stock"] == 95
 
 
+def test_a_second_rescue_keeps_the_first_copy(sites: list[Node]) -> None:
+    office, depot = sites
+
+    def stocks(*options: str) -> list[int]:
+        return [json.loads(line)["stock"] for line in command(depot, "rescued", "list", *options)[0].splitlines()]
+
+    for sale in [-7, -9, None]:
+        command(office, *DROP, "--force")
+        depot.start()
+        await_settled(sites)
+        if sale:
+            office.ask("PUT", f"{TEA}?w=all", {"stock": 100})
+            office.stop()
+            depot.ask("PATCH", TEA, {"stock": {"$add": sale}})
+            depot.stop()
+            office.start_ready()
+    assert stocks() == stocks("--collection", "products") == [91, 93, 95]
+    assert stocks("--collection", "notes") == stocks("--collection", "product") == []
+    has(command(depot, "rescued", "restore", "--all", "--force", status=1)[0], "Restored: 1. Still rescued: 2")
+    assert depot.ask("GET", TEA)["stock"] == 91 and stocks() == [93, 95]
+    has(command(depot, "rescued", "drop", "tea", "--collection", "products")[0], "Still rescued: 0")
+
+
+def test_a_mistyped_name_is_no_drop() -> None:
+    with cluster(1, {"collections": COLLECTIONS}) as [node]:
+        node.ask("PUT", TEA, {})
+        for options in [[], ["--yes"], ["--yes"]]:
+            has(command(node, "drop", "--collection", "product", *options, status=1)[1], "no node declares", "'product'")
+        command(node, "drop", "--collection", "notes", "--yes")
+        node.stop()
+        node.settings["collections"] = {"notes": COLLECTIONS["notes"]}
+        node.start_ready()
+        for records in ["1 record", "0 records"]:
+            has(command(node, *DROP)[0], records)
+
+
+def test_status_counts_the_conflicts(sites: list[Node]) -> None:
+    office, depot = sites
+    assert "conflict" not in command(office, "status")[0]
+    office.ask("DELETE", TEA)
+    depot.start()
+    await_settled(sites)
+    eventually("the conflict is counted", lambda: office.info().get("conflicts") == 1)
+    office.stop()
+    office.start_ready()
+    eventually("status names it", lambda: "1 conflict " in command(office, "status")[0])
+    office.ask("POST", "/api/_conflicts/dismiss", {"collection": "products", "id": "tea", "field": "stock"})
+    assert "conflict" not in command(office, "status")[0]
+
+
 def test_a_forced_compaction_leaves_the_unseen_writes(sites: list[Node]) -> None:
     office, depot = sites
     for key in ["mate", "tea"]:

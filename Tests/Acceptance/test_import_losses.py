@@ -142,6 +142,28 @@ def test_rows_without_ids_go_only_into_an_empty_collection(node: Node) -> None:
         has(command(node, "import", "--collection", "votes", text=text)[0], summary)
 
 
+def test_the_route_refuses_rows_without_ids_too() -> None:
+    with node_with(DECLARATIONS) as (node, _):
+        client, body = Client(node), {"records": [{"name": "Tea"}]}
+        for name in ["products", "votes", "votes"]:
+            client.expect(200, f"POST /admin/import/{name}", body)
+        route = "POST /admin/import/products"
+        for status, more in [(409, {}), (200, {"dry_run": True})]:
+            assert [loss["cause"] for loss in client.expect(status, route, body | more).json["losses"]] == ["doubled_rows"]
+        assert len(client.get("/api/products").ids) == 1
+        assert client.expect(200, route, body | {"force": True}).json["created"] == 1
+
+
+@pytest.mark.parametrize("numbers, are_row_numbers", [
+    ("0 1 2", True), ("1 2 3", True), ("1 1 2", False), ("0 2 3", False), ("1 0 1", False), ("0 0 0", False),
+    ("1 02 3", False),
+])
+def test_only_row_numbers_need_no_heading(node: Node, numbers: str, are_row_numbers: bool) -> None:
+    text = ",id,name\n" + "".join(f"{number},{name},A\n" for number, name in zip(numbers.split(), "abc", strict=True))
+    output = command(node, "import", "--collection", "empty", "--dry-run", "--json", text=text)[0]
+    assert ("column 1" not in output) == are_row_numbers
+
+
 @pytest.mark.parametrize("text, part", [
     ("id,name,colour\na,A,\nb,B,red\n", "'colour'"), ('{"id": "a"}\n{"id": "b", "colour": 0}\n', "'colour'"),
     ("id,weight\na,1.9\nb,1.10\n", "'1.10'"), ("id,weight\na,12345678901234567891\n", "round"),

@@ -130,11 +130,12 @@ def test_defaults_are_filled_and_nothing_else_is_written():
         cursor = node.ask("GET", "/api/_changes?collection=items")["cursor"]
         found = results(migrate(node, "--yes"))
         assert found["unit", "cleared"] == [cleared] and len(found["code", "key"]) == 3
-        assert found["stock", "added"] == [edited] and sorted(found["stock", "filled"]) == sorted([plain, cleared])
+        assert found["stock", "counted"] == [edited] and sorted(found["stock", "filled"]) == sorted([plain, cleared])
         filled = {"size": "M", "stock": 100, "tags": ["new"]}
-        expected = {plain: filled | {"unit": "kg"}, cleared: filled, edited: {"stock": 97}}
+        expected = {plain: filled | {"unit": "kg"}, cleared: filled}
         changes = node.ask("GET", f"/api/_changes?collection=items&after={cursor}")["changes"]
-        assert {one["id"]: one["record"] for one in changes} == {name: before[name] | expected[name] for name in before}
+        assert {one["id"]: one["record"] for one in changes} == {name: before[name] | expected[name] for name in expected}
+        assert node.ask("GET", f"/api/items/{edited}") == before[edited]
         assert migrate(node, "--yes")["changed"] == 0
 
 
@@ -143,9 +144,9 @@ def test_imported_lives_are_extended_and_never_shortened(ttl):
     with items({"total": "integer"}, ttl=ttl or "never") as [node]:
         now = datetime.datetime.now(datetime.timezone.utc)
         ends = {"plain": now + datetime.timedelta(hours=1), "long": now + datetime.timedelta(days=900)}
-        # Without `created_at`, the file would choose the ends.
+        # So the command sends the lines of an export. Any other file would choose these ends.
         lines = [
-            {"id": name, "created_at": "2026-01-02T03:04:05Z", "expires_at": end.isoformat(timespec="milliseconds")}
+            {"id": name, "expires_at": end.isoformat(timespec="milliseconds"), "_stored": {"expiry": "declared"}}
             for name, end in ends.items()
         ]
         command(node, "import", "-", "--collection", "items", text="\n".join(map(json.dumps, lines)))
@@ -274,7 +275,7 @@ def test_two_nodes_that_migrate_apart_count_once():
 
         apart(nodes, sell_around_a_migration, sell_around_a_migration)
         for node in nodes:
-            assert values(node, "items") == [["a", 96, 6, 46]]
+            assert values(node, "items") == [["a", 96, -4, 46]]
             assert node.ask("GET", "/api/_conflicts") == []
             assert migrate(node)["changed"] == 0
 

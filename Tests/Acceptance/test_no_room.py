@@ -237,3 +237,25 @@ def test_waiting_rows_hold_up_only_their_collection(tmp_path: pathlib.Path) -> N
         kinds = [warning["kind"] for warning in node.info()["warnings"]]
         require(node.info().get("waiting_edits"), "the requests have waited for all rows")
         assert "waiting_edits" in kinds
+
+
+def test_sweeps_go_on_while_longer_lives_wait_for_room(tmp_path: pathlib.Path) -> None:
+    with Node(tmp_path, "peer") as peer, Node(tmp_path, "node") as node, files.on_disk(node, 32):
+        for each in [node, peer]:
+            each.settings["collections"] = {"orders": {"fields": {}, "ttl": "1h"}, "visits": {"fields": {}, "ttl": "3s"}}
+        start_cluster([node, peer], executable())
+        Client(node).load("orders", [{"id": f"o{number:04}"} for number in range(1_000)])
+        await_equal([node, peer])
+        node.stop()
+        # Clients stop at the reserve of 1 MiB, and peers at half of it.
+        filler = leave_free(node, 900 << 10)
+        node.settings["collections"]["orders"]["ttl"] = "9d"
+        node.start_ready()
+        Client(node).expect(507, "PUT /api/visits/own", {})
+        await_equal([node, peer])
+        peer.ask("PUT", "/api/visits/a?w=all", {})
+        eventually("the visit is swept", lambda: query(node.database, "SELECT count(*) FROM visits") == [0])
+        short = "SELECT count(*) FROM orders WHERE expires_at < date('now', '+3 days')"
+        require(query(node.database, short) != [0], "the extension has not waited")
+        filler.unlink()
+        eventually("all lives are extended", lambda: query(node.database, short) == [0])

@@ -35,7 +35,9 @@ struct TestFile {
         fields = declaration.fields.map { "\($0.name): \($0.type)" }
         var file: CollectionFile = try CollectionFile(source, into: declaration)
         var objects: [JSONObject] = []
-        while case .object(let object)? = try file.next()?.json { objects.append(object) }
+        while case .object(let object)? = try file.next()?.json {
+            objects.append(JSONObject(object.pairs.filter { $0.name != "_stored" }.map { ($0.name, $0.value) }))
+        }
         notes = (proposal.notes.joined(separator: "\n"), file.notes.joined(separator: "\n"))
         self.objects = objects
     }
