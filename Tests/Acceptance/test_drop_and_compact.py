@@ -106,7 +106,8 @@ def test_a_mistyped_name_is_no_drop() -> None:
     with cluster(1, {"collections": COLLECTIONS}) as [node]:
         node.ask("PUT", TEA, {})
         for options in [[], ["--yes"], ["--yes"]]:
-            has(command(node, "drop", "--collection", "product", *options, status=1)[1], "no node declares", "'product'")
+            errors = command(node, "drop", "--collection", "product", *options, status=1)[1]
+            has(errors, "no node declares", "'product'")
         command(node, "drop", "--collection", "notes", "--yes")
         node.stop()
         node.settings["collections"] = {"notes": COLLECTIONS["notes"]}

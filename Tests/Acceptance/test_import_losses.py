@@ -149,7 +149,8 @@ def test_the_route_refuses_rows_without_ids_too() -> None:
             client.expect(200, f"POST /admin/import/{name}", body)
         route = "POST /admin/import/products"
         for status, more in [(409, {}), (200, {"dry_run": True})]:
-            assert [loss["cause"] for loss in client.expect(status, route, body | more).json["losses"]] == ["doubled_rows"]
+            losses = client.expect(status, route, body | more).json["losses"]
+            assert [loss["cause"] for loss in losses] == ["doubled_rows"]
         assert len(client.get("/api/products").ids) == 1
         assert client.expect(200, route, body | {"force": True}).json["created"] == 1
 

@@ -134,7 +134,7 @@ def test_defaults_are_filled_and_nothing_else_is_written():
         filled = {"size": "M", "stock": 100, "tags": ["new"]}
         expected = {plain: filled | {"unit": "kg"}, cleared: filled}
         changes = node.ask("GET", f"/api/_changes?collection=items&after={cursor}")["changes"]
-        assert {one["id"]: one["record"] for one in changes} == {name: before[name] | expected[name] for name in expected}
+        assert {one["id"]: one["record"] for one in changes} == {key: before[key] | expected[key] for key in expected}
         assert node.ask("GET", f"/api/items/{edited}") == before[edited]
         assert migrate(node, "--yes")["changed"] == 0
 

@@ -242,7 +242,9 @@ def test_waiting_rows_hold_up_only_their_collection(tmp_path: pathlib.Path) -> N
 def test_sweeps_go_on_while_longer_lives_wait_for_room(tmp_path: pathlib.Path) -> None:
     with Node(tmp_path, "peer") as peer, Node(tmp_path, "node") as node, files.on_disk(node, 32):
         for each in [node, peer]:
-            each.settings["collections"] = {"orders": {"fields": {}, "ttl": "1h"}, "visits": {"fields": {}, "ttl": "3s"}}
+            each.settings["collections"] = {
+                "orders": {"fields": {}, "ttl": "1h"}, "visits": {"fields": {}, "ttl": "3s"},
+            }
         start_cluster([node, peer], executable())
         Client(node).load("orders", [{"id": f"o{number:04}"} for number in range(1_000)])
         await_equal([node, peer])

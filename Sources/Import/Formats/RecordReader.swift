@@ -75,6 +75,9 @@ struct RecordReader {
         }
     }
 
+    /// See `TableReader.laterHeaderCount`.
+    var laterHeaderCount: Int { if case .table(let table) = format { table.laterHeaderCount } else { 0 } }
+
     /// See `TableReader.endsOpen`.
     var endsOpen: Bool { if case .table(let table) = format { table.endsOpen } else { false } }
 

@@ -60,6 +60,8 @@ struct TableReader {
     private(set) var columns: [String] = []
     /// Whether neither a quote nor a line end shows that the last cell so far is whole.
     private(set) var endsOpen: Bool = false
+    /// The headers so far that have followed the first one, as in files that were joined.
+    private(set) var laterHeaderCount: Int = 0
     private let input: TextInput
     private let names: FieldNames
     /// The cells of the header as they are written. Empty where the user has ruled out a second header.
@@ -134,6 +136,7 @@ struct TableReader {
             }
             if hasRowNames, cells == headings.dropFirst() {
                 note(.repeatedHeader, line)
+                laterHeaderCount += 1
                 continue
             }
             // Files that were joined repeat their header. Few such files begin with a part that has no rows.
@@ -142,6 +145,7 @@ struct TableReader {
                 if names.isOfCollection { note(kind, line) }
                 if kind != .likeHeader || !names.isOfCollection {
                     try adopt(cells, line: line)
+                    laterHeaderCount += 1
                     continue
                 }
             }

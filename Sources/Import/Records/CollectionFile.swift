@@ -43,8 +43,8 @@ package struct CollectionFile {
     private var table: SavedTable?
     /// The first of the columns without a field that have had a value.
     private var omittedColumns: [String] = []
-    /// 0 or 1, if the first column has no heading and begins with that.
-    private var firstRowNumber: Int?
+    /// The last number in a first column without a heading, and the `laterHeaderCount` of its row.
+    private var rowNumber: (last: Int, part: Int)?
     private var changedNumbers = ChangedNumbers()
     private var hasExportedLines: Bool = false
     private var skippedCount: Int = 0
@@ -203,10 +203,15 @@ package struct CollectionFile {
         else { return }
         // An option has put the file's own ids aside.
         if column.name.lowercased() == "id", reading.makesNewIDs || reading.idColumn != nil { return }
-        // R and pandas number the rows in a first column without a heading.
-        if column.name == "column 1", reading.dialect.headerLine != 0 {
-            if count == 1, column.cell == "0" || column.cell == "1" { firstRowNumber = Int(column.cell) }
-            if let first = firstRowNumber, column.cell == "\(first + count - 1)" { return }
+        // R and pandas number the rows in a first column without a heading. Each of several joined files may begin anew.
+        if column.name == "column 1", reading.dialect.headerLine != 0, let number = Int(column.cell),
+            column.cell == "\(number)"
+        {
+            let begins: Bool = rowNumber.map { $0.part != reader.laterHeaderCount } ?? (count <= 1)
+            if begins && (0...1).contains(number) || rowNumber.map({ $0.last + 1 }) == number {
+                rowNumber = (number, reader.laterHeaderCount)
+                return
+            }
         }
         omittedColumns.append(column.name)
     }
