@@ -203,29 +203,34 @@ def test_a_disk_that_goes_back_corrects_nothing_twice(pair, way):
 
 
 @pytest.mark.parametrize("is_met", [False, True], ids=["apart", "met"])
-def test_a_key_ends_after_a_day_on_a_node_that_has_it(tmp_path, library, is_met):  # noqa: F811
+@pytest.mark.parametrize("days", [3, 9])
+def test_a_receipt_lasts_a_week_and_a_sale_with_a_record_needs_none(tmp_path, library, days, is_met):  # noqa: F811
     with Machine(tmp_path, "office", "udp", library) as office, Machine(tmp_path, "till", "udp", library) as till:
         for node in [office, till]:
             node.settings["collections"] = SHOP
             node.settings["cluster"]["seeds"] = [office.address, till.address]
-        client, key = meet(office, till), keyed()
+        client, sale, increment = meet(office, till), keyed(), keyed()
         client.expect(201, f"PUT {TEA}?w=all", {"stock": 100})
         if not is_met:
             till.stop()
-        client.expect(200, "POST /api/_batch", SALE, key)
+        client.expect(200, "POST /api/_batch", SALE, sale)
+        client.expect(200, f"PATCH {TEA}", {"stock": {"$add": -10}}, increment)
         office.stop()
         if is_met:
             till.stop()
-        office.set_clock(2 * DAY)
-        till.boot(2 * DAY)
+        office.set_clock(days * DAY)
+        till.boot(days * DAY)
         if is_met:
             office.start()
             await_settled([office, till])
-        eventually("the sale is new", lambda: not is_replay(till.client.expect(200, "POST /api/_batch", SALE, key)))
+        is_new = days > 7 or not is_met
+        again = functools.partial(till.client.expect, 200, f"PATCH {TEA}", {"stock": {"$add": -10}}, increment)
+        eventually("the increment is judged by its age", lambda: is_replay(again()) != is_new)
+        assert is_replay(till.client.expect(200, "POST /api/_batch", SALE, sale)) == is_met
         if not is_met:
             office.start()
         await_settled([office, till])
-        assert (stock(client), len(client.get("/api/sales").ids)) == ((96, 2) if is_met else (98, 1))
+        assert (stock(client), len(client.get("/api/sales").ids)) == (78 if is_met and is_new else 88, 1)
 
 
 def test_a_repeat_with_the_token_of_another_team_moves_no_record():

@@ -13,6 +13,7 @@ After a failure the nodes' logs and databases stay in the directory that the out
 import base64, contextlib, json, os, pathlib, shutil, sqlite3, tempfile, time
 
 import pytest
+from harness import races
 from harness.apart import apart
 from harness.writers import Clients
 from harness.record_client import COLLECTIONS
@@ -356,3 +357,23 @@ def test_late_edits_of_todos_converge(tmp_path: pathlib.Path, transport: str, ol
         await_settled(nodes)
         upgraded = race("upgraded", {})
         require(upgraded == [("new", False)] * 2, f"the upgraded nodes show {upgraded}")
+
+
+@pytest.mark.parametrize("late", ["old", "new"])
+def test_repeats_and_assignments_converge(tmp_path: pathlib.Path, transport: str, old: str, late: str) -> None:
+    """The new node corrects by ordinary writes, which the old one merges. A PUT of 0.8.0 leaves no trace of its kind."""
+    chosen = {name: race for name, race in races.RACES.items() if name != "a PUT after the repeat"}
+    with Node(tmp_path, "old", transport) as old_node, Node(tmp_path, "new", transport) as new_node:
+        nodes = [old_node, new_node]
+        for node, program in [(old_node, old), (new_node, executable())]:
+            node.settings["collections"] = races.ORDERS
+            node.settings["cluster"]["seeds"] = [seed.address for seed in nodes]
+            node.start(program)
+        await_settled(nodes)
+        second, first = nodes if late == "old" else reversed(nodes)
+        races.play(chosen, first, second, {old_node: old})
+        races.await_records(chosen, nodes)
+        old_node.stop()
+        old_node.start()
+        await_settled(nodes)
+        races.await_records(chosen, nodes)

@@ -55,6 +55,7 @@ struct MemoryDocumentTests {
             Bound(
                 "`DeltaInbox.maxParkedBytes` + `Rebuilding.maxRowBytes` + `ReplacedRegisters.maxBytes`",
                 DeltaInbox.maxParkedBytes + Rebuilding.maxRowBytes + ReplacedRegisters.maxBytes),
+            Bound("`ContestedMerges.maxBytes`", ContestedMerges.maxBytes),
             Bound("`PushQueues.maxBytes`", PushQueues.maxBytes),
             Bound(
                 "\(walks) × (2 × `ReadLimit.maxBytes` + `ReadLimit.sortedBytes`)",

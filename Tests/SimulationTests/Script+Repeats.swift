@@ -63,6 +63,28 @@ extension Script {
             world.hand(World.order, from: 1, to: 2)
             return world.closesShop() && world.orderText == "paid"
         },
+        Script(.contestedMerges, nodes: 2, "a refund stays, though the receipt of the repeat comes after its record") {
+            world in
+            world.openShop(cutting: [1])
+            var request = KeyedRequest(number: 9)
+            request.other = RecordWrite(.patch, Things.key(World.till), [(Things.text, FieldValue(.string("paid")))])
+            world.play(request, on: 0)
+            world.play(.update(text: "refunded", completed: nil), World.till, on: 0)
+            world.play(request, on: 1)
+            world.hand(World.till, from: 1, to: 0)
+            world.hand(request.key.receipt.text, from: 1, to: 0)
+            return world.nodes[0].replica.visible(World.till)?.text?.value == "refunded"
+        },
+        Script(.joinedOffsets, nodes: 2, "a sale that the losing assignment has seen does not count on top") { world in
+            world.openShop(cutting: [1])
+            world.play(.sale, on: 1)
+            for index in [1, 0] {
+                world.assign(64, to: World.till, on: index)
+                world.run(seconds: 0.5)
+            }
+            world.hand(World.till, from: 1, to: 0)
+            return world.count(on: 0) == 64
+        },
         Script(.repeatedDelete, nodes: 2, "an order stays deleted after a repeat behind a cut") { world in
             world.openShop(cutting: [1])
             world.play(.sale, on: 0)

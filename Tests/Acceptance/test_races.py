@@ -1,0 +1,41 @@
+"""Repeats and assignments on two nodes that are apart end as they would on one."""
+
+import pytest
+from harness import races
+from harness.apart import apart
+from harness.clients import Client, cluster
+
+
+@pytest.fixture(scope="module")
+def nodes():
+    with cluster(2, {"collections": races.ORDERS}) as pair:
+        races.play(races.RACES, *pair)
+        yield pair
+
+
+@pytest.mark.parametrize("name", races.RACES)
+def test_the_end_of(nodes, name):
+    for node in nodes:
+        found, right = races.ends(name, races.RACES[name], node)
+        assert found == right
+
+
+def test_each_origin_is_a_node(nodes):
+    for client in map(Client, nodes):
+        listed = client.get("/api/_conflicts").json + client.get("/api/_history?collection=orders").json
+        for name in races.RACES:
+            listed += client.get(f"{races.path_of(name)}/history").json
+        assert {one["origin"] for one in listed} == {node.name for node in nodes}
+
+
+def test_a_repeat_takes_no_chosen_life_back(nodes):
+    path, ends = "/api/orders/kept", []
+
+    def pay(node):
+        Client(node).expect(200, f"PATCH {path}?ttl=1h", {"status": "paid"}, {"Idempotency-Key": "pay"})
+        if node is nodes[0]:
+            ends.append(Client(node).expect(200, f"PATCH {path}?ttl=90d", {}).json["expires_at"])
+
+    Client(nodes[0]).expect(201, f"PUT {path}", {})
+    apart((nodes[0], pay), (nodes[1], pay))
+    assert [Client(node).get(path).json["expires_at"] for node in nodes] == ends * 2
