@@ -4,7 +4,7 @@ import dataclasses
 
 from .apart import apart
 from .clients import Client, Record
-from .nodes import Node, await_equal, eventually
+from .nodes import Node, await_equal, eventually, require
 
 ORDERS = {
     "orders": {
@@ -87,7 +87,8 @@ def play(races: dict[str, Race], first: Node, second: Node, programs: dict[Node,
         for name, race in races.items():
             for method, body, key in race.first if node is first else race.second:
                 headers = {"Idempotency-Key": f"{name} {key}"} if key else {}
-                Client(node).expect([200, 201, 204], f"{method} {path_of(name)}", body, headers)
+                answer = Client(node).send(f"{method} {path_of(name)}", body, headers)
+                require(answer.status in (200, 201, 204), f"{name}: {method} {body} got {answer.text}")
 
     for name, race in races.items():
         if race.start:
