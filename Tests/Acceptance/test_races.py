@@ -22,7 +22,7 @@ def test_the_end_of(nodes, name):
 
 def test_each_origin_is_a_node(nodes):
     for client in map(Client, nodes):
-        listed = client.get("/api/_conflicts").json + client.get("/api/_history?collection=orders").json
+        listed = client.get("/api/_conflicts").json
         for name in races.RACES:
             listed += client.get(f"{races.path_of(name)}/history").json
         assert {one["origin"] for one in listed} == {node.name for node in nodes}

@@ -52,7 +52,8 @@ extension UserRecord {
         let (early, late): (UserRecord, UserRecord) =
             presence.stamp < other.presence.stamp ? (self, other) : (other, self)
         guard early.presence.stamp < late.since, !late.hasAliases else { return true }
-        return !early.isDeleted && !late.hasMark(for: early.presence.stamp) && late.unmarkedUpTo == .zero
+        guard !early.isDeleted else { return early.since.time < late.since.time }
+        return !late.hasMark(for: early.presence.stamp) && late.unmarkedUpTo == .zero
     }
 
     /// Records travel whole. So a side that has replaced a write of some node has seen all its earlier writes too.

@@ -23,7 +23,7 @@ extension Remerge {
         }
         // A tombstone has the least stamp that ends the record, so it ends no later create.
         let since: Stamp = lives.values.min() ?? last
-        named.add(since.asEnd, for: ideal.since)
+        named.add(end: since, for: ideal.since)
         // The values keep their stamps, so each wins and loses as before.
         func kept(_ all: [Field]) -> [Field] {
             all.compactMap { register in lives[register.life].map { register.moved(to: register.stamp, life: $0) } }
@@ -36,6 +36,14 @@ extension Remerge {
 
     /// The record with the registers that should show, each just above the one that hides it.
     package func record(_ compaction: Compaction) -> UserRecord {
+        guard aliases.end(current.since).time < ideal.since.time else { return writingRegisters(compaction) }
+        // A repeated delete hides one from between its executions, which must go on keeping stale copies out.
+        var named: StampAliases = aliases
+        named.add(end: current.since, for: ideal.since)
+        return writingRegisters(compaction).writing(named.registers(for: [current.since], life: current.life))
+    }
+
+    private func writingRegisters(_ compaction: Compaction) -> UserRecord {
         guard !current.isDeleted else { return current }
         let due: [Field] = dueRegisters
         let revived: [Field] = ideal.entries.filter { entry in

@@ -78,7 +78,9 @@ package struct Remerge {
     /// The version with original stamps. If its own `since` then ends a life, that comes as a tombstone of its own.
     private func resolving(_ version: UserRecord) -> (UserRecord, end: UserRecord?) {
         let since: Stamp = aliases.end(version.since)
-        let tombstone = UserRecord(key: version.key, presence: Register(.deleted, since), marks: version.marks)
+        // With other stamps, a first create would look as if its marks were missing.
+        let marks: [Stamp] = version.marks + version.firstMarks + [.least]
+        let tombstone = UserRecord(key: version.key, presence: Register(.deleted, since), marks: marks)
         guard !version.isDeleted else { return (tombstone, nil) }
         func resolved(_ field: Field) -> Field {
             // A share or a note stands for many writes of its node.
@@ -90,7 +92,7 @@ package struct Remerge {
         let living = UserRecord(
             key: version.key, presence: Register(version.presence.value, lives[lives.count - 1]),
             since: isWhole ? since : .least, fields: version.fields.filter { !$0.isOfNoLife }.map(resolved),
-            entries: version.entries.map(resolved), marks: version.marks)
+            entries: version.entries.map(resolved), marks: marks)
         return (living, isWhole ? nil : tombstone)
     }
 }

@@ -8,23 +8,25 @@ struct StampAliases {
     typealias Field = UserRecord.Field
 
     private static let prefix: [UInt8] = Array("acs_as_".utf8)
+    private static let endPrefix: [UInt8] = Array("acs_as_end_".utf8)
     /// Of a stamp in base 36. Two of them fit into the name of a field.
     fileprivate static let digitCount: Int = 25
 
     /// Each value is less than its key.
     private var originals: [Stamp: Stamp] = [:]
+    /// For a `since`, the earlier ones that it hides. It stands for the latest of them.
+    private var ends: [Stamp: Set<Stamp>] = [:]
     /// The lives of repeated creates that a `PUT` has taken over, after a delete of the first record.
     private var takenOver: [Stamp: Stamp] = [:]
 
     /// Those that the versions name or prove, and those of the requests. Each request has its effects in order.
     init(in versions: [UserRecord], requests: [[Receipt.Effect]] = []) {
         for register in versions.flatMap(\.fields) where Self.isAlias(register) {
-            let digits: ArraySlice<UInt8> = register.name.dropFirst(Self.prefix.count)
-            if let alias = Stamp(digits: digits.prefix(Self.digitCount)),
+            let digits: ArraySlice<UInt8> = register.name.suffix(2 * Self.digitCount)
+            guard let alias = Stamp(digits: digits.prefix(Self.digitCount)),
                 let original = Stamp(digits: digits.dropFirst(Self.digitCount))
-            {
-                add(alias, for: original)
-            }
+            else { continue }
+            if register.name.starts(with: Self.endPrefix) { add(end: alias, for: original) } else { add(alias, for: original) }
         }
         // A key may have been used again after a delete, so only lives that stand side by side prove a repeat.
         let since: Stamp = versions.reduce(.least) { max($0, $1.since) }
@@ -49,7 +51,7 @@ struct StampAliases {
         }
     }
 
-    var isEmpty: Bool { originals.isEmpty }
+    var isEmpty: Bool { originals.isEmpty && ends.isEmpty }
 
     /// All aliases.
     var stamps: some Collection<Stamp> { originals.keys }
@@ -63,25 +65,32 @@ struct StampAliases {
 
     /// What a `since` stands for.
     func end(_ since: Stamp) -> Stamp {
-        if let original = originals[since.asEnd] { return end(original) }
+        if let hidden = ends[since]?.map(end).max() { return hidden }
         guard since.origin == UserRecord.seenEnd else { return self[since] }
         // A create has only the time of the life or the tombstone that it has replaced.
-        let replaced: [Stamp] = originals.keys.filter { $0.time == since.time && !$0.origin.isOfAliases }
-        return replaced.map { Stamp(time: self[$0].time, origin: since.origin) }.max() ?? since
+        let replaced: [Stamp] =
+            originals.keys.filter { $0.time == since.time && !$0.origin.isOfAliases }.map { self[$0] }
+            + ends.keys.filter { $0.time == since.time }.map(end)
+        return replaced.max().map { Stamp(time: $0.time, origin: since.origin) } ?? since
     }
 
     mutating func add(_ alias: Stamp, for original: Stamp) {
-        guard original < alias, original < originals[alias] ?? alias else { return }
+        guard original < originals[alias] ?? alias else { return }
         if let other = originals.updateValue(original, forKey: alias) { add(other, for: original) }
+    }
+
+    mutating func add(end since: Stamp, for original: Stamp) {
+        if original.time < since.time { ends[since, default: []].insert(original) }
     }
 
     /// The registers that name the aliases among these stamps. They are null, so no read shows them.
     func registers(for stamps: Set<Stamp>, life: Stamp) -> [Field] {
         let times: Set<HybridTime> = Set(stamps.filter { $0.origin == UserRecord.seenEnd }.map(\.time))
-        return originals.keys.filter { stamps.contains($0) || stamps.contains($0.asEnd) || times.contains($0.time) }.map
-        {
-            Field(name: (Self.prefix + $0.digits + self[$0].digits)[...], value: .null, stamp: .least, life: life)
-        }
+        func isUsed(_ alias: Stamp) -> Bool { stamps.contains(alias) || times.contains(alias.time) }
+        let names: [[UInt8]] =
+            originals.keys.filter(isUsed).map { Self.prefix + $0.digits + self[$0].digits }
+            + ends.keys.filter(isUsed).map { Self.endPrefix + $0.digits + end($0).digits }
+        return names.map { Field(name: $0[...], value: .null, stamp: .least, life: life) }
     }
 
     /// A repeat that has itself ended a life or a delete from after the first execution keeps its own time. Otherwise it
@@ -102,9 +111,6 @@ extension NodeID {
 }
 
 extension Stamp {
-    /// The alias of this stamp as a `since`. A life that a correction begins has one stamp for both.
-    var asEnd: Stamp { Stamp(time: time, origin: NodeID(origin.rawValue ^ 1 << 63)) }
-
     /// A stamp just above this one, which beats no later write. Nodes that correct alike have the same `hash`.
     func nextAlias(hash: UInt64) -> Stamp {
         let steps: UInt64 = 1 << 24

@@ -70,8 +70,7 @@ package struct RepeatNews: Sendable {
     /// Call this for each other record that a merge changes.
     package mutating func note(merged new: UserRecord, over old: UserRecord?, mayHaveLinks: Bool) {
         guard !Conflict.isKey(new.key) else {
-            if Conflict.isWithdrawn(new), let conflict = old.flatMap(Conflict.init) { note(due: conflict.key) }
-            if mayHaveLinks { note(conflict: new) }
+            if mayHaveLinks { note(conflict: Conflict.isWithdrawn(new) ? old ?? new : new) }
             return
         }
         // A node that has a write, and lacks the receipt before it, replaces that write without a contest.
@@ -120,9 +119,9 @@ extension RepeatCorrector {
                 try link(key, to: receipt, as: listed.isEmpty ? nil : isSettled ? .settled : .open)
                 requests += listed
             }
+            for effects in requests { try withdrawConflicts(of: key, among: effects) }
             try correct(record, after: replaced[key], by: requests)
-            for effects in requests where !record.marks.isEmpty { try dismissConflicts(of: key, among: effects) }
-        }
+                    }
     }
 
     /// `replaced`: the record before the merges of this transaction.
@@ -139,7 +138,7 @@ extension RepeatCorrector {
             merges.flatMap(\.versions) + [replaced, record].filter(isIncluded).compactMap(\.self)
         let aliases = StampAliases(in: versions, requests: requests)
         let listed: [Conflict] = merges.flatMap(\.listed)
-        guard !aliases.isEmpty || !requests.isEmpty else { return try relist(listed, of: record) }
+        guard !aliases.isEmpty || !requests.isEmpty else { return }
 
         let remerge = Remerge(versions, in: record, aliases, requests: requests, listed: listed)
         var corrected: UserRecord =
@@ -149,14 +148,23 @@ extension RepeatCorrector {
         let hasMoved: Bool = corrected != record
         if !corrected.isDeleted { corrected = corrected.correctingIncrements(of: corrected.placing(requests, aliases)) }
 
+        let executions: [Stamp: [Receipt.Effect]] = Dictionary(
+            requests.flatMap { effects in effects.map { ($0.stamp, effects) } }, uniquingKeysWith: { first, _ in first })
+        let right: [Conflict] = remerge.conflicts.filter { !$0.wasSeen(among: executions[$0.stamp] ?? []) }
         func isStanding(_ old: Conflict) -> Bool {
-            remerge.conflicts.contains { remerge.isSame($0, old) && ($0.lost, $0.kept) == (old.lost, old.kept) }
+            right.contains { remerge.isSame($0, old) && ($0.lost, $0.kept) == (old.lost, old.kept) }
         }
-        for conflict in listed where !isStanding(conflict) { try withdraw(conflict) }
-        let standing: [Conflict] = listed.filter(isStanding)
-        let new: [Conflict] = remerge.conflicts.filter { new in !standing.contains { remerge.isSame($0, new) } }
-        try relist(standing, of: record)
-        try keep(new, of: record)
+        for conflict in listed where !isStanding(conflict) { try withdraw(conflict.ownKey) }
+        var new: [Conflict] = []
+        for conflict in right {
+            let keys: [RowKey] = [conflict.ownKey] + conflict.twins(among: executions[conflict.stamp] ?? []).map(\.ownKey)
+            var found: [UserRecord] = []
+            for own in keys { found += [try latest(own)?.row.record].compactMap(\.self) }
+            // Another node may have withdrawn a conflict that was none in its own merges.
+            let isNew: Bool = !listed.contains { remerge.isSame($0, conflict) && isStanding($0) }
+            if found.allSatisfy(Conflict.isWithdrawn), isNew || !found.isEmpty { try keep([conflict], of: record) }
+            if isNew { new.append(conflict) }
+        }
 
         if hasMoved { merges.append(ContestedMerges.Merge([EncodedRow(record)], listed: [], at: wallReading)) }
         for index in merges.indices { merges[index].listed.removeAll { !isStanding($0) } }
@@ -168,54 +176,43 @@ extension RepeatCorrector {
         }
     }
 
-    private mutating func withdraw(_ conflict: Conflict) throws(Failure) {
-        guard let (stored, row) = try latest(conflict.ownKey), let own = row.record, Conflict(own) != nil else {
-            return
-        }
+    private mutating func withdraw(_ key: RowKey) throws(Failure) {
+        guard let (stored, row) = try latest(key), let own = row.record, Conflict(own) != nil else { return }
         try store(correction: EncodedRow(Conflict.withdrawal(of: own, by: nodeID)), over: stored)
     }
 
-    /// A value may have lost to a repeat on one node, and to another write on this one.
-    private mutating func relist(_ conflicts: [Conflict], of record: UserRecord) throws(Failure) {
-        for conflict in conflicts where Conflict.isWithdrawn(try latest(conflict.ownKey)?.row.record) {
-            try keep([conflict], of: record)
-        }
-    }
-
     /// The value of a request is no conflict if the winner had seen any execution. Otherwise it is listed once, for the last.
-    private mutating func dismissConflicts(of key: RowKey, among effects: [Receipt.Effect]) throws(Failure) {
-        var standing: [Conflict] = []
+    private mutating func withdrawConflicts(of key: RowKey, among effects: [Receipt.Effect]) throws(Failure) {
+        var needless: Set<RowKey> = []
         for effect in effects.reversed() {
             for own in try keys(startingWith: Conflict.keyPrefix(of: key.collection, at: effect.stamp.time)) {
-                guard let (stored, row) = try latest(own), let record = row.record, let conflict = Conflict(record),
-                    conflict.key == key, conflict.stamp == effect.stamp, !conflict.isAssignment
-                else { continue }
-                let others: [Stamp] = effect.equals(for: conflict, among: effects)
-                guard
-                    others.contains(where: { other in
-                        conflict.seen.contains { $0.origin == other.origin && $0 >= other }
-                    })
-                        || standing.contains(where: { $0.field == conflict.field && others.contains($0.stamp) })
-                else {
-                    standing.append(conflict)
+                guard let conflict = try latest(own)?.row.record.flatMap(Conflict.init), conflict.key == key else {
                     continue
                 }
-                let next = Stamp(time: record.latestStamp.time.successor, origin: nodeID)
-                if let blank = try? record.applying(conflict.dismissal.changes, at: next, terms(for: own)) {
-                    try store(correction: EncodedRow(blank), over: stored)
+                if needless.contains(own) || conflict.wasSeen(among: effects) {
+                    try withdraw(own)
+                } else if conflict.stamp == effect.stamp {
+                    needless.formUnion(conflict.twins(among: effects).map(\.ownKey))
                 }
             }
         }
     }
 }
 
-extension Receipt.Effect {
-    /// The other executions that stand for this one. The conflict of a counter or a set also stands for earlier writes of
-    /// its side.
-    fileprivate func equals(for conflict: Conflict, among effects: [Self]) -> [Stamp] {
-        let isMerging: Bool = conflict.lost.type == .json || increments.contains { $0.field == conflict.field }
+extension Conflict {
+    /// The same conflict for each other execution of its request. That of a counter or a set also stands for earlier writes
+    /// of its side.
+    fileprivate func twins(among effects: [Receipt.Effect]) -> [Conflict] {
+        guard let own = effects.first(where: { $0.stamp == stamp }) else { return [] }
+        let isMerging: Bool = lost.type == .json || own.increments.contains { $0.field == field }
         return effects.filter { $0.stamp != stamp && $0.stamp.time > .zero }
-            .filter { !isMerging || $0.mergedDigest == mergedDigest }.map(\.stamp)
+            .filter { !isMerging || $0.mergedDigest == own.mergedDigest }
+            .map { Conflict(key: key, field: field, lost: lost, kept: kept, stamp: $0.stamp) }
+    }
+
+    /// Whether the winner had seen another execution.
+    fileprivate func wasSeen(among effects: [Receipt.Effect]) -> Bool {
+        twins(among: effects).contains { twin in seen.contains { $0.origin == twin.stamp.origin && $0 >= twin.stamp } }
     }
 }
 
