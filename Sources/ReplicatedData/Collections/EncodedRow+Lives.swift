@@ -24,7 +24,7 @@ extension UserRecord {
     /// The creates before the latest one that still have registers. Only a merge of two creates leaves any.
     var earlierLives: Set<Stamp> {
         var lives: Set<Stamp> = []
-        for index in fields.indices where fields[index].life < presence.stamp && !Self.namesDeleter(fields[index]) {
+        for index in fields.indices where fields[index].life < presence.stamp && !fields[index].isOfNoLife {
             lives.insert(fields[index].life)
         }
         for index in entries.indices where entries[index].life < presence.stamp { lives.insert(entries[index].life) }

@@ -11,7 +11,7 @@ extension UserRecord {
         guard marks.isEmpty else { return marks.last { $0.origin == Self.unmarkedOrigin }?.time ?? .zero }
         let hasOnlyFirstCreates: Bool =
             (since.time == .zero || isEndPresumed) && fields.allSatisfy { $0.stamp <= $0.life }
-            && entries.allSatisfy { $0.stamp <= $0.life }
+            && entries.allSatisfy { $0.stamp <= $0.life || $0.isCorrection }
         return hasOnlyFirstCreates ? .zero : latestStamp.time
     }
 
@@ -59,7 +59,7 @@ extension UserRecord {
         return all.isEmpty ? [Stamp(time: .zero, origin: write.origin)] : all
     }
 
-    /// The latest mark of each node; of too many nodes, the latest marks.
+    /// The latest mark of each node; of too many nodes, the latest marks. Those of aliases go first.
     static func reduced(_ marks: [Stamp]) -> [Stamp] {
         var latest: [Stamp] = marks
         if marks.indices.dropFirst().contains(where: { marks[$0 - 1].origin >= marks[$0].origin }) {
@@ -69,8 +69,11 @@ extension UserRecord {
                 latest.append(mark)
             }
         }
-        return latest.count > maxMarkCount
-            ? latest.sorted().suffix(maxMarkCount).sorted { $0.origin < $1.origin } : latest
+        guard latest.count > maxMarkCount else { return latest }
+        func rank(_ mark: Stamp) -> (Int, Stamp) {
+            (mark.origin.isOfAliases && mark.origin < unmarkedOrigin ? 0 : 1, mark)
+        }
+        return latest.sorted { rank($0) < rank($1) }.suffix(maxMarkCount).sorted { $0.origin < $1.origin }
     }
 
     /// The marks of this record together with others. It copies nothing if those include them.

@@ -115,8 +115,12 @@ private struct Corrector: RepeatCorrector {
         try transaction.writeLocal(correction, over: old)
     }
 
-    mutating func keep(_ conflicts: [Conflict], of record: UserRecord) throws(StoreError) {
-        _ = try transaction.keep(conflicts, of: [record], at: transaction.wallReading)
+    mutating func keep(_ conflict: Conflict, of versions: [UserRecord]) throws(StoreError) {
+        guard try !transaction.keep([conflict], of: versions, at: transaction.wallReading).isEmpty,
+            versions.last?[conflict.field] != conflict.kept, let stored = try transaction.row(conflict.key),
+            !stored.encoded.header.isDeleted
+        else { return }
+        try transaction.rescue(stored)
     }
 }
 

@@ -43,7 +43,9 @@ struct PastDoubt {
         for register in late {
             seenBeforeLoss[register.concernedField] = seen
             // The node of the later write has what that has replaced.
-            if !known.contains(register) { writerOfFields = register.stamp.origin }
+            if !known.contains(register) {
+                writerOfFields = register.stamp.origin.isOfAliases ? hidden : register.stamp.origin
+            }
         }
         let newest: Stamp = all.filter { !known.contains($0) }.map(\.stamp).max() ?? .least
         strayMarks += seen.unseen(new.marks).filter { $0 >= newest && !seen.reaches(beyond: time, $0.origin) }

@@ -108,7 +108,8 @@ package struct StampSurvey: Sendable {
                 guard let record = records.verifiedRow()?.record else { continue }
                 let presence: (Kind, Stamp) = (record.isDeleted ? .delete : .presence, record.presence.stamp)
                 for (kind, stamp) in [presence]
-                    + (record.fields + record.entries).filter({ $0.stamp != .least }).map({ (.field, $0.stamp) })
+                    + (record.fields + record.entries).filter({ $0.stamp != .least && !$0.stamp.origin.isOfAliases })
+                    .map({ (.field, $0.stamp) })
                 {
                     groups[kind, default: [:]][stamp.origin, default: Group(kind: kind, origin: stamp.origin)].note(
                         stamp.time)

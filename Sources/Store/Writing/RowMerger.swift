@@ -114,7 +114,7 @@ extension RowMerger {
                 isNews = true
                 isWritten = true
             }
-            found = remerge?.conflicts ?? found
+            if let remerge, !changesLife { found = remerge.conflicts }
             note(
                 ContestedMerges.Merge([stored, plan.theirs], listed: found, at: wall), of: ours.key, isDue: changesLife)
             if !found.isEmpty {

@@ -49,8 +49,8 @@ extension MemoryReplica: RepeatCorrector {
         writtenByMerges.append(put(correction).withDelta(from: old))
     }
 
-    package mutating func keep(_ conflicts: [Conflict], of record: UserRecord) {
-        if !without.contains(.repeatedDelete) { _ = keep(conflicts, of: [record], at: correctionTime) }
+    package mutating func keep(_ conflict: Conflict, of versions: [UserRecord]) {
+        if !without.contains(.repeatedDelete) { _ = keep([conflict], of: versions, at: correctionTime) }
     }
 }
 

@@ -378,7 +378,7 @@ extension MemoryReplica: RowMerger {
     /// See `RowMerger`.
     package func remerge(_ ours: UserRecord, _ theirs: UserRecord, in merged: UserRecord) -> Remerge? {
         let remerge: Remerge? = Remerge(ours, theirs, in: merged)
-        return without.contains(remerge?.hasAliases == true ? .keptEdits : .joinedOffsets) ? nil : remerge
+        return without.contains(remerge?.hasRepeats == true ? .keptEdits : .joinedOffsets) ? nil : remerge
     }
 
     package mutating func note(_ merge: ContestedMerges.Merge, of key: RowKey, isDue: Bool) {

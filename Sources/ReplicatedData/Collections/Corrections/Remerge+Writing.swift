@@ -28,9 +28,15 @@ extension Remerge {
         func kept(_ all: [Field]) -> [Field] {
             all.compactMap { register in lives[register.life].map { register.moved(to: register.stamp, life: $0) } }
         }
+        let deleters: [Field] = versions.flatMap(\.fields).filter {
+            ideal.isDeleted && UserRecord.namesDeleter($0) && aliases.end($0.stamp) == ideal.since
+        }
+        let notes: [Field] =
+            named.registers(for: usedStamps.union(lives.values + [since]), life: last)
+            + deleters.map { $0.moved(to: last, life: last) }
         return UserRecord(
             key: current.key, presence: Register(ideal.presence.value, last), since: since,
-            fields: kept(ideal.fields) + named.registers(for: usedStamps.union(lives.values + [since]), life: last),
+            fields: kept(ideal.fields) + notes,
             entries: kept(ideal.entries), marks: current.marks)
     }
 

@@ -35,11 +35,11 @@ package struct Remerge {
         ideal = UserRecord(key: current.key, presence: Register(.deleted, .least))
         let executions = Executions(requests, aliases)
         for version in versions {
-            // A plain merge with a repeat leaves marks that cover the writes which it has dropped.
-            let isDoubtful: Bool = !version.hasAliases && aliases.stamps.contains(where: version.hasMark)
             let (living, end): (UserRecord, UserRecord?) = resolving(version)
+            // A plain merge with a repeat leaves marks that cover the writes which it has dropped.
+            let doubted: [Conflict] = !listed.isEmpty && aliases.isUnaware(version) ? listed : []
             merge(living, executions) { field, stamp in
-                !isDoubtful || !listed.contains { $0.field == field.fieldName && aliases[$0.stamp] == aliases[stamp] }
+                !doubted.contains { $0.field == field.fieldName && $0.stamp == stamp }
             }
             // The marks of such a version are those of the delete and of the repeat's side together.
             if let end { merge(end, executions) { executions.isRepeated($1) } }
@@ -47,19 +47,19 @@ package struct Remerge {
     }
 
     /// Whether any stamp stands for another.
-    package var hasAliases: Bool { !aliases.isEmpty }
+    package var hasRepeats: Bool { !aliases.isEmpty }
 
-    /// `trusts`: whether the marks of `next` prove that it has seen this write.
+    /// `trusts`: whether a mark of `next` proves that it has seen the write with this stamp.
     private mutating func merge(_ next: UserRecord, _ executions: Executions, trusts: (Field, Stamp) -> Bool) {
         let before: UserRecord = ideal
         ideal = before.merged(with: next).joiningOffsets(of: before, next)
-        guard before.presence.stamp != .least else { return }
+        guard before.presence.stamp != .least, before != next else { return }
         let (ours, theirs, both): (UserRecord, UserRecord, UserRecord) = (
             executions.countingOnce(in: before), executions.countingOnce(in: next), executions.countingOnce(in: ideal)
         )
         var isContested: Bool = false
         var found: [Conflict] = ours.losses(to: theirs, in: both, isContested: &isContested) { field, stamp in
-            trusts(field, stamp) && executions.stamps(of: field, stamp).contains(where: theirs.hasMark)
+            executions.stamps(of: field, stamp).contains { theirs.hasMark(for: $0) && trusts(field, $0) }
         }
         found += theirs.losses(to: ours, in: both, isContested: &isContested) { field, stamp in
             executions.stamps(of: field, stamp).contains(where: ours.hasMark)
@@ -100,6 +100,7 @@ package struct Remerge {
 /// The executions of the repeated requests of one record.
 private struct Executions {
     private let requests: [[Receipt.Effect]]
+    private let originals: StampAliases
     /// By the original.
     private let aliases: [Stamp: [Stamp]]
     /// For each execution, those after which the counters have shown the same. Their shares stand for each other.
@@ -107,6 +108,7 @@ private struct Executions {
 
     init(_ requests: [[Receipt.Effect]], _ aliases: StampAliases) {
         self.requests = requests.map { effects in effects.map { $0.movingIncrements { aliases.life($0.life) } } }
+        originals = aliases
         self.aliases = Dictionary(grouping: aliases.stamps) { aliases[$0] }
         for effects in requests {
             for effect in effects {
@@ -115,7 +117,9 @@ private struct Executions {
         }
     }
 
-    func isRepeated(_ stamp: Stamp) -> Bool { aliases[stamp] != nil || equals[stamp] != nil }
+    func isRepeated(_ stamp: Stamp) -> Bool {
+        aliases[stamp] != nil || equals[stamp] != nil || originals[stamp] != stamp
+    }
 
     /// The stamps under which a node may have seen this write.
     func stamps(of field: UserRecord.Field, _ stamp: Stamp) -> [Stamp] {

@@ -14,7 +14,7 @@ struct StampAliases {
 
     /// Each value is less than its key.
     private var originals: [Stamp: Stamp] = [:]
-    /// For a `since`, the earlier ones that it hides. It stands for the latest of them.
+    /// For the `since` of a repeated delete or a correction, those that it hides. It stands for the latest of them.
     private var ends: [Stamp: Set<Stamp>] = [:]
     /// The lives of repeated creates that a `PUT` has taken over, after a delete of the first record.
     private var takenOver: [Stamp: Stamp] = [:]
@@ -26,7 +26,11 @@ struct StampAliases {
             guard let alias = Stamp(digits: digits.prefix(Self.digitCount)),
                 let original = Stamp(digits: digits.dropFirst(Self.digitCount))
             else { continue }
-            if register.name.starts(with: Self.endPrefix) { add(end: alias, for: original) } else { add(alias, for: original) }
+            if register.name.starts(with: Self.endPrefix) {
+                add(end: alias, for: original)
+            } else {
+                add(alias, for: original)
+            }
         }
         // A key may have been used again after a delete, so only lives that stand side by side prove a repeat.
         let since: Stamp = versions.reduce(.least) { max($0, $1.since) }
@@ -34,12 +38,15 @@ struct StampAliases {
         for lives in Dictionary(grouping: creations, by: \.name).values.map({ $0.map(\.life).sorted() }) {
             for life in lives { add(life, for: lives[0]) }
         }
-        let repeats: [(stamp: Stamp, first: Stamp)] = requests.flatMap { effects in
-            effects.dropFirst().map { ($0.stamp, $0.date(after: effects[0])) }
+        let repeats: [(effect: Receipt.Effect, first: Stamp)] = requests.flatMap { effects in
+            effects.dropFirst().map { ($0, $0.date(after: effects[0])) }
         }
-        for (stamp, first) in repeats.sorted(by: { $0.stamp < $1.stamp }) where canDate(stamp, to: first, in: versions)
-        {
-            add(stamp, for: first)
+        for (effect, first) in repeats.sorted(by: { $0.effect.stamp < $1.effect.stamp }) {
+            if effect.deletes {
+                add(end: effect.stamp, for: first)
+            } else if canDate(effect.stamp, to: first, in: versions) {
+                add(effect.stamp, for: first)
+            }
         }
         guard !isEmpty else { return }
         let end: Stamp = versions.reduce(.least) { max($0, self.end($1.since)) }
@@ -53,7 +60,7 @@ struct StampAliases {
 
     var isEmpty: Bool { originals.isEmpty && ends.isEmpty }
 
-    /// All aliases.
+    /// The aliases of values and lives.
     var stamps: some Collection<Stamp> { originals.keys }
 
     static func isAlias(_ register: Field) -> Bool { register.stamp == .least && register.name.starts(with: prefix) }
@@ -66,12 +73,17 @@ struct StampAliases {
     /// What a `since` stands for.
     func end(_ since: Stamp) -> Stamp {
         if let hidden = ends[since]?.map(end).max() { return hidden }
-        guard since.origin == UserRecord.seenEnd else { return self[since] }
-        // A create has only the time of the life or the tombstone that it has replaced.
-        let replaced: [Stamp] =
-            originals.keys.filter { $0.time == since.time && !$0.origin.isOfAliases }.map { self[$0] }
-            + ends.keys.filter { $0.time == since.time }.map(end)
-        return replaced.max().map { Stamp(time: $0.time, origin: since.origin) } ?? since
+        guard since.origin == UserRecord.seenEnd else { return since }
+        // A create has only the time of the tombstone that it has replaced. One that has replaced lives has ended them all.
+        let deletes: [Stamp] = ends.keys.filter { $0.time == since.time && originals[$0] == nil }
+        return deletes.map(end).max().map { Stamp(time: $0.time, origin: since.origin) } ?? since
+    }
+
+    /// Whether this version has merged a repeat without knowing that it is one.
+    func isUnaware(_ version: UserRecord) -> Bool {
+        let own = StampAliases(in: [version])
+        return originals.keys.contains { own.originals[$0] == nil && version.hasMark(for: $0) }
+            || ends.keys.contains { own.ends[$0] == nil && $0.time <= version.since.time }
     }
 
     mutating func add(_ alias: Stamp, for original: Stamp) {

@@ -85,14 +85,15 @@ package struct Receipt {
 }
 
 extension Receipt.Effect {
+    var deletes: Bool { steps.last?.status == .deleted }
+
     /// When it was executed. One that has found nothing to change has no stamp of its own.
     var date: Stamp { stamp.time == .zero ? receiptStamp : stamp }
 
     /// The stamp that this repeat stands for. An undo may delete on one node and not on another, and the first one counts.
     func date(after first: Self) -> Stamp {
-        let deletes: Bool = steps.last?.status == .deleted
-        guard deletes != (first.steps.last?.status == .deleted), first.life.time > .zero else { return first.date }
         let next: Stamp = deletes ? first.life : first.stamp
+        guard deletes != first.deletes, next.time > .zero else { return first.date }
         return Stamp(time: HybridTime(rawValue: next.time.rawValue - 1), origin: next.origin)
     }
 
@@ -107,7 +108,7 @@ extension Receipt.Effect {
     /// separate rows, so an interrupted catch-up may bring one without the other.
     func hasArrived(in record: UserRecord) -> Bool {
         guard record.since <= life else { return true }
-        if steps.last?.status == .deleted { return record.isDeleted || record.since >= life }
+        if deletes { return record.isDeleted || record.since >= life }
         return (isCreate ? record.creation(by: header.fingerprint) != nil : hasValues(in: record))
             && increments.allSatisfy { $0.life < record.since || record.includes($0, of: self) }
     }

@@ -27,8 +27,8 @@ package protocol RepeatCorrector {
     mutating func link(_ record: RowKey, to receipt: RowKey, as link: RepeatLink?) throws(Failure)
     /// Stores and broadcasts a write of this node.
     mutating func store(correction: EncodedRow, over old: Stored) throws(Failure)
-    /// See `RowMerger.keep`.
-    mutating func keep(_ conflicts: [Conflict], of record: UserRecord) throws(Failure)
+    /// See `RowMerger.keep`. The last of the versions is the stored one, which is rescued if the list has no room.
+    mutating func keep(_ conflict: Conflict, of versions: [UserRecord]) throws(Failure)
 }
 
 /// The state of a link: see `RepeatCorrector`.
@@ -103,25 +103,25 @@ extension RepeatCorrector {
         // The receipt of a batch lists all its records.
         var read: [RowKey: [RowKey: [[Receipt.Effect]]]] = [:]
         for (key, isAltered) in news.records.sorted(by: { $0.key < $1.key }) {
-            var receipts: [RowKey] = try receipts(of: key, includingSettled: isAltered)
-            if !contestedMerges.merges(of: key).isEmpty {
-                guard isAltered || !receipts.isEmpty else { continue }
-                if !isAltered { receipts = try self.receipts(of: key, includingSettled: true) }
-            } else if receipts.isEmpty {
-                continue
-            }
-            guard let record = try latest(key)?.row.record else { continue }
+            let open: [RowKey] = try receipts(of: key, includingSettled: false)
+            guard isAltered || !open.isEmpty else { continue }
+            let isContested: Bool = !contestedMerges.merges(of: key).isEmpty
+            let receipts: [RowKey] = isAltered || isContested ? try receipts(of: key, includingSettled: true) : open
+            guard isContested || !receipts.isEmpty, let record = try latest(key)?.row.record else { continue }
+            let wasOpen: Set<RowKey> = Set(open)
             var requests: [[Receipt.Effect]] = []
             for receipt in receipts {
                 if read[receipt] == nil { read[receipt] = Receipt.duplicates(in: try latest(receipt)?.row.record) }
                 let listed: [[Receipt.Effect]] = read[receipt]?[key] ?? []
                 let isSettled: Bool = listed.joined().allSatisfy { $0.hasArrived(in: record) }
-                try link(key, to: receipt, as: listed.isEmpty ? nil : isSettled ? .settled : .open)
+                if listed.isEmpty || isSettled == wasOpen.contains(receipt) {
+                    try link(key, to: receipt, as: listed.isEmpty ? nil : isSettled ? .settled : .open)
+                }
                 requests += listed
             }
             for effects in requests { try withdrawConflicts(of: key, among: effects) }
             try correct(record, after: replaced[key], by: requests)
-                    }
+        }
     }
 
     /// `replaced`: the record before the merges of this transaction.
@@ -134,8 +134,10 @@ extension RepeatCorrector {
         var merges: [ContestedMerges.Merge] = contestedMerges.merges(of: record.key).filter { merge in
             merge.milliseconds > oldest && merge.versions.allSatisfy(isIncluded)
         }
+        // A delete that has seen that version may lie behind a repeated one, so it must bring no life back.
+        let before: UserRecord? = replaced?.isDeleted == true || replaced?.since == record.since ? replaced : nil
         let versions: [UserRecord] =
-            merges.flatMap(\.versions) + [replaced, record].filter(isIncluded).compactMap(\.self)
+            merges.flatMap(\.versions) + [before, record].filter(isIncluded).compactMap(\.self)
         let aliases = StampAliases(in: versions, requests: requests)
         let listed: [Conflict] = merges.flatMap(\.listed)
         guard !aliases.isEmpty || !requests.isEmpty else { return }
@@ -149,7 +151,8 @@ extension RepeatCorrector {
         if !corrected.isDeleted { corrected = corrected.correctingIncrements(of: corrected.placing(requests, aliases)) }
 
         let executions: [Stamp: [Receipt.Effect]] = Dictionary(
-            requests.flatMap { effects in effects.map { ($0.stamp, effects) } }, uniquingKeysWith: { first, _ in first })
+            requests.flatMap { effects in effects.map { ($0.stamp, effects) } }, uniquingKeysWith: { first, _ in first }
+        )
         let right: [Conflict] = remerge.conflicts.filter { !$0.wasSeen(among: executions[$0.stamp] ?? []) }
         func isStanding(_ old: Conflict) -> Bool {
             right.contains { remerge.isSame($0, old) && ($0.lost, $0.kept) == (old.lost, old.kept) }
@@ -157,12 +160,13 @@ extension RepeatCorrector {
         for conflict in listed where !isStanding(conflict) { try withdraw(conflict.ownKey) }
         var new: [Conflict] = []
         for conflict in right {
-            let keys: [RowKey] = [conflict.ownKey] + conflict.twins(among: executions[conflict.stamp] ?? []).map(\.ownKey)
+            let keys: [RowKey] =
+                [conflict.ownKey] + conflict.twins(among: executions[conflict.stamp] ?? []).map(\.ownKey)
             var found: [UserRecord] = []
             for own in keys { found += [try latest(own)?.row.record].compactMap(\.self) }
             // Another node may have withdrawn a conflict that was none in its own merges.
             let isNew: Bool = !listed.contains { remerge.isSame($0, conflict) && isStanding($0) }
-            if found.allSatisfy(Conflict.isWithdrawn), isNew || !found.isEmpty { try keep([conflict], of: record) }
+            if found.allSatisfy(Conflict.isWithdrawn), isNew || !found.isEmpty { try keep(conflict, of: versions) }
             if isNew { new.append(conflict) }
         }
 
