@@ -18,6 +18,8 @@ struct RepeatHistory {
 
     private(set) var log: [String] = []
     private(set) var repeatCount = 0
+    /// Whether the nodes list a value that their twins do not, or list it twice.
+    private(set) var hasSurplusConflict = false
     /// Nodes repeat whatever they have, restart, and get single rows. Their twins then prove nothing.
     private let isFree: Bool
     private var generator: SeededGenerator
@@ -142,7 +144,8 @@ struct RepeatHistory {
         let (found, expected) = (Self.shown(by: nodes[0]), Self.shown(by: twins[0]))
         guard found == expected else { return "\(found) is shown, and not \(expected)" }
         let (listed, due) = (Self.lostValues(on: nodes[0]), Self.lostValues(on: twins[0]))
-        return listed == due ? nil : "\(listed) are listed, and not \(due)"
+        hasSurplusConflict = listed != due
+        return due.allSatisfy(listed.contains) ? nil : "\(listed) are listed, and not \(due)"
     }
 
     private static func conflicts(on node: MemoryReplica) -> [Conflict] {

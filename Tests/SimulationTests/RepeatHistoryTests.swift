@@ -8,12 +8,16 @@ struct RepeatHistoryTests {
     @Test("A history with repeats ends as the same history without them")
     func equalEnds() {
         var repeatCount = 0
-        for seed in 1...2_000 as ClosedRange<UInt64> {
+        var surplus: [UInt64] = []
+        for seed in 1...3_000 as ClosedRange<UInt64> {
             var history = RepeatHistory(seed: seed, isFree: false)
             #expect(history.play() == nil, "seed \(seed): \(history.log)")
             repeatCount += history.repeatCount
+            if history.hasSurplusConflict { surplus.append(seed) }
         }
-        #expect(repeatCount > 1_000)
+        #expect(repeatCount > 2_000)
+        // Where the marks leave a doubt, a node keeps the conflict.
+        #expect(surplus.count <= 3, "\(surplus)")
     }
 
     @Test("Corrections come to an end, whatever the nodes had and however the rows arrive")

@@ -54,7 +54,8 @@ RACES = {
     "both count 90": Race([add(-5), patch(stock=90)], [patch(stock=90)], {"stock": 90}),
     "both count 90, the shop later": Race([patch(stock=90)], [add(-5), patch(stock=90)], {"stock": 90}),
     "both reset": Race([add(30), patch(stock=0)], [patch(stock=0)], {"stock": 0}),
-    "a sale after both counts": Race([add(-5), patch(stock=90), add(-1)], [patch(stock=80)], {"stock": 79}, [89]),
+    "a sale after both counts": Race(
+        [add(-5), patch(stock=90), add(-1)], [patch(stock=80)], {"stock": 79}, [80, 89]),
     "a refund": Race([PAID, REFUNDED], [PAID], {"status": "refunded"}),
     "a refund by PUT": Race(
         [put("k", status="paid", stock=100), REFUNDED], [put("k", status="paid", stock=100)],
