@@ -16,7 +16,7 @@ struct StampAliases {
     private var originals: [Stamp: Stamp] = [:]
     /// For the `since` of a repeated delete or a correction, those that it hides. It stands for the latest of them.
     private var ends: [Stamp: Set<Stamp>] = [:]
-    /// The lives of repeated creates that a `PUT` has taken over, after a delete of the first record.
+    /// The lives of repeated creates that a `PUT` has taken over, after the first record was deleted.
     private var takenOver: [Stamp: Stamp] = [:]
 
     /// Those that the versions name or prove, and those of the requests. Each request has its effects in order.
@@ -52,7 +52,7 @@ struct StampAliases {
         let end: Stamp = versions.reduce(.least) { max($0, self.end($1.since)) }
         for version in versions {
             guard let put = version.fields.shown(UserRecord.putName), put.life != version.since,
-                self[put.life] < min(put.life, end), self[put.stamp] > end
+                self[put.life] < end, end < put.life, end < self[put.stamp], version.lives == [put.life]
             else { continue }
             takenOver[put.life] = min(self[put.stamp], takenOver[put.life] ?? put.stamp)
         }
