@@ -3,7 +3,7 @@
 Each exception from their plain order is an excuse: a row of differences.md, and the one write that it concerns.
 
 A request with a key is one write, its first execution. A repeat only stands for it on another node. It leaves a trace
-in no other way than by `overrules`, or by one of the two choices of the row `repeat`.
+in no other way than by `overrules`, or by a choice of the row `repeat`.
 """
 
 import collections
@@ -27,6 +27,7 @@ ROWS = {
     "ends only what it saw": Row.FORGOTTEN_DELETE, "finds no row": Row.RENEWAL,
     "meets an unexpired create": Row.TWO_CREATES, "misses the expiry": Row.LATE_EXPIRY,
     "is swept": Row.FORGOTTEN_DELETE, "does its own part": Row.REPEAT, "counts at its own time": Row.REPEAT,
+    "gives way to a repeat": Row.REPEAT,
 }
 MOST_CHOICES = 4
 # The plainest outcome comes first.
@@ -54,7 +55,7 @@ class Case:
 def outcomes(log: list[Write], rescued_until: int, counts: Iterable[int] = COUNTS) -> Iterator[Outcome]:
     """Those with so many choices. A node has listed the key as rescued after the write `rescued_until`."""
     log = since_last_common_delete(log)
-    possible = list(choices(log, rescued_until))
+    possible = list(dict.fromkeys(choices(log, rescued_until)))
     for count in counts:
         for chosen in itertools.combinations(possible, count):
             yield from outcomes_by(set(chosen), log)
@@ -123,6 +124,7 @@ def choices_of_repeat(repeat: Write, first: Write, earlier: list[Write]) -> Iter
     is_apart = any(write.is_beyond for write in [*earlier, repeat])
     if repeat.creates and (any(old in news for old in last_delete) or repeat.stored or is_apart):
         yield "does its own part", repeat
+    yield from (("gives way to a repeat", old) for old in news if old.change.deletes and repeat.creates)
     if repeat.change.by == "undo" and any(begins(old) and old.number > first.number for old in repeat.seen):
         yield "counts at its own time", repeat
 
@@ -169,7 +171,7 @@ def last_life(log: list[Write], case: Case, excuses: set[Excuse]) -> list[Write]
                 life[write] = life[case.firsts[write]]
         elif {("ends only what it saw", write), ("is swept", write)} & chosen:
             life = {old: create for old, create in life.items() if create not in write.seen}
-        elif write.change.deletes and write in case.firsts:
+        elif write.change.deletes and (write in case.firsts or ("gives way to a repeat", write) in chosen):
             life = {old: create for old, create in life.items() if not write.knows(create)}
         elif write.change.deletes:
             if write.stored and ("finds no row", write) not in chosen:
