@@ -93,7 +93,8 @@ def note_undo(turn: Turn, key: Key, record: Record | None, is_of_user: bool = Fa
     """A user's undo writes no guarded field. If it creates the record, they are as in any create of a user."""
     guarded = {name: record[name] for name in GUARDED if name in record} if record and is_of_user else {}
     values = {name: value for name, value in (record or {}).items() if name not in guarded}
-    if record or turn.ideal.stored[key]:
+    # An undo that finds nothing to do is still the first execution of its request.
+    if record or turn.ideal.stored[key] or turn.receipt:
         turn.wrote(Change(values, creator=guarded, deletes=not record, by="undo"), key)
 
 

@@ -30,6 +30,7 @@ class Fate(enum.Enum):
     CONFLICT = "conflict"
     RESCUED = "rescued"
     EXPIRED = "expired"
+    EMPTY = "deleted with a count that had come back to 0"
     BEFORE_DROP = "written before a drop that lacked its record"
 
 
@@ -166,7 +167,7 @@ class Ledger:
         missing = [value for value in values if value not in counted and not is_shown(value, found)]
         if not shows_count(counted, requests, found):
             missing += counted
-        fates = {value: self.fate_of(value, requests) for value in missing}
+        fates = {value: self.fate_of(value, requests, found) for value in missing}
         lost = [value for value in missing if not fates[value] and value not in counted]
         untraced = [value for value in missing if not fates[value] and value in counted]
         if not shows_count(untraced, requests, found):
@@ -182,17 +183,22 @@ class Ledger:
         if found:
             self.merges[key].append((requests, found))
 
-    def fate_of(self, value: Value, requests: frozenset[Request]) -> Fate | None:
+    def fate_of(self, value: Value, requests: frozenset[Request], found: Record | None) -> Fate | None:
         executions = executions_of(value.request, requests)
         first = min(one.number for one in executions)
         totals = self.totals_with(executions, requests) if value.field == COUNTER else set()
         for trace in self.traces[value.request.key].values():
             if trace.field == value.field and trace.number > first:
-                if (not value.is_increment and value.is_in(trace.content)) or (totals and trace.content in totals):
+                if (not value.is_increment and value.is_in(trace.content)) or (totals and (trace.content or 0) in totals):
                     return trace.fate
         key = value.request.key
         if any(first < number and key not in ended for number, ended in self.drops[key.partition("/")[0]]):
             return Fate.BEFORE_DROP
+        # A count of 0 is no value, as a null is none.
+        later = [one for one in requests if one.after and not executions.isdisjoint({one, *one.seen})]
+        last = [one for one in later if not any(one in other.seen for other in later)]
+        if value.field == COUNTER and not found and any(one.after[COUNTER] == 0 for one in last):
+            return Fate.EMPTY
         has_expired = any(one.after and not unexpired(one.after) for one in requests - value.request.seen)
         return Fate.EXPIRED if has_expired else None
 
