@@ -19,6 +19,7 @@ FIELDS = {"name": "string", "serial": "integer", "stock": "counter", "mass": "nu
 COLLECTIONS = {
     "products": {"fields": FIELDS, "history": "1h"},
     "sales": {"fields": {"product": "string", "count": "integer"}},
+    "carts": {"fields": {"note": "string", "items": "counter"}, "ttl": "30m"},
 }
 LARGE = 1234567890123456789
 # A program is the body of an async function. Its result comes back as JSON, with each BigInt as a text.
@@ -109,6 +110,20 @@ def test_a_record_that_is_read_edited_and_put_loses_no_sale(node: Node, program:
         await sell();
         return [...seen, await save(fresh, { name: "B" })];""")
     assert seen == [428, ["A", 80], 412, ["A", 90], ["A", 91], ["B", 71]]
+
+
+def test_a_record_with_an_end_is_saved_again_after_other_writes(program: Program) -> None:
+    seen = program("""
+        const carts = client.collection("carts");
+        const minutesLeft = (record) => Math.round((Date.parse(record.expires_at) - Date.now()) / 60_000);
+        const cart = await carts.put("a", { items: 1 }, { query: { ttl: "1m" } });
+        const save = (edits) => carts.put("a", Object.assign(cart, edits))
+            .then((saved) => [saved.note, saved.items, minutesLeft(saved)], (error) => error.status);
+        await carts.patch("a", { items: { $add: 1 } });
+        const seen = [await save({ note: "A" }), await save({ note: "B" })];
+        await carts.patch("a", {}, { query: { ttl: "2h" } });
+        return [...seen, await save({ note: "C" }), await save({ expires_at: new Date(Date.now() + 600_000) })];""")
+    assert seen == [["A", 2, 30], ["B", 2, 30], ["C", 2, 120], 422]
 
 
 def test_the_recipe_for_a_pending_sale_sends_no_key_that_may_be_forgotten(node: Node, stage: Stage) -> None:

@@ -7,8 +7,8 @@
  * @typedef {{ location: string, message: string, value?: unknown }} Fault
  * @typedef {{ detail?: string, errors?: Fault[], index?: number, record?: any }} Problem See RFC 9457.
  * @typedef {{ method: string, url: string, body?: unknown, headers?: Record<string, string> }} BatchRequest
- * @typedef {{ name: string, fields: Record<string, { type?: string, references?: string }>, view?: boolean,
- *     key?: string[], owner?: string, team?: object, access?: { read?: string[] } }} Declaration
+ * @typedef {{ name: string, fields: Record<string, { type?: string, references?: string, auto?: string }>,
+ *     view?: boolean, key?: string[], owner?: string, team?: object, access?: { read?: string[] } }} Declaration
  * @typedef {{ device: number, node?: number }} Moment The milliseconds since 1970, by this device and by a node.
  */
 
@@ -624,21 +624,25 @@ export class Collection {
         if (read?.path !== this.#path(id)) return this.#recordOf(await this.#ask("PUT", id, { ...options, body }), options);
         /** @type {Record<string, unknown>} */
         const values = { ...body };
-        let isShortened = false;
+        // All tries with the caller's key must have the same body.
+        const mayDiffer = !options?.idempotencyKey && !new Headers(options?.headers).has("Idempotency-Key");
+        let sent = values;
         const write = this.#ask("PUT", id, { ...options, body }).catch(async (error) => {
+            if (error?.status !== 422 || error.isUnconfirmed || !mayDiffer) throw error;
+            sent = { ...values, ...await this.#presentValues(id, error, (name) => values[name] === read.values[name], options) };
+            return this.#ask("PUT", id, { ...options, body: sent });
+        }).catch(async (error) => {
             if (error?.status !== 428 || error.isUnconfirmed) throw error;
             const fields = Object.entries((await this.#declaration(options))?.fields ?? {});
             const counters = fields.filter(([, { type }]) => type === "counter").map(([name]) => name);
             const isUnedited = counters.length > 0
                 && counters.every((name) => values[name] === undefined || values[name] === read.values[name]);
-            // All tries with the caller's key must have the same body.
-            if (isUnedited && !options?.idempotencyKey && !new Headers(options?.headers).has("Idempotency-Key")) {
-                isShortened = true;
-                const others = Object.entries(values).filter(([name]) => !counters.includes(name));
-                return this.#ask("PUT", id, { ...options, body: Object.fromEntries(others) });
+            if (isUnedited && mayDiffer) {
+                sent = Object.fromEntries(Object.entries(sent).filter(([name]) => !counters.includes(name)));
+                return this.#ask("PUT", id, { ...options, body: sent });
             }
             if (!read.tag) throw error;
-            return this.#ask("PUT", id, { ...options, body: values, headers: { ...options?.headers, "If-Match": read.tag } });
+            return this.#ask("PUT", id, { ...options, body: sent, headers: { ...options?.headers, "If-Match": read.tag } });
         });
         try {
             const answer = await write;
@@ -649,9 +653,27 @@ export class Collection {
             return this.#recordOf(answer, options);
         } catch (error) {
             // That key belongs to another body than the program's.
-            if (isShortened && error instanceof ClientError) error.idempotencyKey = undefined;
+            if (sent !== values && error instanceof ClientError) error.idempotencyKey = undefined;
             throw error;
         }
+    }
+
+    /**
+     * Each write may move `expires_at` and the automatic fields, and a node refuses their former values. Returns the
+     * present ones of those that `refusal` names. Throws it if it has another cause.
+     * @param {string} id
+     * @param {ClientError} refusal
+     * @param {(name: string) => boolean} isUnedited
+     * @param {RequestOptions} [options]
+     */
+    async #presentValues(id, refusal, isUnedited, options = {}) {
+        const names = (refusal.problem?.errors ?? []).map(({ location }) => location.replace(/^body\./, ""));
+        if (names.length === 0 || !names.every(isUnedited)) throw refusal;
+        const fields = (await this.#declaration(options))?.fields;
+        if (!names.every((name) => name === "expires_at" || fields?.[name]?.auto)) throw refusal;
+        const { headers, signal } = options;
+        const { value } = await this.#ask("GET", id, backgroundOptions({ headers, signal })).catch(() => Promise.reject(refusal));
+        return Object.fromEntries(names.map((name) => [name, value[name]]));
     }
 
     /**
