@@ -92,7 +92,7 @@ def test_a_repeated_increment_with_a_key_counts_once(lone):
     assert lone.ask("GET", PRODUCTS + "/sencha")["stock"] == 98
 
 
-def test_a_late_edit_shows_in_a_new_todo_but_not_in_a_new_record(pair):
+def test_a_late_edit_shows_neither_in_a_new_todo_nor_in_a_new_record(pair):
     a, b = pair
     a.ask("POST", "/todos", {"extern_id": "tea", "todo": "old"})
     eventually("the todo arrives", lambda: b.has("tea"))
@@ -109,7 +109,7 @@ def test_a_late_edit_shows_in_a_new_todo_but_not_in_a_new_record(pair):
     a.start()
     await_settled(pair)
     assert a.ask("GET", PRODUCTS + "/tea")["name"] == "new"
-    assert a.ask("GET", todo_path("tea"))["todo"] == "late"
+    assert a.ask("GET", todo_path("tea"))["todo"] == "new"
 
 
 def test_a_lost_node_comes_back_and_its_rescued_data_is_restored_or_dropped(pair):

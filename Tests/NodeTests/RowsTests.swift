@@ -99,7 +99,9 @@ struct RowsTests {
         try await node.run {
             let notes = try node.collection("notes", of: [String: String?].self)
             #expect(try await notes.put(["id": "a", "author": "ann"])["author"].flatMap(\.self) == nil)
-            #expect(try await notes.update("a", set: ["author": "bob"])["author"].flatMap(\.self) == nil)
+            let named = try await failure { try await notes.update("a", set: ["author": "bob"]) }
+            #expect(named.code == .invalid && named.faults.map(\.field) == ["author"])
+            #expect(try await notes.get("a")?["author"].flatMap(\.self) == nil)
         }
     }
 }

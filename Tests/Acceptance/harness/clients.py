@@ -80,7 +80,9 @@ class Client:
         for start in range(0, len(records), 1_000):
             part = records[start : start + 1_000]
             path = f"/admin/import/{collection}"
-            answer = self.expect(200, f"POST {path}", {"records": part}, self.admin_headers(path))
+            # Rows without ids could double the records that the collection has.
+            force = {} if all("id" in record for record in part) else {"force": True}
+            answer = self.expect(200, f"POST {path}", {"records": part, **force}, self.admin_headers(path))
             same(answer.json["created"], len(part), f"the new records of {collection}")
 
 
