@@ -33,6 +33,18 @@ struct ConflictTests {
         #expect(lost(clinic, Self.writer(2, at: 3).delete(clinic)) == [])
     }
 
+    @Test("a record that only its creator writes needs no marks")
+    func creator() throws {
+        let start: UserRecord = try Self.writer(1, at: 1).create(.name("start"))
+        let first: UserRecord = try write(.name("first"), to: start, on: 1, at: 2)
+        let second: UserRecord = try write(.name("second"), to: first, on: 1, at: 4)
+        #expect(second.marks.isEmpty && lost(start, second) == [] && lost(first, second) == [])
+        #expect(try lost(write(.name("early"), to: first, on: 2, at: 3), second) == [text("early")])
+        #expect(try lost(write(.name("late"), to: first, on: 2, at: 5), second) == [text("second")])
+        #expect(try lost(write(.name("seen"), to: second, on: 2, at: 5), first) == [])
+        #expect(try lost(Self.writer(2, at: 5).create(.name("rival")), second) == [text("second")])
+    }
+
     @Test("the stale copies of a record that was updated without marks raise no conflict")
     func unmarkedPast() throws {
         var versions: [UserRecord] = [try Self.writer(1, at: 1).create(.name("v1"))]

@@ -39,7 +39,7 @@ extension UserRecord {
         // An offset counts only with the stamp of its base.
         let moved: [Field] = (base.map(offsets) ?? []).map { $0.moved(to: stamp, life: $0.life) }
         let written: [Field] = [Field(name: name, value: amendment.value, stamp: stamp, life: base?.life ?? life)]
-        return writing(written, entries: moved, marks: marksAfterWriting(written, entries: [], by: stamp))
+        return writing(written, entries: moved, marks: marksAfterWriting(written, entries: [], by: stamp, terms))
     }
 
     /// The stamp of the client's write that a register stands for, if a merge with `registers` can lose that write.

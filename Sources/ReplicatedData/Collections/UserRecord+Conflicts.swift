@@ -125,7 +125,9 @@ extension UserRecord {
                 let stamp = writeStamp(of: base, among: other.fields), stamp > theirs?.stamp ?? .least
             else { return nil }
             // The increments have followed an equal assignment, as after the repeat of a request on another node.
-            if let theirs, theirs.value == base.value, theirs.stamp != .least, !hasMark(for: theirs.stamp) {
+            if let theirs, theirs.value == base.value, theirs.stamp != .least, theirs.stamp.origin != stamp.origin,
+                !hasMark(for: theirs.stamp)
+            {
                 return nil
             }
             let hasUnseenIncrement: Bool = merged.entries.shown(.share, of: name).contains {

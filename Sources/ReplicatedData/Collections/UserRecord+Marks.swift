@@ -9,10 +9,9 @@ extension UserRecord {
     /// only in collections with history.
     var unmarkedUpTo: HybridTime {
         guard marks.isEmpty else { return marks.last { $0.origin == Self.unmarkedOrigin }?.time ?? .zero }
-        let hasOnlyFirstCreates: Bool =
-            (since.time == .zero || isEndPresumed) && fields.allSatisfy { $0.stamp <= $0.life }
-            && entries.allSatisfy { $0.stamp <= $0.life || $0.isCorrection }
-        return hasOnlyFirstCreates ? .zero : latestStamp.time
+        let needsNone: Bool =
+            (since.time == .zero || isEndPresumed) && fields.allSatisfy(\.isOfCreator) && entries.allSatisfy(\.isOfCreator)
+        return needsNone ? .zero : latestStamp.time
     }
 
     /// What a record has to keep of `unmarkedUpTo` when it gets marks.
@@ -27,7 +26,10 @@ extension UserRecord {
     /// Whether this version may have replaced a register of `other` without a mark. A record keeps its marks for good. So
     /// an update that came with marks is unknown to every write without them.
     func mayHaveReplacedUnmarked(_ field: Field, of other: UserRecord) -> Bool {
-        field.stamp.time <= unmarkedUpTo && (field.stamp <= field.life || field.stamp.time <= other.unmarkedUpTo)
+        guard field.stamp.time <= other.unmarkedUpTo else {
+            return field.stamp.time <= unmarkedUpTo && (field.stamp <= field.life || other.marks.isEmpty)
+        }
+        return field.stamp.time <= (marks.isEmpty ? latestStamp.time : unmarkedUpTo)
     }
 
     /// The marks after a write that ends all registers.
@@ -39,13 +41,20 @@ extension UserRecord {
     }
 
     /// The marks after a write of these registers.
-    func marksAfterWriting(_ plain: [Field], entries written: [Field], by write: Stamp) -> [Stamp] {
-        // The values of a first create replace nothing. Without marks, it is as small and as fast as it can be.
-        guard !marks.isEmpty || write != presence.stamp else { return [] }
+    func marksAfterWriting(_ plain: [Field], entries written: [Field], by write: Stamp, _ terms: WriteTerms) -> [Stamp] {
+        // A first create replaces nothing, and a later write of its node tells by its own stamp what it has replaced. Without
+        // marks, such a record is as small and as fast as it can be.
+        if marks.isEmpty, write == presence.stamp || !terms.keepsHistory && isWrittenOnly(by: write.origin) { return [] }
         return marksAfter(write) { all in
             for field in plain { all.raise(to: fields.shown(field.name)?.stamp ?? .least) }
             for entry in written { all.raise(to: entries.shown(entry.name)?.stamp ?? .least) }
         }
+    }
+
+    private func isWrittenOnly(by node: NodeID) -> Bool {
+        func isOwn(_ field: Field) -> Bool { field.life.origin == node && field.isOfCreator }
+        return presence.stamp.origin == node && (since.time == .zero || isEndPresumed) && fields.allSatisfy(isOwn)
+            && entries.allSatisfy(isOwn)
     }
 
     /// A write that replaces nothing gets a mark of the time 0, which tells peers that the marks are complete.
@@ -83,6 +92,11 @@ extension UserRecord {
         for mark in marks { all.join(mark) }
         return all
     }
+}
+
+extension UserRecord.Field {
+    /// Whether it comes from the node that has begun its life, or from no client.
+    fileprivate var isOfCreator: Bool { stamp <= life || stamp.origin == life.origin || isCorrection }
 }
 
 /// Marks, ascending by node.

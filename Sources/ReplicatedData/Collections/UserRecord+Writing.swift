@@ -110,7 +110,7 @@ extension UserRecord {
             }
         }
         guard !plain.isEmpty || !new.isEmpty else { return nil }
-        let marks: [Stamp] = marksAfterWriting(plain, entries: new, by: stamp)
+        let marks: [Stamp] = marksAfterWriting(plain, entries: new, by: stamp, terms)
         let seen: [Field] = new.isEmpty ? [] : seenNotes(for: new, at: stamp, life: life, terms.compaction)
         let result: UserRecord = writing(plain, entries: seen.isEmpty ? new : new + seen, marks: marks)
         try checkRoom(for: new, in: result, terms.limits)
