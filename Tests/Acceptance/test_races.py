@@ -4,6 +4,7 @@ import pytest
 from harness import races
 from harness.apart import apart
 from harness.clients import Client, cluster
+from test_owners import moment
 
 
 @pytest.fixture(scope="module")
@@ -26,6 +27,20 @@ def test_each_origin_is_a_node(nodes):
         for name in races.RACES:
             listed += client.get(f"{races.path_of(name)}/history").json
         assert {one["origin"] for one in listed} == {node.name for node in nodes}
+
+
+def test_the_first_execution_of_an_undo_counts(nodes):
+    path, times = "/api/orders/undone", []
+
+    def work(node):
+        Client(node).expect(200, f"PATCH {path}", {"status": "paid"}, {"Idempotency-Key": "one"})
+        times.append(moment())
+        Client(node).expect(200, f"PATCH {path}", {"status": "sent"}, {"Idempotency-Key": "two"})
+        Client(node).expect(200, f"POST {path}/undo", {"to": times[0]}, {"Idempotency-Key": "back"})
+
+    Client(nodes[0]).expect(201, f"PUT {path}", {"status": "unpaid"})
+    apart((nodes[0], work), (nodes[1], work))
+    assert [Client(node).get(path).json["status"] for node in nodes] == ["paid"] * 2
 
 
 def test_a_repeat_takes_no_chosen_life_back(nodes):

@@ -10,7 +10,8 @@ extension UserRecord {
     var unmarkedUpTo: HybridTime {
         guard marks.isEmpty else { return marks.last { $0.origin == Self.unmarkedOrigin }?.time ?? .zero }
         let needsNone: Bool =
-            (since.time == .zero || isEndPresumed) && fields.allSatisfy(\.isOfCreator) && entries.allSatisfy(\.isOfCreator)
+            (since.time == .zero || isEndPresumed) && fields.allSatisfy(\.isOfCreator)
+            && entries.allSatisfy(\.isOfCreator)
         return needsNone ? .zero : latestStamp.time
     }
 
@@ -41,10 +42,13 @@ extension UserRecord {
     }
 
     /// The marks after a write of these registers.
-    func marksAfterWriting(_ plain: [Field], entries written: [Field], by write: Stamp, _ terms: WriteTerms) -> [Stamp] {
+    func marksAfterWriting(_ plain: [Field], entries written: [Field], by write: Stamp, _ terms: WriteTerms) -> [Stamp]
+    {
         // A first create replaces nothing, and a later write of its node tells by its own stamp what it has replaced. Without
         // marks, such a record is as small and as fast as it can be.
-        if marks.isEmpty, write == presence.stamp || !terms.keepsHistory && isWrittenOnly(by: write.origin) { return [] }
+        if marks.isEmpty, write == presence.stamp || !terms.keepsHistory && isWrittenOnly(by: write.origin) {
+            return []
+        }
         return marksAfter(write) { all in
             for field in plain { all.raise(to: fields.shown(field.name)?.stamp ?? .least) }
             for entry in written { all.raise(to: entries.shown(entry.name)?.stamp ?? .least) }

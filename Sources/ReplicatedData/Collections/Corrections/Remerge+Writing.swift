@@ -90,7 +90,10 @@ extension Remerge {
     private var dueRegisters: [Field] {
         func isBehind(_ register: Field) -> Bool {
             // A compaction may have dropped an element.
-            current.shown(register).map { aliases[$0.stamp] < register.stamp } ?? (register.life < current.since)
+            guard let shown = current.shown(register) else { return register.life < current.since }
+            let original: Stamp = aliases[shown.stamp]
+            guard original == register.stamp, original != shown.stamp else { return original < register.stamp }
+            return shown.value != register.value && shown.value.type != .timestamp
         }
         var due: [Field] = ideal.fields.shown.filter { isBehind($0) || lacksOffsets(of: $0) }
         if due.contains(where: { $0.name == UserRecord.expiryName }),
@@ -156,7 +159,7 @@ extension Remerge {
 
 extension UserRecord {
     /// The register that this record shows under the name of that one.
-    fileprivate func shown(_ register: Field) -> Field? {
+    func shown(_ register: Field) -> Field? {
         (register.entryKind == nil ? fields : entries).shown(register.name)
     }
 }

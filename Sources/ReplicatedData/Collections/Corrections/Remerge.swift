@@ -75,6 +75,15 @@ package struct Remerge {
         one.field == other.field && aliases[one.stamp] == aliases[other.stamp]
     }
 
+    /// The executions of an undo may write different values, and the first one counts. A node that lacks it goes by the
+    /// latest alias, so it takes back no correction. Times differ in every repeat, and are not worth one.
+    private func firstValue(of register: Field) -> FieldValue {
+        guard register.value.type != .timestamp, register.entryKind != .offset else { return register.value }
+        let original: Stamp = aliases[register.stamp]
+        let all: [Field] = versions.compactMap { $0.shown(register) }.filter { aliases[$0.stamp] == original }
+        return (all.first { $0.stamp == original } ?? all.max { $0.stamp < $1.stamp } ?? register).value
+    }
+
     /// The version with original stamps. If its own `since` then ends a life, that comes as a tombstone of its own.
     private func resolving(_ version: UserRecord) -> (UserRecord, end: UserRecord?) {
         let since: Stamp = aliases.end(version.since)
@@ -85,7 +94,9 @@ package struct Remerge {
         func resolved(_ field: Field) -> Field {
             // A share or a note stands for many writes of its node.
             let keepsStamp: Bool = field.isNote || field.entryKind == .share
-            return field.moved(to: keepsStamp ? field.stamp : aliases[field.stamp], life: aliases.life(field.life))
+            let stamp: Stamp = keepsStamp ? field.stamp : aliases[field.stamp]
+            let value: FieldValue = stamp == field.stamp ? field.value : firstValue(of: field)
+            return Field(name: field.name, value: value, stamp: stamp, life: aliases.life(field.life))
         }
         let lives: [Stamp] = version.lives.map(aliases.life).sorted()
         let isWhole: Bool = lives[0] >= since
@@ -103,27 +114,29 @@ private struct Executions {
     private let originals: StampAliases
     /// By the original.
     private let aliases: [Stamp: [Stamp]]
-    /// For each execution, those after which the counters have shown the same. Their shares stand for each other.
-    private var equals: [Stamp: [Stamp]] = [:]
+    /// For each execution, all of its request.
+    private var executions: [Stamp: [Receipt.Effect]] = [:]
 
     init(_ requests: [[Receipt.Effect]], _ aliases: StampAliases) {
         self.requests = requests.map { effects in effects.map { $0.movingIncrements { aliases.life($0.life) } } }
         originals = aliases
         self.aliases = Dictionary(grouping: aliases.stamps) { aliases[$0] }
         for effects in requests {
-            for effect in effects {
-                equals[effect.stamp] = effects.filter { $0.mergedDigest == effect.mergedDigest }.map(\.stamp)
-            }
+            for effect in effects { executions[effect.stamp] = effects }
         }
     }
 
     func isRepeated(_ stamp: Stamp) -> Bool {
-        aliases[stamp] != nil || equals[stamp] != nil || originals[stamp] != stamp
+        aliases[stamp] != nil || executions[stamp] != nil || originals[stamp] != stamp
     }
 
     /// The stamps under which a node may have seen this write.
     func stamps(of field: UserRecord.Field, _ stamp: Stamp) -> [Stamp] {
-        [stamp] + ((field.entryKind == .share ? equals : aliases)[stamp] ?? [])
+        guard field.entryKind == .share else { return [stamp] + (aliases[stamp] ?? []) }
+        guard let all = executions[stamp], let own = all.first(where: { $0.stamp == stamp }) else { return [stamp] }
+        // A share may also have earlier increments, unless the counters of both executions have shown the same.
+        let isAlone: Bool = own.increments.contains { $0.field == field.fieldName && $0.amount == field.value.count }
+        return all.filter { isAlone || $0.mergedDigest == own.mergedDigest }.map(\.stamp)
     }
 
     func countingOnce(in record: UserRecord) -> UserRecord {
