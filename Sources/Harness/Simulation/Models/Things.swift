@@ -101,8 +101,8 @@ extension EncodedRow {
     /// A living record with the fields of its earlier version that it lacks, or a todo with the later ones. See
     /// `Mechanism.fieldDrop`.
     func keepingFields(of earlier: EncodedRow?) -> EncodedRow {
-        if let earlier, key.kind == .todo, !header.isDeleted {
-            return EncodedRow(row.takingFields(of: earlier.row, from: .zero))
+        if let earlier, key.kind == .todo {
+            return EncodedRow(row.takingFields(of: earlier.row, from: header.presenceStamp.time.successor))
         }
         guard let record, !record.isDeleted, let fields = earlier?.record?.fields else { return self }
         let lacking = fields.shown.filter { record[$0.name] == .null }
