@@ -1162,14 +1162,19 @@ export class ExactJSON {
 
     /**
      * Writes a `BigInt` as its digits, and a larger `number` than 2^53 with an exponent. So `parse` gives the same types.
+     * Throws for `NaN`, an infinite number and an invalid date, which JSON would turn into `null`.
      * @param {unknown} value
      */
     static stringify(value) {
         let mark = "";
         const text = JSON.stringify(value, function (name, shown) {
+            const given = this[name] instanceof Date && shown === null ? this[name] : shown;
+            if ((typeof given === "number" || given instanceof Number || given instanceof Date) && !Number.isFinite(Number(given))) {
+                throw new TypeError(`${name || "value"}: JSON cannot hold ${given}; write null to clear a value`);
+            }
             // A program may have given `BigInt` a `toJSON`.
             const digits = typeof this[name] === "bigint" ? String(this[name]) : typeof shown === "bigint" ? String(shown)
-                : mayBeRounded(shown) && Number.isFinite(shown) && shown.toExponential();
+                : mayBeRounded(shown) && shown.toExponential();
             return digits ? (mark ||= randomDigits(16)) + digits : shown;
         });
         return mark ? text.replace(new RegExp(`"${mark}([^"]+)"`, "g"), "$1") : text;
@@ -1195,13 +1200,13 @@ export class ExactJSON {
 
 /**
  * Whether a value is a number that may stand for another integer. From 1e21 on, JSON has an exponent in place of the
- * digits, and no field of integers takes it. JSON would have `null` for an infinite number.
+ * digits, and no field of integers takes it.
  * @param {unknown} value
  * @returns {value is number}
  */
 function mayBeRounded(value) {
     const size = typeof value === "number" ? Math.abs(value) : 0;
-    return size > Number.MAX_SAFE_INTEGER && (size < 1e21 || size === Infinity);
+    return size > Number.MAX_SAFE_INTEGER && size < 1e21;
 }
 
 /**
