@@ -115,9 +115,12 @@ struct CompareBenchmark: Sendable {
             let clients = try nodes.map { (node) throws(BenchmarkError) in
                 try HTTPLoad(port: node.httpPort, connections: load.connections, expectedStatus: load.status)
             }
+            var sent: [Int] = [0, 0]
             let samples = try PairedSamples(rounds: rounds, isTime: false) { (program, round) throws(BenchmarkError) in
                 let end = HTTPLoad.End.after(.seconds(Self.burstSeconds))
-                return try clients[program].run(until: end, load.requests(round)).perSecond
+                let result: HTTPLoad.Result = try clients[program].run(until: end, load.requests(round, sent[program]))
+                sent[program] += result.milliseconds.count
+                return result.perSecond
             }
             table.add(name, samples.figures)
         }
@@ -148,19 +151,20 @@ struct CompareBenchmark: Sendable {
         var name: String
         var connections: Int
         var status = 200
-        var requests: (_ round: Int) -> RequestSeries
+        /// `earlier`: the requests of this kind that the node has had.
+        var requests: (_ round: Int, _ earlier: Int) -> RequestSeries
     }
 
     private static var loads: [Load] {
         let cursor: String = "cursor=00007fffffffffff7fffffffffffffff"
         let others = [
-            Load(name: "read one todo", connections: 64) { _ in .reads("/todos/1") },
-            Load(name: "list of \(listCount)", connections: 16) { _ in .lists("/todos?") },
-            Load(name: "list of \(listCount) after a cursor", connections: 16) { _ in .lists("/todos?\(cursor)&") },
-            Load(name: "complete or reopen", connections: 16) { _ in .completions(count: listCount) },
+            Load(name: "read one todo", connections: 64) { _, _ in .reads("/todos/1") },
+            Load(name: "list of \(listCount)", connections: 16) { _, _ in .lists("/todos?") },
+            Load(name: "list of \(listCount) after a cursor", connections: 16) { _, _ in .lists("/todos?\(cursor)&") },
+            Load(name: "complete or reopen", connections: 16) { .completions(count: listCount, after: $1) },
         ]
         let creates = [1, 16, 64].map { connections in
-            Load(name: "create", connections: connections, status: 201) { .todos("\(connections)-\($0)-") }
+            Load(name: "create", connections: connections, status: 201) { round, _ in .todos("\(connections)-\(round)-") }
         }
         // Creates come last, since they make the list longer.
         return others + creates

@@ -36,9 +36,10 @@ package struct RequestSeries: Sendable {
         }
     }
 
-    /// Completes `count` todos from `todo-0` on, then reopens them, and so on.
-    package static func completions(count: Int) -> Self {
-        Self { HTTPRequestText.complete("todo-\($0 % count)", ($0 / count).isMultiple(of: 2)) }
+    /// Completes `count` todos from `todo-0` on, then reopens them, and so on. It goes on after `earlier` such requests,
+    /// so that each one changes its todo.
+    package static func completions(count: Int, after earlier: Int) -> Self {
+        Self { HTTPRequestText.complete("todo-\((earlier + $0) % count)", ((earlier + $0) / count).isMultiple(of: 2)) }
     }
 
     /// Creates the records of the collection `pages` that `pageViews` changes.
