@@ -7,7 +7,7 @@ internal import Transport
 /// What a migration does to one value, or why it leaves the value as it is.
 package enum MigrationResult: String, CaseIterable, Sendable {
     case converted, filled, extended
-    /// The field's type has no such value, or the value would break a rule.
+    /// The field's type has no such value, or the value would break a rule, as a written null in a required field does.
     case unconvertible
     /// The value would change the record's unique key.
     case key
@@ -126,7 +126,7 @@ final class RecordMigration: WriteResolver {
         return faults.list.isEmpty
     }
 
-    /// Only a field that no write has named gets its default, and a null that the declaration now forbids.
+    /// Only a field that no write has named gets its default.
     private func filling(of record: UserRecord, _ target: Target) -> Step? {
         guard let value = target.defaultValue else { return nil }
         let column: CollectionLayout.Column = target.field.column
@@ -136,7 +136,9 @@ final class RecordMigration: WriteResolver {
             return Step(column: column, result: .counted)
         }
         guard record[column.storedName] == .null else { return nil }
-        guard base == nil || target.field.isRequired && !merges else { return Step(column: column, result: .cleared) }
+        guard base == nil else {
+            return Step(column: column, result: target.field.isRequired && !merges ? .unconvertible : .cleared)
+        }
         guard !merges || !lacksReplicas else { return Step(column: column, result: .deferred) }
         return Step(column: column, result: .filled, amendment: Amendment(column.storedName, value))
     }
