@@ -240,13 +240,15 @@ package struct CollectionFile {
         guard key != nil || !members.isEmpty || record.fields.isEmpty else {
             throw RecordFault(record, "the record has no field of the collection")
         }
-        var nulls: WrittenNulls = reader.isTable && members.contains(where: \.1.mayBeUnset) ? .ofTable : .all
+        var unset: [String] = exported.unsetFields(of: record)
         if mode == .replace, reader.isJSON {
-            nulls = .listed(members.filter(\.1.mayBeUnset).map(\.0))
             // A record without `expires_at` gets the collection's `ttl`.
             let given: Set<String> = Set(members.map(\.0) + (layout.hasExpiry ? ["expires_at"] : []))
-            members += layout.columns.dropFirst().filter { !given.contains($0.name) }.map { ($0.name, .null) }
+            let lacking: [String] = layout.columns.dropFirst().map(\.name).filter { !given.contains($0) }
+            members += lacking.map { ($0, .null) }
+            unset += lacking
         }
+        let nulls: WrittenNulls = reader.isTable && members.contains(where: \.1.mayBeUnset) ? .ofTable : .except(unset)
         let lacksID: Bool = key.map { $0.value == .null } ?? (reading.idColumn == nil)
         let ownID: String? = keys != nil && lacksID ? nil : try id(in: key, of: record)
         if let ownID { members.append(("id", .string(ownID))) }

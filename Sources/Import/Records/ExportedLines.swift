@@ -105,6 +105,14 @@ struct ExportedLines {
         return stored.pairs.filter { $0 == "expiry" || updates && $0 == "check" && $1 == .null }.map { ($0, $1) }
     }
 
+    /// The fields that had no value when an edited line, or one of another collection, was exported.
+    func unsetFields(of record: Record) -> [String] {
+        guard case .object(let stored) = record[ExportedRecord.member] else { return [] }
+        let (unset, names): ([String], JSONObject) = (stored.strings(WrittenNulls.unsetMember), stored.object("names"))
+        let storedNames: Set<ArraySlice<UInt8>> = Set(unset.map { ArraySlice((names.string($0) ?? $0).utf8) })
+        return layout.fields.filter { storedNames.contains($0.storedName) || unset.contains($0.name) }.map(\.name)
+    }
+
     /// An unchanged line for the node; an array of its parts, if it exceeds a request.
     mutating func restored(_ unchanged: ExportedRecord, from record: Record) -> JSONValue? {
         guard case .object(let stored) = record[ExportedRecord.member] else { return nil }

@@ -9,12 +9,14 @@ internal import Transport
 /// an import can make the same record under any other declaration:
 ///
 ///     {"id":"tea","created_at":"…","title":"Tea","added":"2026-01-02T03:04:05.678Z","size":null,
-///      "_stored":{"names":{"title":"name"},"types":{"added":"timestamp"},"hidden":{"size":5},"check":"9f3a…"}}
+///      "_stored":{"names":{"title":"name"},"types":{"added":"timestamp"},"hidden":{"size":5},"unset":["size"],"check":"9f3a…"}}
 ///
 /// - `names`: the stored name of each member that has another one.
 /// - `types`: by stored name, each type that JSON does not tell.
 /// - `hidden`: by stored name, the values that the line does not show. One of the type `json` is its text.
 /// - `nulls`: the stored names of `UserRecord.nullNames`. Any other null of the line stands for no value.
+/// - `unset`: the members that show null, 0 or an empty set for no value. That holds for an edited line too, in which any
+///   other null is a written one.
 /// - `increments`: see `LastIncrements`.
 /// - `expiry`: the `ExpiryNote`, if a write has chosen the record's end.
 /// - `check`: a hash of the collection's name and of all that comes before. A line that was edited is new input. The hash
@@ -25,6 +27,11 @@ package struct ExportedRecord: Sendable {
 
     /// The name of the last member. No field can have it.
     package static let member: String = "_stored"
+
+    /// The properties of that member.
+    private static let notes: [String] = [
+        "names", "types", "hidden", LastIncrements.member, WrittenNulls.member, WrittenNulls.unsetMember, "expiry", "check",
+    ]
 
     /// The collection and the id.
     package let key: RowKey
@@ -69,14 +76,28 @@ package struct ExportedRecord: Sendable {
         increments = LastIncrements(line: line)
         expiryNote = stored.string("expiry").flatMap(ExpiryNote.init)
         let (names, types, hidden) = (stored.object("names"), stored.object("types"), stored.object("hidden"))
+        let unset: [String] = stored.strings(WrittenNulls.unsetMember)
         for member in shown.members where !["id", "created_at", UserRecord.collectionMember].contains(member.name) {
             let name: String = names.string(member.name) ?? member.name
-            guard hidden[name] != nil || add(member.value, as: name, types, isHidden: false) else { return nil }
+            let value: JSONValue = member.value.mayBeUnset && unset.contains(member.name) ? .null : member.value
+            guard hidden[name] != nil || add(value, as: name, types, isHidden: false) else { return nil }
         }
         for member in hidden.members where !add(member.value, as: member.name, types, isHidden: true) { return nil }
         guard Set(values.map(\.name)).count == values.count,
             values.count(where: { $0.value != .null }) <= UserRecord.maxFieldCount
         else { return nil }
+    }
+
+    /// Why a put or a patch cannot take this as its `_stored`; `nil`: it only describes the other members of an exported line.
+    static func fault(ofNotesInBody json: JSONValue) -> String? {
+        guard json != .null else { return nil }
+        if case .object(let stored) = json {
+            guard stored.object("hidden").members.isEmpty else {
+                return "expected no hidden values, since only an import writes them"
+            }
+            if stored["check"] != nil, stored.members.allSatisfy({ notes.contains($0.name) }) { return nil }
+        }
+        return "expected this property only as an export has written it; give each field as a property of the body"
     }
 
     /// Appends the line, without its end. All values that `shown` lacks are hidden. `first` comes before the id.
@@ -86,9 +107,15 @@ package struct ExportedRecord: Sendable {
         line.append("created_at", .string(Timestamp.format(createdAtMilliseconds)))
         var (names, types, hidden) = (JSONObject(), JSONObject(), JSONObject())
         var whole: Set<ArraySlice<UInt8>> = []
+        var unset: [String] = []
         for (name, storedName, content) in shown {
             let (json, stored) = (content.json, String(decoding: storedName, as: UTF8.self))
             line.append(name, json)
+            if json.mayBeUnset, storedName != UserRecord.expiryName, !nullNames.contains(storedName),
+                json == .null || !values.contains(where: { $0.name == storedName })
+            {
+                unset.append(name)
+            }
             if stored != name { names.append(name, .string(stored)) }
             guard let type = Self.type(of: content, shownAs: json) else { continue }
             whole.insert(storedName)
@@ -112,21 +139,28 @@ package struct ExportedRecord: Sendable {
             }
             stored.append(WrittenNulls.member, .array(names))
         }
+        for (name, value) in WrittenNulls.except(unset).members { stored.append(name, value) }
         if let expiryNote { stored.append("expiry", .string(expiryNote.rawValue)) }
         let check: String = Self.write(line, stored, of: key.collection, to: &text)
         text.writeString("\"check\":\"\(check)\"}}")
     }
 
-    /// The `_stored` of a row of new input that makes the same record. The row has the fields of this layout.
+    /// The `_stored` of a row of new input that makes the same record. `values` are those of this layout, in its order.
     package func notes(forRowOf layout: CollectionLayout) -> JSONValue? {
         var notes: [(String, JSONValue)] = []
         if case let times = increments.json, !times.members.isEmpty {
             notes.append((LastIncrements.member, .object(times)))
         }
-        if layout.sets.count + layout.counters.count > 0 || values.contains(where: { $0.value == .null }) {
-            let written: [String] = layout.fields.filter { nullNames.contains($0.storedName) }.map(\.name)
-            notes += WrittenNulls.listed(written).members
+        var (written, unset): ([JSONValue], [String]) = ([], [])
+        for (field, value) in zip(layout.fields, values) where field != .expiresAt {
+            if nullNames.contains(field.storedName) {
+                written.append(.string(field.name))
+            } else if value.value == .null {
+                unset.append(field.name)
+            }
         }
+        if !written.isEmpty { notes.append((WrittenNulls.member, .array(written))) }
+        notes += WrittenNulls.except(unset).members
         if layout.hasExpiry { notes.append(("expiry", .string(expiryNote?.rawValue ?? "declared"))) }
         return notes.isEmpty ? nil : .object(JSONObject(notes))
     }

@@ -33,6 +33,9 @@ final class ManagedProperties: Sendable {
         nowMilliseconds = clock.milliseconds
     }
 
+    /// Whether the body is a record as a read gave it, perhaps with edits.
+    var isOfRead: Bool { createdAt != nil }
+
     /// Gives the write the end that the body asks for, or throws `invalid`. `record` is `nil` if there is none. Unless it
     /// `isReadable`, no value counts as equal, so that a caller cannot find it by trying.
     func apply(to write: inout RecordWrite, over record: UserRecord?, isReadable: Bool, by plan: WritePlan)

@@ -145,8 +145,8 @@ package final class RecordRules: Sendable {
                 RequestFault(message: "expected the id in the path", location: "body.id", value: body["id"])
             ])
         }
-        if case .object(let stored)? = body[ExportedRecord.member], !stored.object("hidden").members.isEmpty {
-            let message: String = "expected no hidden values, since only an import writes them"
+        let notes: JSONValue? = body[ExportedRecord.member]
+        if let message = notes.flatMap(ExportedRecord.fault) {
             throw NodeError(faults: [RequestFault(message: message, location: "body.\(ExportedRecord.member)")])
         }
         if action == .create || action == .put { try checkSupplied(in: body, besides: kept) }
@@ -161,6 +161,7 @@ package final class RecordRules: Sendable {
             }
         (write.changes.sets, write.defaults) = (sets, defaults(besides: body))
         write.emptied = emptyFields(in: body).map { ($0.column.storedName, action != .put || $0.defaultValue != nil) }
+        if notes != nil, action == .put { WrittenNulls(in: body).leaveUnset(emptyFields(in: body), in: &write) }
         write.hasGeneratedID = id == nil && given == nil && derived == nil
         write.createdAtMilliseconds = Self.createdAt(in: body)
         write.timeToLive = timeToLive ?? declaration.timeToLive
@@ -187,6 +188,7 @@ package final class RecordRules: Sendable {
         let stored: FieldValue = record[value.name]
         if stored == value.value { return true }
         if counters.contains(where: { $0.storedName == value.name }) { return stored.count == value.value.count }
+        if stored == .null, sets.contains(value.name) { return value.value.content?.json.mayBeUnset == true }
         guard let type = value.value.type, stored != .null, type == .json || type != stored.type else { return false }
         return value.value.content?.isSameValue(as: stored.content(as: type)) == true
     }
@@ -233,13 +235,22 @@ package final class RecordRules: Sendable {
         }
         let nulls = WrittenNulls(in: record)
         let empty: [FieldDeclaration] = emptyFields(in: record)
+        let createdAt: Int64? = Self.createdAt(in: record)
         func chosen(isNew: Bool) -> [RecordWrite.Emptied] {
-            empty.filter { nulls.include($0, isNew: isNew) }.map { ($0.column.storedName, $0.defaultValue != nil) }
+            empty.filter { nulls.include($0, isNew: isNew) }.map { field in
+                // The copy of a list shows null for no value too, so that alone is no reason for an update.
+                var isWritten: Bool {
+                    createdAt == nil
+                        || record.object(ExportedRecord.member).strings(WrittenNulls.member).contains(field.name)
+                }
+                return (field.column.storedName, field.defaultValue != nil || !isNew && isWritten)
+            }
         }
         var write = RecordWrite(updates ? .sync : .create, key, Self.withoutNulls(named) + lacking)
         write.emptied = chosen(isNew: true)
         (write.changes.sets, write.defaults) = (sets, defaults(besides: record))
-        write.createdAtMilliseconds = Self.createdAt(in: record)
+        nulls.leaveUnset(empty, in: &write)
+        write.createdAtMilliseconds = createdAt
         write.isCopy = write.createdAtMilliseconds != nil
         if expiry.isEmpty { write.timeToLive = declaration.timeToLive }
         if let given, !isDeclared(end: given, of: record) { write.expiryNote = .chosen }
@@ -313,7 +324,8 @@ package final class RecordRules: Sendable {
         guard updates else { return write }
         let declared: [ArraySlice<UInt8>] = declaration.layout.fields.map(\.storedName)
         let values: [RecordWrite.Value] = record.values.filter { $0.value != .null || declared.contains($0.name) }
-        return WritePlan(rules: self, draft: write, update: .imported(values, emptied: write.emptied)).write
+        let written: [RecordWrite.Emptied] = record.nullNames.map { ($0, true) }
+        return WritePlan(rules: self, draft: write, update: .imported(values, emptied: written)).write
     }
 
     /// For the copy of a record with these `nullNames`.

@@ -116,6 +116,8 @@ package struct WritePlan: WriteResolver {
             }
         }
         write.changes.values.removeAll { rules.repeats($0, of: record) }
+        // Nobody has chosen the null that a read shows for no value.
+        if managed?.isOfRead == true { write.emptied = [] }
     }
 
     private func checkKey(of record: UserRecord, in write: RecordWrite) throws(FieldRejection) {
