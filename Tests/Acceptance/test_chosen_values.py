@@ -91,6 +91,45 @@ def test_an_update_keeps_a_null_that_the_record_has_only_shown() -> None:
         assert migrated(node) == expected | {"sql": DEFAULTS | {"vat": None}}
 
 
+def test_an_update_keeps_a_null_before_there_is_a_default() -> None:
+    with items(PLAIN) as [node]:
+        node.ask("PUT", "/api/items/a", {})
+        for summary in ["updated 1", "updated 0"]:
+            has(load(node, lines({"id": "a"} | EMPTY), "--update"), summary)
+        assert migrated(node) == {"a": EMPTY}
+
+
+@pytest.mark.parametrize("fields", [PLAIN, FILLING], ids=["later default", "present default"])
+def test_a_record_that_is_put_back_chooses_no_empty_value(fields: Record) -> None:
+    with items(PLAIN) as [node]:
+        for name in ["edited", "same"]:
+            node.ask("PUT", f"/api/items/{name}", {})
+        declare([node], fields)
+        for name, edit in [("edited", {"name": "a"}), ("same", {})]:
+            node.ask("PUT", f"/api/items/{name}", node.ask("GET", f"/api/items/{name}") | edit)
+        assert migrated(node) == dict.fromkeys(["edited", "same"], DEFAULTS)
+
+
+@pytest.mark.parametrize("way", ["unchanged", "other fields", "other collection", "edited", "put"])
+def test_a_copy_gets_the_defaults_of_its_original(way: str) -> None:
+    origin = "others" if way == "other collection" else "items"
+    with cluster(1, {"collections": {origin: {"fields": PLAIN}}}) as [source]:
+        source.ask("PUT", f"/api/{origin}/chosen", EMPTY)
+        source.ask("PUT", f"/api/{origin}/unset", {})
+        source.ask("PUT", f"/api/{origin}/valued", {"vat": 7})
+        text = command(source, "export", "--collection", origin)[0]
+    records = [json.loads(line) for line in text.splitlines()]
+    expected = {"chosen": EMPTY, "unset": DEFAULTS, "valued": DEFAULTS | {"vat": None if way == "edited" else 7}}
+    for fields in [PLAIN, FILLING]:
+        with items(fields | ({"more": "string"} if way == "other fields" else {})) as [node]:
+            if way == "put":
+                for record in records:
+                    node.ask("PUT", f"/api/items/{record['id']}", record)
+            else:
+                load(node, lines(*(each | {"name": "a", "vat": None} for each in records)) if way == "edited" else text)
+            assert migrated(node) == expected
+
+
 def test_an_empty_cell_is_a_choice_only_against_a_default() -> None:
     with items(PLAIN) as [node]:
         load(node, "id,vat\nbefore,\ncleared,7\n")

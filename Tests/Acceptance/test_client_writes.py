@@ -65,6 +65,23 @@ def program(node: Node, stage: Stage, tmp_path: pathlib.Path, request: pytest.Fi
     return in_node([node], tmp_path) if request.param == "node" else in_chromium(node, stage)
 
 
+def test_what_json_would_turn_into_null_throws(node: Node, program: Program) -> None:
+    before = node.ask("PUT", "/api/products/a", {"name": "a", "serial": 1, "stock": 2, "mass": 3, "tree": [4]})
+    failures = program("""
+        const failures = new Set();
+        for (const value of [NaN, Infinity, -Infinity, new Date(NaN)]) {
+            for (const body of [{ serial: value }, { stock: value }, { mass: value }, { tree: [{ deep: value }] }]) {
+                failures.add(await failure(products.patch("a", body)));
+                failures.add(await failure(products.put("b", body)));
+                failures.add(await failure(products.create(body)));
+                failures.add(await failure(client.batch([{ method: "PATCH", url: "/api/products/a", body }])));
+            }
+        }
+        return [...failures];
+    """)
+    assert failures == ["TypeError"] and node.ask("GET", "/api/products") == [before]
+
+
 def test_each_integer_stays_exact_or_throws(node: Node, program: Program) -> None:
     values = {"serial": LARGE, "stock": -LARGE, "mass": 1e18, "tree": {"ids": [10**30 + 1, 1e20, str(LARGE)]}}
     node.ask("PUT", "/api/products/a", values)

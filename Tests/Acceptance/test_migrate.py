@@ -131,8 +131,9 @@ def test_defaults_are_filled_and_nothing_else_is_written():
         found = results(migrate(node, "--yes"))
         assert found["unit", "cleared"] == [cleared] and len(found["code", "key"]) == 3
         assert found["stock", "counted"] == [edited] and sorted(found["stock", "filled"]) == sorted([plain, cleared])
+        assert found["size", "unconvertible"] == [cleared]
         filled = {"size": "M", "stock": 100, "tags": ["new"]}
-        expected = {plain: filled | {"unit": "kg"}, cleared: filled}
+        expected = {plain: filled | {"unit": "kg"}, cleared: filled | {"size": None}}
         changes = node.ask("GET", f"/api/_changes?collection=items&after={cursor}")["changes"]
         assert {one["id"]: one["record"] for one in changes} == {key: before[key] | expected[key] for key in expected}
         assert node.ask("GET", f"/api/items/{edited}") == before[edited]

@@ -217,6 +217,9 @@ def test_what_the_node_sets_takes_no_other_value(pair: list[Node], client: Clien
     assert locations(client.expect(422, f"{method} {path}", wrong)) == [f"body.{name}" for name in wrong]
     for body in [{"id": "other"}, {"changed": FUTURE}, {"_stored": {"hidden": {"size": 5}}}]:
         client.expect(422, f"{method} {path}", body)
+    for stored in [{"text": "a"}, {"text": "a", "check": "0"}, {"nulls": ["text"]}, "table", 5]:
+        for target in [path, new("notes")]:
+            assert locations(client.expect(422, f"{method} {target}", {"_stored": stored})) == ["body._stored"]
     for name in ["changed", "changed_by"]:
         client.expect(422, "POST /api/notes", {name: wrong[name]})
         client.expect(422, f"PATCH {path}", {name: None})

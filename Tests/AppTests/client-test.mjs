@@ -576,11 +576,12 @@ test("a number that may be a rounded integer reaches only a field of doubles", a
         () => records.put("a", { serial: large }), () => records.create({ id: -large }), () => records.get(large),
         () => records.patch("a", { serial: { $add: large } }), () => records.patch("a", { tree: [{ deep: large }] }),
         () => records.patch("a", { tree }), () => records.patch("a", { serial: tree[0] }),
-        () => records.patch("a", { tree: Infinity }), () => records.list({ "serial:in": [1, large] }),
+        () => records.list({ "serial:in": [1, large] }),
         () => client.batch([{ method: "PUT", url: "/api/c/a", body: { mass: large } }]),
     ]) {
         await assert.rejects(call, { name: "TypeError", message: /give it as a BigInt/ }, String(call));
     }
+    await assert.rejects(() => records.patch("a", { tree: Infinity }), { name: "TypeError", message: /cannot hold Infinity/ });
     await records.put("a", { serial: 2n ** 60n, mass: 1e18, tree: [tree[0], 1e300] });
     await client.batch([{ method: "PUT", url: "/api/n/a", body: { mass: 1e18 } }]);
     await records.list({ "mass:gt": 1e18 });

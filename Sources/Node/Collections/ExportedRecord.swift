@@ -30,7 +30,8 @@ package struct ExportedRecord: Sendable {
 
     /// The properties of that member.
     private static let notes: [String] = [
-        "names", "types", "hidden", LastIncrements.member, WrittenNulls.member, WrittenNulls.unsetMember, "expiry", "check",
+        "names", "types", "hidden", LastIncrements.member, WrittenNulls.member, WrittenNulls.unsetMember, "expiry",
+        "check",
     ]
 
     /// The collection and the id.

@@ -103,7 +103,7 @@ def migrate_chosen_values(turn: Turn) -> None:
     with new_collection(turn, side, {"fields": plain, "ttl": "1d"}) as name:
         turn.send(f"PUT /api/{name}/silent", {}, expect=201)
         turn.send(f"PATCH /api/{name}/chosen?create=true&ttl=1d", {"title": None, "stock": {"$add": 3}}, expect=201)
-        if is_copy := turn.one_in(2):
+        if turn.one_in(2):
             text = turn.command("export", "--collection", name)
             for record in ["silent", "chosen"]:
                 turn.send(f"DELETE /api/{name}/{record}", expect=204)
@@ -111,9 +111,7 @@ def migrate_chosen_values(turn: Turn) -> None:
         declare(turn, side, name, {"fields": defaults, "ttl": "30d"})
         turn.command("migrate", "--collection", name, "--yes")
         found = stored()
-        # An export shows a count of 0, which an import may take for a value.
-        stock = 0 if is_copy and not found["silent"][1] else 50
-        same(found, {"chosen": [None, 3, False], "silent": ["new", stock, True]}, f"{name} after the migration")
+        same(found, {"chosen": [None, 3, False], "silent": ["new", 50, True]}, f"{name} after the migration")
 
 
 @step()

@@ -164,7 +164,8 @@ struct CompareBenchmark: Sendable {
             Load(name: "complete or reopen", connections: 16) { .completions(count: listCount, after: $1) },
         ]
         let creates = [1, 16, 64].map { connections in
-            Load(name: "create", connections: connections, status: 201) { round, _ in .todos("\(connections)-\(round)-") }
+            Load(name: "create", connections: connections, status: 201) { round, _ in .todos("\(connections)-\(round)-")
+            }
         }
         // Creates come last, since they make the list longer.
         return others + creates
