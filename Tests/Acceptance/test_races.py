@@ -29,6 +29,25 @@ def test_each_origin_is_a_node(nodes):
         assert {one["origin"] for one in listed} == {node.name for node in nodes}
 
 
+def test_the_history_has_no_version_that_only_a_repeat_has_made(nodes):
+    versions = Client(nodes[0]).get(f"{races.path_of('a refund')}/history").json
+    assert [one["record"]["status"] for one in versions] == ["refunded", "paid", "new"]
+
+
+def test_an_undo_to_a_time_after_a_repeated_delete_keeps_the_new_record(nodes):
+    path, times = "/api/orders/again", []
+
+    def work(node):
+        Client(node).expect(204, f"DELETE {path}", None, {"Idempotency-Key": "away"})
+        if node is nodes[0]:
+            Client(node).expect(201, f"PUT {path}", {"status": "second"})
+        times.append(moment())
+
+    Client(nodes[0]).expect(201, f"PUT {path}", {"status": "first"})
+    apart((nodes[0], work), (nodes[1], work))
+    assert Client(nodes[0]).expect(200, f"POST {path}/undo", {"to": times[1]}).json["status"] == "second"
+
+
 def test_the_first_execution_of_an_undo_counts(nodes):
     path, times = "/api/orders/undone", []
 

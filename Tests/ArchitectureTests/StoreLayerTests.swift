@@ -11,7 +11,7 @@ struct StoreLayerTests {
         let owners = [
             "Tables/RowTables", "Todos/TodoTable", "Tables/RowColumns", "Tables/Schema", "Opening/Seed",
             "Tables/ChangeLog",
-            "Repair/ChangedRows", "Collections/RecordTable",
+            "Repair/ChangedRows", "Collections/RecordTable", "Collections/RescuedRecords",
         ]
         let tables = ["todos", "stamps", "tombstones", "removals", "rescued"]
         let columns = ["extern_id", "created_at", "presence_time", "text_time", "completed_time"]

@@ -106,7 +106,7 @@ struct RepeatTests {
         let order = try #require(sale.orderKey)
         var (slow, right) = (MemoryReplica(nodeID: NodeID(1)), MemoryReplica(nodeID: NodeID(2)))
         let yesterday = WallReading(milliseconds: 10_000)
-        let today = WallReading(milliseconds: 40_000 + IdempotencyKey.lifeMilliseconds)
+        let today = WallReading(milliseconds: 40_000 + 86_400_000)
         _ = slow.restart(yesterday, shareWriter: 101)
         _ = right.restart(today, shareWriter: 102)
         _ = slow.write(sale.writes, key: sale.key, at: yesterday)

@@ -5,14 +5,15 @@ import Transport
 
 extension Script {
     static let repeats: [Script] = [
-        Script(.replay, nodes: 2, "a repeated write undoes no later one") { world in
+        Script(.replay, nodes: 2, "a repeat on a node that has the first write changes nothing") { world in
             world.openShop()
             var request = KeyedRequest(number: 9)
             request.other = RecordWrite(.patch, Things.key(World.till), [(Things.text, FieldValue(.string("old")))])
             world.play(request, on: 0)
             world.play(.update(text: "new", completed: nil), World.till, on: 0)
+            let before = world.nodes[0].replica.rows[World.till]
             world.play(request, on: 1)
-            return world.nodes.allSatisfy { $0.replica.visible(World.till)?.text?.value == "new" }
+            return world.nodes.allSatisfy { $0.replica.rows[World.till] == before }
         },
         Script(.completion, nodes: 2, "a node that has only the receipt of a sale executes the repeat") { world in
             world.openShop(cutting: [1])

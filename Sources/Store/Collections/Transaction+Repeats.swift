@@ -34,9 +34,10 @@ extension Transaction {
                 CREATE INDEX acs_open_repeats ON acs_repeats (record) WHERE is_open
                 """)
         }
-        var corrector = Corrector(self, try RepeatLinks(on: database.connection))
+        var corrector = Corrector(self, try RepeatLinks(on: database.connection), merged: news.mergedKeys)
         try corrector.correct(news)
         self = corrector.transaction
+        changes.visible.collapse(corrector.corrected)
         state.mayHaveRepeats = try database.connection.integer("SELECT 1 FROM acs_repeats LIMIT 1") == 1
     }
 }
@@ -69,9 +70,13 @@ private final class RepeatLinks {
 
 private struct Corrector: RepeatCorrector {
     var transaction: Transaction
+    /// No reader is to see what these records were before their corrections.
+    private(set) var corrected: Set<RowKey> = []
     private let links: RepeatLinks
+    private let merged: Set<RowKey>
 
-    init(_ transaction: Transaction, _ links: RepeatLinks) {
+    init(_ transaction: Transaction, _ links: RepeatLinks, merged: Set<RowKey>) {
+        self.merged = merged
         self.transaction = transaction
         self.links = links
     }
@@ -82,10 +87,7 @@ private struct Corrector: RepeatCorrector {
         get { transaction.context.contestedMerges }
         _modify { yield &transaction.context.contestedMerges }
     }
-
-    func creation(after earlier: HybridTime) throws(StoreError) -> Stamp {
-        try transaction.creation(after: earlier, atMilliseconds: nil).1
-    }
+    var timeBeforeCreate: HybridTime { transaction.state.gc.timeBeforeCreate(by: nodeID, at: wallReading) }
 
     mutating func latest(_ key: RowKey) throws(StoreError) -> (stored: StoredRow, row: EncodedRow)? {
         try transaction.takeEdit(of: key)
@@ -112,11 +114,14 @@ private struct Corrector: RepeatCorrector {
     }
 
     mutating func store(correction: EncodedRow, over old: StoredRow) throws(StoreError) {
+        if !Conflict.isKey(correction.key) { corrected.insert(correction.key) }
+        transaction.continuesVersion = merged.contains(correction.key) && !correction.header.isDeleted
+        defer { transaction.continuesVersion = false }
         try transaction.writeLocal(correction, over: old)
     }
 
-    mutating func keep(_ conflict: Conflict, of versions: [UserRecord]) throws(StoreError) {
-        guard try !transaction.keep([conflict], of: versions, at: transaction.wallReading).isEmpty,
+    mutating func keep(_ conflict: Conflict, of versions: [UserRecord], at wall: WallReading) throws(StoreError) {
+        guard try !transaction.keep([conflict], of: versions, at: wall).isEmpty,
             versions.last?[conflict.field] != conflict.kept, let stored = try transaction.row(conflict.key),
             !stored.encoded.header.isDeleted
         else { return }

@@ -9,6 +9,7 @@ extension Transaction {
     /// Notes a change of a record. `origin`: `nil` for this node. Without `new`, the cluster has collected its delete.
     mutating func keepHistory(from old: EncodedRow?, to new: EncodedRow?, origin: NodeID?) throws(StoreError) {
         guard let key = (new ?? old)?.key, key.kind == .record, state.history.limits(of: key) != nil else { return }
+        guard !continuesVersion else { return }
         var (before, after): (EncodedRow?, UserRecord?) = (
             old?.record?.isDeleted == false ? old : nil, new?.record?.isDeleted == false ? new?.record : nil
         )

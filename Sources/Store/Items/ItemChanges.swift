@@ -40,5 +40,19 @@ package struct ItemChanges: Sendable {
         if case .todo? = new ?? old { todos.append(change, bytes: bytes) } else { records.append(change, bytes: bytes) }
     }
 
+    /// Makes one change of all changes of each of these records.
+    mutating func collapse(_ keys: Set<RowKey>) {
+        guard !keys.isEmpty, let all = records.changes else { return }
+        var last: [RowKey: ItemChange] = [:]
+        for change in all {
+            if let key = (change.new ?? change.old)?.key, keys.contains(key) { last[key] = change }
+        }
+        records.changes = all.compactMap { (change: ItemChange) -> ItemChange? in
+            guard let key = (change.new ?? change.old)?.key, keys.contains(key) else { return change }
+            guard let end = last.removeValue(forKey: key), end.new != change.old else { return nil }
+            return ItemChange(old: change.old, new: end.new, origin: change.origin)
+        }
+    }
+
     mutating func reset(_ kind: RowKey.Kind) { if kind == .todo { todos.changes = nil } else { records.changes = nil } }
 }

@@ -38,6 +38,8 @@ struct Transaction {
     var state: WriterState
     var changes = Changes()
     var repeats = RepeatNews()
+    /// Whether the running write belongs to the last step of its record in the history.
+    var continuesVersion: Bool = false
     /// The wall time at which the running request arrived: see `WallReading.forWrite`.
     var arrival: Int64?
 

@@ -126,9 +126,12 @@ package struct ClientLedger: Sendable {
         todos[key]?.text.append(Version(value: text.value, stamp: text.stamp, span: .ofNode, isAcknowledged: false))
     }
 
-    /// A node has repeated a client's delete.
-    mutating func allow(deleteOf key: ByteString, at stamp: Stamp) {
-        todos[key]?.presence.append(Version(value: .deleted, stamp: stamp, span: .ofNode, isAcknowledged: false))
+    /// A node has repeated a client's delete or create, which ends the earlier lives.
+    mutating func allow(presence: Register<Presence>, of key: ByteString) {
+        guard var todo = todos[key] else { return }
+        todo.presence.append(Version(value: presence.value, stamp: presence.stamp, span: .ofNode, isAcknowledged: false))
+        todo.replacedUpTo = max(todo.replacedUpTo, presence.stamp)
+        todos[key] = todo
     }
 
     /// The lives of the record before this stamp are accounted for.

@@ -9,7 +9,7 @@ extension World {
     func noteCorrections() {
         repeats.note(merged: Array(present[0].replica.rows.values), in: present[0].replica)
         for entry in repeats.entries.values {
-            for (key, part) in entry.parts { allowCorrections(of: key, createdAt: part.creates) }
+            for (key, part) in entry.parts { allowCorrections(of: key, after: part) }
             stats.repeatedExecutions += max(0, (entry.parts.values.map(\.writes.count).max() ?? 0) - 1)
         }
     }
@@ -38,23 +38,22 @@ extension World {
         }
     }
 
-    /// A node that knows a request to have created a record twice may date an edit of the first create after the second one.
-    /// If a client has deleted the record between the two, it may delete it again. `creates`: the stamps of one request.
-    private func allowCorrections(of key: ByteString, createdAt creates: [Stamp]) {
-        guard let first = creates.min(), let todo = ledger.todos[key] else { return }
-        let repeated: [Stamp] = creates.filter { $0 > first }
-        let deletes: [Stamp] = todo.presence.filter { $0.value == .deleted && $0.stamp > first }.map(\.stamp)
+    /// A node that knows of two executions may write a client's text again, to beat the repeat. If a client has deleted the
+    /// record between them, it may end the life that the repeat has begun, and begin the others anew.
+    private func allowCorrections(of key: ByteString, after part: RepeatLedger.Part) {
+        guard part.writes.count > 1, let first = part.writes.map(\.stamp).min(), let todo = ledger.todos[key] else { return }
+        let delete: Stamp? = todo.presence.filter { $0.value == .deleted && $0.stamp > first }.map(\.stamp).min()
         for row in repeats.merged[key] ?? [] {
-            if let text = row.text, !todo.text.contains(where: { $0.stamp == text.stamp }),
-                let create = repeated.first(where: { $0 < text.stamp && text.stamp.time == $0.time }),
-                todo.text.contains(where: { $0.value == text.value && first < $0.stamp && $0.stamp < create })
+            if let text = row.text, text.stamp.origin.isOfAliases,
+                todo.text.contains(where: { $0.value == text.value && first <= $0.stamp && $0.stamp < text.stamp })
             {
                 ledger.allow(text: text, of: key)
             }
-            if row.isDeleted, !deletes.contains(row.presence.stamp), let delete = deletes.min(),
-                repeated.contains(where: { delete < $0 && $0 < row.presence.stamp })
+            if let delete, part.creates.contains(where: { delete < $0 && $0 < row.presence.stamp }),
+                !todo.presence.contains(where: { $0.stamp == row.presence.stamp }),
+                todo.presence.contains(where: { $0.value == row.presence.value })
             {
-                ledger.allow(deleteOf: key, at: row.presence.stamp)
+                ledger.allow(presence: row.presence, of: key)
             }
         }
     }
@@ -68,10 +67,12 @@ extension World {
         let living: [UserRecord.Field] = part.writes.filter { $0.life >= ends.possible }
         let stored: [UserRecord.Field] = living.filter { part.committed.contains($0) }
         // A write whose commit has failed may have been tried over several versions.
-        let assignments: [UserRecord] = (repeats.assignments[increment.key] ?? []).filter {
+        let all: [UserRecord] = repeats.assignments[increment.key] ?? []
+        let assignments: [UserRecord] = all.filter {
             $0.fields.shown(Things.count)?.value == record?.fields.shown(Things.count)?.value
         }
-        let mayBeSeen: Bool = assignments.contains { part.writes.contains(where: $0.holds) }
+        let mayBeSeen: Bool =
+            !assignments.isEmpty && all.contains { part.writes.contains(where: $0.holds) }
         let isSeen: Bool = !assignments.isEmpty && assignments.allSatisfy { stored.contains(where: $0.holds) }
         let isDue: Bool = entry.isAcknowledged && living.count == part.writes.count && !mayBeSeen
         let (least, most): (Int, Int) = (

@@ -155,7 +155,7 @@ final class SQLiteDatabase: NodeDatabase {
         }
         configuration.compaction = { [told] in told.value }
         configuration.onChanges = { [conflictKeys] changes in
-            let keys: [RowKey] = changes[.record]?.compactMap(\.new?.key).filter(Conflict.isKey) ?? []
+            let keys: [RowKey] = changes[.record]?.compactMap { ($0.new ?? $0.old)?.key }.filter(Conflict.isKey) ?? []
             conflictKeys.update { $0 += keys.map(\.text) }
         }
         configuration.hasAudit = !without.contains(.audit)
@@ -390,12 +390,6 @@ final class SQLiteDatabase: NodeDatabase {
                     return note(request, .replayed, attempts)
                 }
                 note(request, write.key, result.map { _ in }, attempts)
-                // A key that has expired gives its record another id, for which there is no attempt.
-                guard let order = write.keyed?.orderKey, case .success(let outcomes) = result,
-                    case .created(let row)? = outcomes.first, row.key.text != order
-                else { return }
-                contents.noteChange(of: row.key.text)
-                note(request, .written(row, before: nil))
             }
         }
         var todo: TodoWrite =

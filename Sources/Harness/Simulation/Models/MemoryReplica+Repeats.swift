@@ -12,9 +12,8 @@ extension MemoryReplica: RepeatCorrector {
     /// See the protocol.
     package var wallReading: WallReading { correctionTime }
 
-    package mutating func creation(after earlier: HybridTime) -> Stamp {
-        nextStamp(after: max(earlier, gc.timeBeforeCreate(by: nodeID, at: correctionTime)), at: correctionTime)
-    }
+    /// See the protocol.
+    package var timeBeforeCreate: HybridTime { gc.timeBeforeCreate(by: nodeID, at: correctionTime) }
 
     package func latest(_ key: RowKey) -> (stored: EncodedRow, row: EncodedRow)? { self[key].map { ($0, $0) } }
 
@@ -49,8 +48,8 @@ extension MemoryReplica: RepeatCorrector {
         writtenByMerges.append(put(correction).withDelta(from: old))
     }
 
-    package mutating func keep(_ conflict: Conflict, of versions: [UserRecord]) {
-        if !without.contains(.repeatedDelete) { _ = keep([conflict], of: versions, at: correctionTime) }
+    package mutating func keep(_ conflict: Conflict, of versions: [UserRecord], at wall: WallReading) {
+        if !without.contains(.repeatedDelete) { _ = keep([conflict], of: versions, at: wall) }
     }
 }
 

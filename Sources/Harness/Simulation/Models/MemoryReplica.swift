@@ -268,7 +268,7 @@ package struct MemoryReplica: Replica, Sendable {
         gc.noteWrite(of: row, over: old, by: nodeID, clock: clock.latest, tag: tag)
     }
 
-    mutating func nextStamp(after earlier: HybridTime, at wall: WallReading) -> Stamp {
+    private mutating func nextStamp(after earlier: HybridTime, at wall: WallReading) -> Stamp {
         let tag: StartTag? = gc.tag(of: shareWriter, on: nodeID, at: wall)
         return Stamp(time: clock.next(wall, after: earlier, tag: tag), origin: nodeID)
     }

@@ -9,19 +9,17 @@ extension Remerge {
             || ideal.lives.contains { place(of: $0) == nil }
     }
 
-    /// The record after a correction that `changesLife`. `creation` gives the stamp of a new life.
-    func renewed<Failure>(on node: NodeID, creation: (HybridTime) throws(Failure) -> Stamp) throws(Failure)
-        -> UserRecord
-    {
+    /// The record after a correction that `changesLife`. It has the least stamps that end the present one, so it ends no later
+    /// create, and the history dates it with the repeat. A new life also follows `earliest`.
+    func renewed(on node: NodeID, after earliest: HybridTime) -> UserRecord {
         var named: StampAliases = aliases
         var lives: [Stamp: Stamp] = [:]
-        var last: Stamp = Stamp(time: current.latestStamp.time.successor, origin: node)
+        var last = Stamp(time: current.latestStamp.time.successor, origin: node)
         for life in ideal.isDeleted ? [] : ideal.lives.sorted() {
-            last = try creation(last.time)
+            last = Stamp(time: max(last.time, earliest).successor, origin: node)
             lives[life] = last
             named.add(last, for: life)
         }
-        // A tombstone has the least stamp that ends the record, so it ends no later create.
         let since: Stamp = lives.values.min() ?? last
         named.add(end: since, for: ideal.since)
         // The values keep their stamps, so each wins and loses as before.

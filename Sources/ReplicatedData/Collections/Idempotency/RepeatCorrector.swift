@@ -12,13 +12,13 @@ package protocol RepeatCorrector {
     var nodeID: NodeID { get }
     var wallReading: WallReading { get }
     var contestedMerges: ContestedMerges { get set }
+    /// See `ReplicaGC.timeBeforeCreate`.
+    var timeBeforeCreate: HybridTime { get }
 
     /// The record with this key, with all writes that the store knows of.
     mutating func latest(_ key: RowKey) throws(Failure) -> (stored: Stored, row: EncodedRow)?
     /// See `RecordWriter.terms`.
     func terms(for key: RowKey) -> WriteTerms
-    /// The stamp of a new life.
-    mutating func creation(after earlier: HybridTime) throws(Failure) -> Stamp
     /// The receipts that are linked to this record, in a fixed order.
     func receipts(of record: RowKey, includingSettled: Bool) throws(Failure) -> [RowKey]
     /// The keys of the living records that begin with this text, in a fixed order.
@@ -28,7 +28,7 @@ package protocol RepeatCorrector {
     /// Stores and broadcasts a write of this node.
     mutating func store(correction: EncodedRow, over old: Stored) throws(Failure)
     /// See `RowMerger.keep`. The last of the versions is the stored one, which is rescued if the list has no room.
-    mutating func keep(_ conflict: Conflict, of versions: [UserRecord]) throws(Failure)
+    mutating func keep(_ conflict: Conflict, of versions: [UserRecord], at wall: WallReading) throws(Failure)
 }
 
 /// The state of a link: see `RepeatCorrector`.
@@ -51,6 +51,8 @@ package struct RepeatNews: Sendable {
 
     package init() {}
 
+    /// The records that a merge has changed, and that may need a correction.
+    package var mergedKeys: Set<RowKey> { Set(replaced.lazy.map(\.key).filter { records[$0] != nil }) }
     /// Whether there is nothing to do.
     package var isEmpty: Bool { links.isEmpty && records.isEmpty }
 
@@ -143,10 +145,12 @@ extension RepeatCorrector {
         guard !aliases.isEmpty || !requests.isEmpty else { return }
 
         let remerge = Remerge(versions, in: record, aliases, requests: requests, listed: listed)
+        let compaction: Compaction = terms(for: record.key).compaction
+        // A new life has to reach all replicas long before a watermark covers it.
+        let age = Int64(min(compaction.retention / Duration.milliseconds(2), Double(Stamp.maxMilliseconds)))
+        let earliest: HybridTime = max(timeBeforeCreate, HybridTime(milliseconds: max(wallReading.milliseconds - age, 0)))
         var corrected: UserRecord =
-            remerge.changesLife
-            ? try remerge.renewed(on: nodeID) { (time) throws(Failure) in try creation(after: time) }
-            : remerge.record(terms(for: record.key).compaction)
+            remerge.changesLife ? remerge.renewed(on: nodeID, after: earliest) : remerge.record(compaction)
         let hasMoved: Bool = corrected != record
         if !corrected.isDeleted { corrected = corrected.correctingIncrements(of: corrected.placing(requests, aliases)) }
 
@@ -159,6 +163,8 @@ extension RepeatCorrector {
         }
         for conflict in listed where !isStanding(conflict) { try withdraw(conflict.ownKey) }
         var new: [Conflict] = []
+        // A stamp of now would advance the clock before the writes that wait.
+        let arrived: WallReading = wallReading.forWrite(arrivedAt: record.latestStamp.time.milliseconds)
         for conflict in right {
             let keys: [RowKey] =
                 [conflict.ownKey] + conflict.twins(among: executions[conflict.stamp] ?? []).map(\.ownKey)
@@ -166,7 +172,7 @@ extension RepeatCorrector {
             for own in keys { found += [try latest(own)?.row.record].compactMap(\.self) }
             // Another node may have withdrawn a conflict that was none in its own merges.
             let isNew: Bool = !listed.contains { remerge.isSame($0, conflict) && isStanding($0) }
-            if found.allSatisfy(Conflict.isWithdrawn), isNew || !found.isEmpty { try keep(conflict, of: versions) }
+            if found.allSatisfy(Conflict.isWithdrawn), isNew || !found.isEmpty { try keep(conflict, of: versions, at: arrived) }
             if isNew { new.append(conflict) }
         }
 
