@@ -129,7 +129,8 @@ package struct ClientLedger: Sendable {
     /// A node has repeated a client's delete or create, which ends the earlier lives.
     mutating func allow(presence: Register<Presence>, of key: ByteString) {
         guard var todo = todos[key] else { return }
-        todo.presence.append(Version(value: presence.value, stamp: presence.stamp, span: .ofNode, isAcknowledged: false))
+        todo.presence.append(
+            Version(value: presence.value, stamp: presence.stamp, span: .ofNode, isAcknowledged: false))
         todo.replacedUpTo = max(todo.replacedUpTo, presence.stamp)
         todos[key] = todo
     }

@@ -41,7 +41,9 @@ extension World {
     /// A node that knows of two executions may write a client's text again, to beat the repeat. If a client has deleted the
     /// record between them, it may end the life that the repeat has begun, and begin the others anew.
     private func allowCorrections(of key: ByteString, after part: RepeatLedger.Part) {
-        guard part.writes.count > 1, let first = part.writes.map(\.stamp).min(), let todo = ledger.todos[key] else { return }
+        guard part.writes.count > 1, let first = part.writes.map(\.stamp).min(), let todo = ledger.todos[key] else {
+            return
+        }
         let delete: Stamp? = todo.presence.filter { $0.value == .deleted && $0.stamp > first }.map(\.stamp).min()
         for row in repeats.merged[key] ?? [] {
             if let text = row.text, text.stamp.origin.isOfAliases,

@@ -148,7 +148,8 @@ extension RepeatCorrector {
         let compaction: Compaction = terms(for: record.key).compaction
         // A new life has to reach all replicas long before a watermark covers it.
         let age = Int64(min(compaction.retention / Duration.milliseconds(2), Double(Stamp.maxMilliseconds)))
-        let earliest: HybridTime = max(timeBeforeCreate, HybridTime(milliseconds: max(wallReading.milliseconds - age, 0)))
+        let earliest: HybridTime = max(
+            timeBeforeCreate, HybridTime(milliseconds: max(wallReading.milliseconds - age, 0)))
         var corrected: UserRecord =
             remerge.changesLife ? remerge.renewed(on: nodeID, after: earliest) : remerge.record(compaction)
         let hasMoved: Bool = corrected != record
@@ -172,7 +173,9 @@ extension RepeatCorrector {
             for own in keys { found += [try latest(own)?.row.record].compactMap(\.self) }
             // Another node may have withdrawn a conflict that was none in its own merges.
             let isNew: Bool = !listed.contains { remerge.isSame($0, conflict) && isStanding($0) }
-            if found.allSatisfy(Conflict.isWithdrawn), isNew || !found.isEmpty { try keep(conflict, of: versions, at: arrived) }
+            if found.allSatisfy(Conflict.isWithdrawn), isNew || !found.isEmpty {
+                try keep(conflict, of: versions, at: arrived)
+            }
             if isNew { new.append(conflict) }
         }
 
