@@ -209,6 +209,12 @@ def test_a_user_sends_its_record_back_and_chooses_no_end_by_it(pair: list[Node])
     ann.expect(422, "PUT /api/drafts/ann:a", read | {"expires_at": FUTURE})
 
 
+def test_a_post_with_a_time_is_told_the_other_way(pair: list[Node]) -> None:
+    for name, way in [("created_at", "by PUT"), ("expires_at", "by ?ttl")]:
+        [fault] = user(pair[0], "ann").expect(422, "POST /api/drafts", {name: FUTURE}).json["errors"]
+        assert fault["location"] == f"body.{name}" and way in fault["message"]
+
+
 @pytest.mark.parametrize("method", ["PUT", "PATCH"])
 def test_what_the_node_sets_takes_no_other_value(pair: list[Node], client: Client, method: str) -> None:
     path = new("notes")

@@ -108,7 +108,11 @@ struct ExportedLines {
     /// The fields that had no value when an edited line, or one of another collection, was exported.
     func unsetFields(of record: Record) -> [String] {
         guard case .object(let stored) = record[ExportedRecord.member] else { return [] }
-        let (unset, names): ([String], JSONObject) = (stored.strings(WrittenNulls.unsetMember), stored.object("names"))
+        let names: JSONObject = stored.object("names")
+        let revealed: JSONObject = stored["check"] == JSONValue.null ? stored.object("hidden") : JSONObject()
+        let unset: [String] = stored.strings(WrittenNulls.unsetMember).filter {
+            revealed[names.string($0) ?? $0] == nil
+        }
         let storedNames: Set<ArraySlice<UInt8>> = Set(unset.map { ArraySlice((names.string($0) ?? $0).utf8) })
         return layout.fields.filter { storedNames.contains($0.storedName) || unset.contains($0.name) }.map(\.name)
     }

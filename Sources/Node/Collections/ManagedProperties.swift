@@ -53,7 +53,7 @@ final class ManagedProperties: Sendable {
             refuse("created_at", .timestamp(milliseconds: createdAt), "expected \(expected), since \(cause)")
         }
         for (column, content) in automatic where !admits(content, in: column, of: known, since: created, by: plan) {
-            refuse(column.name, content, "expected the stored value or none, since each write sets this field")
+            refuse(column.name, content, "leave this field out or repeat the stored value, since each write sets it")
         }
         if let end, let cause = setEnd(end, of: &write, over: record, isReadable: isReadable, by: plan) {
             let option: String = plan.call == nil ? "?ttl" : "`expires:`"

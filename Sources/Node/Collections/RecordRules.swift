@@ -92,8 +92,17 @@ package final class RecordRules: Sendable {
         var id: Schema = .newRecordID
         // A key leaves no choice: only the id that it gives is taken.
         id.isHidden = !declaration.key.isEmpty
+        func refused(_ name: String, advice: String) -> Schema.Property {
+            var schema: Schema = .any.checked { _ in "unexpected property; \(advice)" }
+            schema.isHidden = true
+            return .notNull(name, schema)
+        }
+        var times: [Schema.Property] = [refused("created_at", advice: "to choose this time, create the record by PUT")]
+        if declaration.layout.hasExpiry {
+            times.append(refused("expires_at", advice: "choose the record's life by ?ttl"))
+        }
         create =
-            .closedObject(named: "\(declaration.name).create", [.optional("id", id)] + whole)
+            .closedObject(named: "\(declaration.name).create", [.optional("id", id)] + whole + times)
             .locatingMissingMembers
         replace = .closedObject(named: "\(declaration.name).replace", repeated + whole).locatingMissingMembers
         patch = .closedObject(named: "\(declaration.name).patch", repeated + changes)
