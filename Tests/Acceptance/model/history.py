@@ -11,7 +11,7 @@ from .hosts import Host
 from .ideal import Change, Write, first_executions
 from .losses import logs_without_forgotten_lives, logs_without_rescued_writes, logs_without_silent_losses
 from .merging import COUNTS, outcomes, undone
-from .records import KEYS, TEXTS, Key, fields, keys_of, texts, unexpired
+from .records import EMPTY, KEYS, TEXTS, Key, fields, keys_of, texts, unexpired
 from .rights import GUARDED, PROTECTED, reaches
 from .steps import Skipped, Turn, step
 from .world import COLLECTIONS, World, read, shown
@@ -242,6 +242,12 @@ def gives(write: Write, field: str, text: str) -> bool:
     return names_it and bool(write.after) and write.after[field] == text
 
 
+def has_unlike_twins(log: list[Write]) -> bool:
+    """Whether two executions of a request have left different counters or sets."""
+    pairs = [(one.after or EMPTY, other.after or EMPTY) for one, other in first_executions(log).items()]
+    return any(one[name] != other[name] for one, other in pairs for name in ["hits", "tags"])
+
+
 def judge_conflicts(world: World, host: Host, caller: str) -> None:
     world.audit.judge_answer(caller, read(host, "/api/_conflicts", caller).text)
     listed = conflicts_on(host, caller)
@@ -251,7 +257,9 @@ def judge_conflicts(world: World, host: Host, caller: str) -> None:
         is_dropped = conflict["field"] in TEXTS and conflict["lost"] not in {None, *host.ideal.kept_texts(key)}
         require(not is_dropped, complaint % "was dropped")
         contested = host.ideal.contested(key)
-        require(contested, complaint % "has no rival")
+        if not contested:
+            require(name[1] in ["hits", "tags"] and has_unlike_twins(host.ideal.log(key)), complaint % "has no rival")
+            world.excuse(Row.REPEAT, name)
         if conflict["field"] in TEXTS and conflict["lost"]:
             writers = {write.change.receipt or write for write in contested if gives(write, name[1], name[3])}
             count = sum(other[:2] == name[:2] and other[3] == name[3] for other in listed)

@@ -49,6 +49,8 @@ class Request:
     declared: frozenset[str] = dataclasses.field(default=frozenset(PROTECTED), repr=False)
     # Its increment of the counter.
     add: int = 0
+    # The elements that it adds to the set or removes from it by name.
+    elements: frozenset[str] = frozenset()
 
     @property
     def is_of_user(self) -> bool:

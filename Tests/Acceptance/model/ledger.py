@@ -100,8 +100,8 @@ def standing(requests: frozenset[Request]) -> list[Value]:
             replaced[value.field, value.element] |= value.request.seen
     # A repeat may name the value that its node shows. That value then goes with the other execution.
     for repeat in [one for one in requests if len(executions_of(one, requests)) > 1]:
-        for field in repeat.named:
-            replaced[field, None] |= repeat.seen
+        for part in [*((field, None) for field in repeat.named), *((SET, tag) for tag in repeat.elements)]:
+            replaced[part] |= repeat.seen
 
     def is_replaced(value: Value) -> bool:
         executions = executions_of(value.request, requests)
@@ -121,6 +121,11 @@ def executions_of(request: Request, requests: frozenset[Request]) -> set[Request
     return {one for one in requests if one.receipt == request.receipt} if request.receipt else {request}
 
 
+def follows(request: Request, other: Request, requests: frozenset[Request]) -> bool:
+    """Whether an execution of the one has seen an execution of the other."""
+    return any(not one.seen.isdisjoint(executions_of(other, requests)) for one in executions_of(request, requests))
+
+
 def is_total_of(total: int, base: Request | None, values: list[Value], requests: frozenset[Request]) -> bool:
     """Whether the total shows these values, as what `base` has left plus increments that it had not seen."""
     past = {base, *base.seen} if base else set()
@@ -134,7 +139,7 @@ def is_total_of(total: int, base: Request | None, values: list[Value], requests:
         # Another node may have assigned the same value.
         others = past - value.request.seen
         equal = [one for one in others if one.after and one.after[COUNTER] - one.add == value.content]
-        if all(sum(one.add for one in needed if assignment not in one.seen) for assignment in equal):
+        if all(sum(one.add for one in needed if not follows(one, assignment, requests)) for assignment in equal):
             return False
     totals = {(base.after[COUNTER] if base else 0) + sum(one.add for one in needed)}
     for request in increments.values():
@@ -189,7 +194,8 @@ class Ledger:
         totals = self.totals_with(executions, requests) if value.field == COUNTER else set()
         for trace in self.traces[value.request.key].values():
             if trace.field == value.field and trace.number > first:
-                if (not value.is_increment and value.is_in(trace.content)) or (totals and (trace.content or 0) in totals):
+                is_total = value.field == COUNTER and (trace.content or 0) in totals
+                if is_total or (not value.is_increment and value.is_in(trace.content)):
                     return trace.fate
         key = value.request.key
         if any(first < number and key not in ended for number, ended in self.drops[key.partition("/")[0]]):

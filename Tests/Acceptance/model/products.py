@@ -27,7 +27,8 @@ def note(turn: Turn, changes: dict[Key, Change]) -> None:
         before = turn.ideal.observed.get(key)
         after = turn.ideal.observed[key] = change.applied(before)
         turn.world.note(key, after)
-        turn.world.acknowledge(turn.host, turn.caller, key, before, after, change.add, turn.receipt)
+        change.receipt = turn.receipt
+        turn.world.acknowledge(turn.host, turn.caller, key, before, after, change)
     if any(change.by == "sql" for change in changes.values()):
         patiently(lambda: await_sql(turn, *changes))
     await_equal(turn.world.side(turn.host))

@@ -315,6 +315,32 @@ def a_patch_follows_the_repeated_create_of_a_deleted_record(scene: Scene, a: Hos
     same([one["lost"] for one in b.client().get("/api/_conflicts").json], ["second"], "the lost values")
 
 
+@repeated
+def a_put_meets_a_delete_after_the_nodes_have_met(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    """The record is no longer that of the repeat alone, so the delete wins as usual."""
+    cut(scene.world, c)
+    scene.write_with_key(a, title="first")
+    scene.repeat(c)
+    rejoin(scene.world, c)
+    cut(scene.world, c)
+    scene.take(a, delete)
+    scene.put(c, title="second")
+    rejoin(scene.world, c)
+    c.client().expect(404, f"GET /api/{KEY}")
+
+
+@repeated
+def an_undo_finds_another_past_on_the_second_node(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    scene.write(a, title="open")
+    cut(scene.world, c)
+    scene.write_with_key(a, title="paid")
+    paid = scene.world.outputs["times"][-1]
+    scene.write_with_key(a, title="refunded")
+    scene.take(a, begin, lambda turn: undo_to(turn, paid))
+    scene.repeat(c, count=3)
+    meet(scene, c, title="paid")
+
+
 def write_on_three_sides(scene: Scene, a: Host, b: Host, c: Host, *sides: Callable[[Host], object]) -> None:
     """`a`, `b` and `c` write in turn, each alone. `b` and `c` then meet before they hear of `a`."""
     stop(scene.world, b)

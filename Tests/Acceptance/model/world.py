@@ -16,7 +16,7 @@ from harness.nodes import PATIENCE_SECONDS, Failure, await_equal, await_settled,
 
 from .differences import Row
 from .hosts import ENTRIES, ENTRY, NUMBERS, PRODUCTS, TRANSFERS, WORK, Host
-from .ideal import Change, Ideal, Receipt, Write
+from .ideal import Change, Ideal, Write
 from .invariants import Audit, Caveat, Request
 from .ledger import Fate, Ledger, RareCase, executions_of
 from .merging import Outcome, outcomes
@@ -157,7 +157,7 @@ class World:
         if write.before or write.after or reaches(caller, "delete", collection_of(key), write.stored):
             named = {name for name in change.values if name != "expires_at" or change.pins}
             restores = change.by in ["undo", "compact"]
-            self.note_request(host, caller, key, write.before, write.after, named, restores, change.receipt, change.add)
+            self.note_request(host, caller, key, write.before, write.after, named, restores, change)
         for other in self.hosts:
             other.has_seen_all &= other.ideal is ideal
 
@@ -166,21 +166,27 @@ class World:
 
     def note_request(
         self, host: Host, caller: str, key: Key, before: Record | None, after: Record | None, named: set[str],
-        restores: bool, receipt: Receipt | None = None, add: int = 0,
+        restores: bool, change: Change | None = None,
     ) -> None:
-        seen = host.ideal.requests[key]
+        seen, change = host.ideal.requests[key], change or Change()
         declared = frozenset(host.settings["collections"][collection_of(key)]["fields"])
-        request = Request(next(self.numbers), caller, key, before, after, named, restores, seen, receipt, declared, add)
+        request = Request(
+            next(self.numbers), caller, key, before, after, named, restores, seen, change.receipt, declared, change.add,
+            frozenset(change.elements),
+        )
         self.audit.judge_request(request)
         host.ideal.requests[key] |= {request}
 
     def acknowledge(
-        self, host: Host, caller: str, key: Key, before: Record | None, after: Record | None, add: int = 0,
-        receipt: Receipt | None = None,
+        self, host: Host, caller: str, key: Key, before: Record | None, after: Record | None,
+        change: Change | None = None,
     ) -> None:
         """Notes a write for the next merge, without judging its caller's rights."""
-        seen = host.ideal.requests[key]
-        request = Request(next(self.numbers), caller, key, before, after, set(), False, seen, receipt, add=add)
+        seen, change = host.ideal.requests[key], change or Change()
+        request = Request(
+            next(self.numbers), caller, key, before, after, {*change.values}, False, seen, change.receipt,
+            add=change.add, elements=frozenset(change.elements),
+        )
         host.ideal.requests[key] |= {request}
 
     def note_drop(self, collection: str) -> None:
@@ -271,7 +277,7 @@ class World:
     def require_kept_conflicts(self, lists: list[list[Record]], merged: Ideal) -> None:
         """Each node lists a conflict until it is dismissed, or its collection is dropped. No run lasts a day.
 
-        The nodes themselves dismiss the conflict of a request for which a later execution stands."""
+        The nodes withdraw a conflict once they know that only a repeat has caused it."""
         names = [
             {
                 (f"{one['collection']}/{one['id']}", one["field"], one["at"])
