@@ -20,8 +20,7 @@ from .writes import check_writer
 
 def names_its_node(world: World, entry: Record) -> bool:
     """A node keeps its name after it was replaced or has left. The writes from before a `detach` have only an id."""
-    is_detached = any(start <= entry["at"] <= end for start, end in world.detached)
-    return is_detached or entry["origin"] in [host.name for host in world.hosts]
+    return entry["origin"] in [*world.detached, *(host.name for host in world.hosts)]
 
 
 def admitted(turn: Turn) -> list[int]:

@@ -124,7 +124,8 @@ def choices_of_repeat(repeat: Write, first: Write, earlier: list[Write]) -> Iter
     is_apart = any(write.is_beyond for write in [*earlier, repeat])
     if repeat.creates and (any(old in news for old in last_delete) or repeat.stored or is_apart):
         yield "does its own part", repeat
-    yield from (("gives way to a repeat", old) for old in news if old.change.deletes and repeat.creates)
+    if repeat.creates or repeat.change.deletes:
+        yield from (("gives way to a repeat", old) for old in news if old.change.deletes)
     if repeat.change.by == "undo" and any(begins(old) and old.number > first.number for old in repeat.seen):
         yield "counts at its own time", repeat
 
@@ -300,12 +301,14 @@ def uncounted(
 
     Where the first execution has gone with its record, a repeat in the next record may count.
     """
+    def has_seen(total: Write, increment: Write) -> bool:
+        known = total.seen | total.change.includes
+        if increment in case.firsts and not is_anew(total, case.chosen):
+            known = known.intersection(life)
+        return increment in known or any(map(increment.is_twin_of, known))
+
     def unseen_by(total: Write, increments: frozenset[Write]) -> frozenset[Write]:
-        included = total.change.includes
-        return frozenset(
-            one for one in increments
-            if not total.knows(one) and one not in included and not any(map(one.is_twin_of, included))
-        )
+        return frozenset(one for one in increments if not has_seen(total, one))
 
     firsts = first_executions(life)
     increments = frozenset(write for write in life if write.change.add and write not in firsts)

@@ -17,7 +17,6 @@ from .changes import catch_up_all
 from .history import judge_conflicts, require_conflicts
 from .hosts import Host
 from .ideal import Ideal
-from .records import now
 from .rights import USERS
 from .steps import Cue, Skipped, Step
 from .transfers import toggle_weight
@@ -261,14 +260,14 @@ def joined_from_outside(world: World, host: Host, chance: random.Random) -> Iter
     operate(world, host, "leave")
     host.await_end()
     host.wipe()
-    settings, began = host.settings["cluster"], now()
+    settings = host.settings["cluster"]
     host.settings["cluster"] = {**settings, "name": "outside", "seeds": []}
     cut(world, host)
     start(world, host)
     yield
     stop(world, host)
+    world.detached.append(json.loads(run(executable(), "check", host.database, "--json"))["node_id"])
     run(executable(), "detach", host.database)
     host.identity += 1
-    world.detached.append((began, now()))
     host.settings["cluster"] = settings
     rejoin(world, host)

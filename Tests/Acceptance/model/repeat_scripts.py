@@ -283,6 +283,17 @@ def both_sides_create_the_id_after_a_delete(scene: Scene, a: Host, b: Host, c: H
 
 
 @repeated
+def a_delete_has_seen_a_write_that_its_repeat_has_not(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    scene.write(a, title="old")
+    cut(scene.world, c)
+    scene.write(c, text="seen")
+    scene.send_with_key(c, plan_delete)
+    scene.repeat(a)
+    scene.write(c, text="new")
+    meet(scene, c, title=None, text="new")
+
+
+@repeated
 def a_whole_queue_is_repeated(scene: Scene, a: Host, b: Host, c: Host) -> None:
     cut(scene.world, c)
     for title in ["open", "paid", "refunded"]:

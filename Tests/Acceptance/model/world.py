@@ -103,8 +103,8 @@ class World:
         self.counted: set[tuple[Row, object]] = set()
         # The key, field and time of those that a node has listed.
         self.conflicts: set[tuple[str, ...]] = set()
-        # The times in which a node was in another cluster.
-        self.detached: list[tuple[str, str]] = []
+        # The ids that nodes had in another cluster.
+        self.detached: list[str] = []
         self.story: list[str] = []
         self.numbers = itertools.count(1)
         self.outputs: dict[object, list[Any]] = collections.defaultdict(list)
