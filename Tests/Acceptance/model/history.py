@@ -9,7 +9,12 @@ from .consent import consent_to, require_consent
 from .differences import Row
 from .hosts import Host
 from .ideal import Change, Write, first_executions
-from .losses import logs_without_forgotten_lives, logs_without_rescued_writes, logs_without_silent_losses
+from .losses import (
+    logs_with_late_repeats,
+    logs_without_forgotten_lives,
+    logs_without_rescued_writes,
+    logs_without_silent_losses,
+)
 from .merging import COUNTS, outcomes, undone
 from .records import EMPTY, KEYS, TEXTS, Key, fields, keys_of, texts, unexpired
 from .rights import GUARDED, PROTECTED, reaches
@@ -134,6 +139,7 @@ def judge_undo(turn: Turn, key: Key, to: str, found: Record | None, names: list[
                 (Row.FORGOTTEN_DELETE, logs_without_forgotten_lives(whole, to)),
                 (Row.RESCUED, logs_without_rescued_writes(whole, to, turn.world.rescued_until[key])),
                 (Row.SILENT_LOSS, logs_without_silent_losses(whole, to)),
+                (Row.REPEAT, logs_with_late_repeats(whole, to)),
             ]:
                 if any(found in results(writes, count) for writes in logs):
                     return turn.world.excuse(row)

@@ -156,8 +156,11 @@ class Ideal:
         return {write for pair in pairs for write in pair}
 
     def contested(self, key: Key) -> set[Write]:
-        """The executions of the requests that are concurrent with another in the history without repeats."""
-        firsts = first_executions(self.log(key))
+        """The executions of the requests that are concurrent with another in the history without repeats.
+
+        A repeat from beyond the retention may displace a record, as any create from there may.
+        """
+        firsts = {one: first for one, first in first_executions(self.log(key)).items() if not one.is_beyond}
         log = [write for write in self.log(key) if write not in firsts]
         pairs = [(old, new) for index, new in enumerate(log) for old in log[:index] if not new.knows(old)]
         found = {write for pair in pairs for write in pair}

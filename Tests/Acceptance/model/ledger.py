@@ -107,8 +107,9 @@ def standing(requests: frozenset[Request]) -> list[Value]:
         executions = executions_of(value.request, requests)
         return not ended.isdisjoint(executions) or not replaced[value.field, value.element].isdisjoint(executions)
 
-    # An undo may create its record anew, and what a create leaves out is no value.
-    values = [value for value in values if not (value.request.restores and value.is_absence)]
+    # An undo may create its record anew, as a compaction does, and what a create leaves out is no value.
+    copied = {old for one in requests if one.restores for old in {one, *one.seen}}
+    values = [value for value in values if not (value.request in copied and value.is_absence)]
     return [value for value in values if is_first(value.request, requests) and not is_replaced(value)]
 
 
@@ -184,6 +185,10 @@ class Ledger:
                 f"The nodes show {found}, and list {listed[-12:]}"
             )
         self.gone |= {value for value in missing if fates[value]}
+        # An absence that has lost to a delete is no conflict, and the next record owes it nothing.
+        for value in [value for value in values if value.is_absence and is_shown(value, found)]:
+            if any(not one.after for one in requests - value.request.seen):
+                self.gone.add(value)
         self.fates.update(filter(None, fates.values()))
         if found:
             self.merges[key].append((requests, found))

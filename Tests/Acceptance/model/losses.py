@@ -4,7 +4,7 @@ import dataclasses
 import itertools
 from collections.abc import Iterator
 
-from .ideal import Change, Write
+from .ideal import Change, Write, first_executions
 from .merging import MOST_CHOICES
 from .records import EMPTY
 
@@ -19,15 +19,29 @@ def logs_without_silent_losses(log: list[Write], to: str) -> Iterator[list[Write
     losses = dict.fromkeys((write, part) for write, rival in pairs for part in silent_parts(write, rival))
     for count in range(1, MOST_CHOICES + 1):
         for chosen in itertools.combinations(losses, count):
-            copies: dict[Write, Write] = {}
-            for write in early:
-                parts = {part for loser, part in chosen if loser is write}
-                if DELETE not in parts:
-                    seen = frozenset(copies[old] for old in write.seen if old in copies)
-                    includes = frozenset(copies[old] for old in write.change.includes if old in copies)
-                    change = dataclasses.replace(without(write, parts), includes=includes)
-                    copies[write] = dataclasses.replace(write, change=change, seen=seen)
-            yield list(copies.values())
+            parts = {write: {part for loser, part in chosen if loser is write} for write in early}
+            yield rewritten({write: without(write, parts[write]) for write in early if DELETE not in parts[write]})
+
+
+def logs_with_late_repeats(log: list[Write], to: str) -> Iterator[list[Write]]:
+    """The writes up to that time, with the values of some repeats at their own time, as their nodes showed them."""
+    early = [write for write in log if write.at <= to]
+    firsts = first_executions(early)
+    repeats = [one for one, first in firsts.items() if not any({one, first} <= write.seen for write in early)]
+    for count in range(1, MOST_CHOICES + 1):
+        for chosen in itertools.combinations(repeats, count):
+            late = {write: dataclasses.replace(write.change, receipt=None, add=0) for write in chosen}
+            yield rewritten({write: late.get(write, write.change) for write in early})
+
+
+def rewritten(changes: dict[Write, Change]) -> list[Write]:
+    """A log of only these writes, with these changes."""
+    copies: dict[Write, Write] = {}
+    for write, change in changes.items():
+        seen = frozenset(copies[old] for old in write.seen if old in copies)
+        includes = frozenset(copies[old] for old in change.includes if old in copies)
+        copies[write] = dataclasses.replace(write, change=dataclasses.replace(change, includes=includes), seen=seen)
+    return list(copies.values())
 
 
 def logs_without_forgotten_lives(log: list[Write], to: str) -> Iterator[list[Write]]:

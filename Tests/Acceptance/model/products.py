@@ -139,7 +139,7 @@ def drop_all(turn: Turn) -> Result:
 def compact_one(turn: Turn, key: Key) -> Result:
     result = consent_to(turn, PRODUCTS, "compact", "--id", key.partition("/")[2])
     turn.world.note_compaction(key)
-    note(turn, {key: Change()})
+    note(turn, {key: Change(by="compact")})
     return result
 
 
