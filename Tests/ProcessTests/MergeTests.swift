@@ -22,6 +22,15 @@ struct MergeTests {
         "A sets `price` to 400; B sets it to 450 | 450, and 400 as a conflict": Row(
             a: #"PATCH @ {"price": 400}"#, b: #"PATCH @ {"price": 450}"#, shown: #"200 {"price": 450}"#,
             conflicts: #"[{"field": "price", "lost": 400, "kept": 450, "origin": "node-1"}]"#),
+        "`price` is 350. A sets it to 400; B sends 350 again by `PATCH` | 350, and 400 as a conflict": Row(
+            a: #"PATCH @ {"price": 400}"#, b: #"PATCH @ {"price": 350}"#, shown: #"200 {"price": 350}"#,
+            conflicts: #"[{"field": "price", "lost": 400, "kept": 350, "origin": "node-1"}]"#),
+        "The same, but B sends its whole record by `PUT` | 400, since a `PUT` leaves equal values alone": Row(
+            a: #"PATCH @ {"price": 400}"#, b: #"PUT @ {"name": "Mate", "price": 350, "stock": 100}"#,
+            shown: #"200 {"name": "Mate", "price": 400}"#),
+        "A adds -5 to `stock` and then sets it to 90; B sets it to 90 too | 90": Row(
+            a: #"PATCH @ {"stock": {"$add": -5}}"# + "\n" + #"PATCH @ {"stock": 90}"#, b: #"PATCH @ {"stock": 90}"#,
+            shown: #"200 {"stock": 90}"#),
         "A deletes the record; B sets `price` | no record, and B's price as a conflict": Row(
             a: "DELETE @", b: #"PATCH @ {"price": 450}"#, shown: "404",
             conflicts: #"[{"field": "price", "lost": 450, "kept": null, "origin": "node-2"}]"#),

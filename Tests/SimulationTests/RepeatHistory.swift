@@ -26,6 +26,10 @@ struct RepeatHistory {
     private var nodes = (1...3).map { MemoryReplica(nodeID: NodeID($0 * 0x1111_1111_1111)) }
     private var twins = (1...3).map { MemoryReplica(nodeID: NodeID($0 * 0x1111_1111_1111)) }
     private var requests: [Request] = []
+    /// The values that a write has seen and replaced. Whether they are listed too depends on the order of the merges.
+    private var replaced: Set<String> = []
+    /// What each node and its twin have written.
+    private var versions: [[(EncodedRow, EncodedRow)]] = [[], [], []]
     private var number: Int64 = 0
 
     init(seed: UInt64, isFree: Bool) {
@@ -98,6 +102,10 @@ struct RepeatHistory {
         let isAlike = Self.shown(by: nodes[node]) == Self.shown(by: twins[node])
         let isWritten = !nodes[node].write([write], key: key, at: wall).rows.isEmpty
         _ = twins[node].write([write], key: key, at: wall)
+        replaced.formUnion(Set(Self.values(before)).subtracting(Self.values(twins[node].rows[Self.key.text])))
+        if let row = nodes[node].rows[Self.key.text], let twin = twins[node].rows[Self.key.text] {
+            versions[node].append((row, twin))
+        }
         if let key, isWritten {
             requests.append(Request(write: write, key: key, before: before, after: twins[node].rows[Self.key.text]))
         }
@@ -119,6 +127,12 @@ struct RepeatHistory {
     }
 
     private mutating func deliver(from: Int, to: Int) {
+        // A stream brings earlier versions first.
+        if pick(3) == 0, let (row, twin) = versions[from].randomElement(using: &generator) {
+            log.append("an earlier version of \(from) to \(to)")
+            _ = nodes[to].merge([row], at: wall)
+            _ = twins[to].merge([twin], at: wall)
+        }
         var rows = nodes[from].rows.values.sorted { $0.key < $1.key }.shuffled(using: &generator)
         let isSplit = pick(2) == 0
         if isFree, pick(3) == 0 { rows = Array(rows.prefix(1 + pick(3))) }
@@ -144,8 +158,9 @@ struct RepeatHistory {
         let (found, expected) = (Self.shown(by: nodes[0]), Self.shown(by: twins[0]))
         guard found == expected else { return "\(found) is shown, and not \(expected)" }
         let (listed, due) = (Self.lostValues(on: nodes[0]), Self.lostValues(on: twins[0]))
-        hasSurplusConflict = listed != due
-        return due.allSatisfy(listed.contains) ? nil : "\(listed) are listed, and not \(due)"
+        hasSurplusConflict = !listed.allSatisfy(due.contains) || Set(listed).count < listed.count
+        return due.allSatisfy { listed.contains($0) || replaced.contains($0) }
+            ? nil : "\(listed) are listed, and not \(due)"
     }
 
     private static func conflicts(on node: MemoryReplica) -> [Conflict] {
@@ -159,8 +174,11 @@ struct RepeatHistory {
     }
 
     private static func shown(by node: MemoryReplica) -> String {
-        guard let record = node.rows[key.text]?.record, !record.isDeleted else { return "nothing" }
-        return record.values.map { "\(String(decoding: $0.name, as: UTF8.self))=\(text($0.value))" }.description
+        node.rows[key.text]?.header.isDeleted == false ? values(node.rows[key.text]).description : "nothing"
+    }
+
+    private static func values(_ row: EncodedRow?) -> [String] {
+        (row?.record?.values ?? []).map { "\(String(decoding: $0.name, as: UTF8.self))=\(text($0.value))" }
     }
 
     private static func text(_ value: FieldValue) -> String {

@@ -8,9 +8,6 @@ extension UserRecord {
     /// Whether `since` may end a life that was neither deleted nor has expired.
     package var isEndPresumed: Bool { since.origin == Self.presumedEnd }
 
-    /// Whether a create has raised `since`, and no delete.
-    var endsByCreate: Bool { since.origin >= Self.presumedEnd }
-
     /// The `since` of a create with this stamp.
     static func end(of old: UserRecord?, collectedUpTo: HybridTime, before stamp: Stamp) -> Stamp {
         let seen: Stamp = Stamp(time: old?.life.time ?? .zero, origin: seenEnd)
@@ -55,6 +52,11 @@ extension UserRecord {
         // The registers of a damaged record have the least life.
         return isAlive(at: time) && livesOfCreates.contains { $0 < merged.since && $0 != .least }
     }
+}
+
+extension Stamp {
+    /// For a `since`: whether a create has raised it, and no delete.
+    var isEndByCreate: Bool { origin >= UserRecord.presumedEnd }
 }
 
 extension EncodedRow {

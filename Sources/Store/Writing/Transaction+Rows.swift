@@ -271,8 +271,7 @@ extension Transaction: RowMerger {
     var appliedCompaction: Compaction { compaction }
 
     mutating func note(_ merge: ContestedMerges.Merge, of key: RowKey, isDue: Bool) {
-        context.contestedMerges.append(merge)
-        if isDue || state.mayHaveRepeats { repeats.note(due: key) }
+        if context.contestedMerges.append(merge) || isDue || state.mayHaveRepeats { repeats.note(due: key) }
     }
 
     func observe(_ time: HybridTime, at wall: WallReading) { context.clock.observe(time, at: wall) }

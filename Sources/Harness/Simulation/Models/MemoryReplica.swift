@@ -383,8 +383,7 @@ extension MemoryReplica: RowMerger {
 
     package mutating func note(_ merge: ContestedMerges.Merge, of key: RowKey, isDue: Bool) {
         guard without.isDisjoint(with: [.keptEdits, .joinedOffsets, .contestedMerges]) else { return }
-        contestedMerges.append(merge)
-        if isDue || !repeatLinks.isEmpty { repeatNews.note(due: key) }
+        if contestedMerges.append(merge) || isDue || !repeatLinks.isEmpty { repeatNews.note(due: key) }
     }
 
     package mutating func note(_ version: EncodedRow, replacedBy result: EncodedRow) {

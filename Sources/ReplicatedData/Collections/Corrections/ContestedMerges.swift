@@ -45,10 +45,12 @@ package struct ContestedMerges: Sendable {
     /// Creates an empty list.
     package init() {}
 
-    /// Adds a merge, and forgets the oldest ones.
-    package mutating func append(_ merge: Merge) {
-        guard merge.bytes <= Self.maxBytes / 8 else { return }
-        set(merges(of: merge.key) + [merge], of: merge.key)
+    /// Adds a merge, and forgets the oldest ones. Returns whether it may settle the conflict of an earlier assignment.
+    package mutating func append(_ merge: Merge) -> Bool {
+        guard merge.bytes <= Self.maxBytes / 8 else { return false }
+        let earlier: [Merge] = merges(of: merge.key)
+        set(earlier + [merge], of: merge.key)
+        return earlier.contains { $0.listed.contains(where: \.isAssignment) }
     }
 
     /// Those of a record, the oldest first.

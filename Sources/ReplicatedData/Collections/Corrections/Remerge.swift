@@ -34,7 +34,10 @@ package struct Remerge {
         self.aliases = aliases
         ideal = UserRecord(key: current.key, presence: Register(.deleted, .least))
         let executions = Executions(requests, aliases)
-        for version in versions {
+        // A first execution may have seen a write that has met the repeat here, so the versions without any repeat go first.
+        let repeats: [UserRecord] = versions.filter(aliases.hasAlias)
+        func followsRepeat(_ version: UserRecord) -> Bool { repeats.contains { version.merged(with: $0) == version } }
+        for version in versions.filter({ !followsRepeat($0) }) + versions.filter(followsRepeat) {
             let (living, end): (UserRecord, UserRecord?) = resolving(version)
             // A plain merge with a repeat leaves marks that cover the writes which it has dropped.
             let doubted: [Conflict] = !listed.isEmpty && aliases.isUnaware(version) ? listed : []
@@ -44,6 +47,9 @@ package struct Remerge {
             // The marks of such a version are those of the delete and of the repeat's side together.
             if let end { merge(end, executions) { executions.isRepeated($1) } }
         }
+        // The increments that an assignment has met may have been seen by another one, which has come later.
+        let end: UserRecord = executions.countingOnce(in: ideal)
+        conflicts.removeAll { $0.isAssignment && !end.isDeleted && end[$0.field] == $0.lost }
     }
 
     /// Whether any stamp stands for another.

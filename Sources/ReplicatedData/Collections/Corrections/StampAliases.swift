@@ -79,6 +79,12 @@ struct StampAliases {
         return deletes.map(end).max().map { Stamp(time: $0.time, origin: since.origin) } ?? since
     }
 
+    /// Whether any write in this version is an alias.
+    func hasAlias(in version: UserRecord) -> Bool {
+        end(version.since) != version.since || originals[version.presence.stamp] != nil
+            || (version.fields + version.entries).contains { originals[$0.stamp] != nil }
+    }
+
     /// Whether this version has merged a repeat without knowing that it is one.
     func isUnaware(_ version: UserRecord) -> Bool {
         let own = StampAliases(in: [version])
@@ -108,9 +114,14 @@ struct StampAliases {
     /// A repeat that has itself ended a life or a delete from after the first execution keeps its own time. Otherwise it
     /// would end its own record. That is right only if a delete has seen the first execution.
     private func canDate(_ stamp: Stamp, to first: Stamp, in versions: [UserRecord]) -> Bool {
-        let holders: [UserRecord] = versions.filter { !$0.isDeleted && $0.lives.contains(stamp) }
-        return holders.isEmpty || holders.contains { !$0.endsByCreate || end($0.since) <= first }
-            || versions.contains { $0.isDeleted && $0.since < stamp && $0.hasMark(for: first) }
+        let holders: [UserRecord] = versions.filter { version in
+            !version.isDeleted && version.lives.contains { $0 == stamp || originals[$0] == stamp }
+        }
+        func hasSeenFirst(_ since: Stamp) -> Bool {
+            versions.contains { $0.isDeleted && $0.since.time == since.time && $0.hasMark(for: first) }
+        }
+        return holders.isEmpty
+            || holders.contains { !end($0.since).isEndByCreate || end($0.since) <= first || hasSeenFirst($0.since) }
     }
 }
 

@@ -142,7 +142,7 @@ extension RepeatCorrector {
             merges.flatMap(\.versions) + [before, record].filter(isIncluded).compactMap(\.self)
         let aliases = StampAliases(in: versions, requests: requests)
         let listed: [Conflict] = merges.flatMap(\.listed)
-        guard !aliases.isEmpty || !requests.isEmpty else { return }
+        guard !aliases.isEmpty || !requests.isEmpty || listed.contains(where: \.isAssignment) else { return }
 
         let remerge = Remerge(versions, in: record, aliases, requests: requests, listed: listed)
         let compaction: Compaction = terms(for: record.key).compaction
