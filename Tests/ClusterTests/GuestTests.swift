@@ -33,6 +33,19 @@ struct GuestTests {
         #expect(guest.gc.state.watermark == donor.gc.state.watermark)
     }
 
+    @Test("a guest that gives up a row for which it has postponed the donor's asks for a second pass, and then enters")
+    mutating func postponedLife() throws {
+        donor.collectAll()
+        let stamp = Stamp(time: .init(milliseconds: 1), origin: NodeID(3))
+        _ = donor.merge([Row.created(key: "deleted", text: "other", atMilliseconds: 1, stamp: stamp)])
+        let first: ReconciliationOutcome = try WalkPair.run(&guest, &donor).initiator
+        #expect(first.postponedCount == 1 && first.rescuedCount == 1 && first.isBehind)
+        #expect(first.needsSecondPass)
+        let second: ReconciliationOutcome = try WalkPair.run(&guest, &donor).initiator
+        #expect(!second.needsSecondPass && guest.summary == donor.summary)
+        #expect(guest.gc.state.watermark == donor.gc.state.watermark)
+    }
+
     @Test("the side with the floor refuses old rows when it leads")
     mutating func refuses() throws {
         donor.collectAll()

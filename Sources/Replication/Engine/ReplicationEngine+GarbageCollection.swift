@@ -67,9 +67,10 @@ extension ReplicationEngine {
         return [.collect(.amend(roster))]
     }
 
-    /// A replica that gives up a record of several lives needs another reconciliation before it takes the watermark. Peers that
-    /// rejoin too still have the record. They would hand it back first, and then give it up and get it back themselves, without
-    /// end. So that reconciliation begins at once, and alone. A first sync goes on by itself.
+    /// A replica that gives up a record of several lives, or one for which it has postponed the donor's row, needs another
+    /// reconciliation before it takes the watermark. Peers that rejoin too still have the record. They would hand it back first,
+    /// and then give it up and get it back themselves, without end. So that reconciliation begins at once, and alone. A first
+    /// sync goes on by itself.
     mutating func beginSecondPass(after end: ReconciliationEnd, at now: EngineInstant) -> [Effect] {
         guard end.outcome?.needsSecondPass == true, configuration.uses(.secondPass) else { return [] }
         guard lifecycle.isActive, !end.isFirstSync, let donor = table[end.peer] else { return [] }

@@ -238,6 +238,8 @@ package struct ReconciliationInitiator: Reconciliation {
         outcome.peerEditLagMilliseconds = done.editLagMilliseconds
         outcome.hasPeerSkipped = done.hasSkipped
         outcome.isBehind = gc.isRejoining
+        // A postponed row can come in once the row that it has met here is given up.
+        outcome.needsSecondPass = gc.hasRemoved && outcome.postponedCount > 0
         return enter()
     }
 
