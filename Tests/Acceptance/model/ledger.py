@@ -98,6 +98,10 @@ def standing(requests: frozenset[Request]) -> list[Value]:
     for value in values:
         if not value.is_increment:
             replaced[value.field, value.element] |= value.request.seen
+    # Staff's undo also restores a field that its node does not declare, and so does not show.
+    for undo in [one for one in requests if one.restores and one.after and not one.is_of_user]:
+        for field in {value.field for value in values} - undo.after.keys():
+            replaced[field, None] |= undo.seen
     # A repeat may name the value that its node shows. That value then goes with the other execution.
     for repeat in [one for one in requests if len(executions_of(one, requests)) > 1]:
         for part in [*((field, None) for field in repeat.named), *((SET, tag) for tag in repeat.elements)]:
