@@ -87,6 +87,7 @@ def test_a_request_with_a_key_counts_once_when(name: str) -> None:
     with scene() as played:
         REPEATS[name](played, *played.world.hosts)
         assert played.world.tally.twins, "no second node has executed the request"
+        assert not played.world.tally.rare_cases
 
 
 def test_each_route_and_command_has_a_step_or_a_reason(tmp_path: pathlib.Path) -> None:

@@ -9,6 +9,7 @@ from .consent import consent_to, require_consent
 from .differences import Row
 from .hosts import Host
 from .ideal import Change, Write, first_executions
+from .ledger import RareCase
 from .losses import (
     logs_with_late_repeats,
     logs_without_forgotten_lives,
@@ -261,14 +262,16 @@ def judge_conflicts(world: World, host: Host, caller: str) -> None:
         require(name not in host.ideal.dismissed, complaint % "was dismissed")
         is_dropped = conflict["field"] in TEXTS and conflict["lost"] not in {None, *host.ideal.kept_texts(key)}
         require(not is_dropped, complaint % "was dropped")
-        contested = host.ideal.contested(key)
-        if not contested:
-            require(name[1] in ["hits", "tags"] and has_unlike_twins(host.ideal.log(key)), complaint % "has no rival")
-            world.excuse(Row.REPEAT, name)
+        log, contested = host.ideal.log(key), host.ideal.contested(key)
+        is_due = bool(contested)
         if conflict["field"] in TEXTS and conflict["lost"]:
             writers = {write.change.receipt or write for write in contested if gives(write, name[1], name[3])}
-            count = sum(other[:2] == name[:2] and other[3] == name[3] for other in listed)
-            require(count <= len(writers), complaint % f"comes {count} times, for {len(writers)} requests with a rival")
+            is_due = sum(other[:2] == name[:2] and other[3] == name[3] for other in listed) <= len(writers)
+        if not is_due and name[1] in ["hits", "tags"] and has_unlike_twins(log):
+            world.excuse(Row.REPEAT, name)
+        elif not is_due:
+            require(first_executions(log), complaint % "has no rival, or comes twice")
+            world.note_rare_case(RareCase.SURPLUS_CONFLICT, name)
         require(names_its_node(world, conflict), complaint % "names no node")
 
 

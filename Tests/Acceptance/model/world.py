@@ -100,7 +100,7 @@ class World:
         self.ledger = Ledger(tally.fates)
         # The collections and keys whose last drop or compaction may have missed a replica, with its time.
         self.ended: dict[str, str] = {}
-        self.counted: set[tuple[Row, object]] = set()
+        self.counted: set[tuple[Row | RareCase, object]] = set()
         # The key, field and time of those that a node has listed.
         self.conflicts: set[tuple[str, ...]] = set()
         # The ids that nodes had in another cluster.
@@ -131,6 +131,12 @@ class World:
         if cause is None or (row, cause) not in self.counted:
             self.counted.add((row, cause))
             self.tally.excused[row] += 1
+
+    def note_rare_case(self, case: RareCase, cause: object) -> None:
+        if (case, cause) not in self.counted:
+            self.counted.add((case, cause))
+            self.tally.rare_cases[case] += 1
+            self.tell(f"-- a rare case: {case.value}: {cause!s:.200}")
 
     @property
     def running(self) -> list[Host]:
