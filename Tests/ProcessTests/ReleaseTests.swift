@@ -230,7 +230,8 @@ final class ReleaseTests: SingleNode {
     }
 
     /// Starts a node on `node.db` for each view, and compares its records byte by byte, and its entries by field.
-    /// `takesEdits`: this node writes the latest version of `chai` itself. Its name depends on the process's random share.
+    /// `takesEdits`: this node writes the latest versions of `chai` and `counted` itself. Their names depend on the
+    /// process's random share, and on what this release writes with an assignment.
     private func compare(_ views: [Expected.View], of version: String, takesEdits: Bool = false) async throws {
         #expect(views.count == 2)
         for view in views {
@@ -245,7 +246,8 @@ final class ReleaseTests: SingleNode {
                 let shown: [AnyJSON] = answer.json?.elements ?? []
                 #expect(answer.status == 200 && shown.count == entries.count, "\(path) gives \(answer.text)")
                 for (index, (present, recorded)) in zip(shown, entries).enumerated() {
-                    let isNew: Bool = takesEdits && index == 0 && path.contains("/chai/")
+                    let isNew: Bool =
+                        takesEdits && index == 0 && ["/chai/", "/counted/"].contains { path.contains($0) }
                     let released: [String: AnyJSON] = recorded.filter { !isNew || $0.key != "version" }
                     let known: [String: AnyJSON] = present.members.filter { released.keys.contains($0.key) }
                     #expect(known == released, "\(path)")
