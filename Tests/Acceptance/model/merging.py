@@ -201,10 +201,16 @@ def last_life(log: list[Write], case: Case, excuses: set[Excuse]) -> list[Write]
                 excuses.add((Row.RENEWAL, write))
         elif not is_idle and is_heir(write, case):
             case.heirs.add(write)
-            life = ({} if is_alone else life) | {write: write}
+            borrowed = [old for old in log if old in write.seen and old in case.firsts and old.number >= born_of(write)]
+            life = ({} if is_alone else life) | dict.fromkeys([*borrowed, write], write)
         else:
             excuses.add((cause, write))
     return list(life)
+
+
+def born_of(write: Write) -> int:
+    """The number of the last create that it has seen."""
+    return max(old.number for old in write.seen if begins(old))
 
 
 def is_heir(write: Write, case: Case) -> bool:
@@ -299,29 +305,25 @@ def uncounted(
 ) -> Iterator[tuple[frozenset[Write], set[Excuse]]]:
     """The increments that no assignment has seen, whichever of them wins. Only the `certain` ones must have written.
 
-    Where the first execution has gone with its record, a repeat in the next record may count.
+    Where one execution has gone with its record, or into a compaction, another in a surviving record may count.
     """
-    def has_seen(total: Write, increment: Write) -> bool:
-        known = total.seen | total.change.includes
-        if increment in case.firsts and not is_anew(total, case.chosen):
-            known = known.intersection(life)
-        return increment in known or any(map(increment.is_twin_of, known))
-
-    def unseen_by(total: Write, increments: frozenset[Write]) -> frozenset[Write]:
-        return frozenset(one for one in increments if not has_seen(total, one))
+    def unseen_by(total: Write, increments: frozenset[Write], among: Iterable[Write]) -> frozenset[Write]:
+        known = (total.seen | total.change.includes).intersection(among)
+        return frozenset(one for one in increments if one not in known and not any(map(one.is_twin_of, known)))
 
     firsts = first_executions(life)
-    increments = frozenset(write for write in life if write.change.add and write not in firsts)
+    possible = increments = frozenset(write for write in life if write.change.add and write not in firsts)
     for total in certain:
-        increments = unseen_by(total, increments)
-    orphans = increments & case.firsts.keys()
-    found: dict[frozenset[Write], set[Excuse]] = {increments - orphans: set()}
-    for orphan in orphans:
+        possible = unseen_by(total, possible, life)
+        increments = unseen_by(total, increments, total.seen | total.change.includes)
+    plain = increments.difference(case.firsts)
+    found: dict[frozenset[Write], set[Excuse]] = {plain: set()}
+    for orphan in possible - plain:
         found |= {others | {orphan}: excuses | {(Row.REPEAT, orphan)} for others, excuses in found.items()}
     for total in assignments:
         further = {(Row.REPEAT, total)} if total in case.firsts else set()
         for others, excuses in list(found.items()):
-            found.setdefault(unseen_by(total, others), excuses | further)
+            found.setdefault(unseen_by(total, others, life), excuses | further)
     yield from found.items()
 
 
