@@ -201,7 +201,7 @@ def last_life(log: list[Write], case: Case, excuses: set[Excuse]) -> list[Write]
             life[write] = max(creates, key=lambda create: create.number)
             if has_expired and not is_idle:
                 excuses.add((Row.RENEWAL, write))
-        elif not is_idle and is_heir(write, case):
+        elif not is_idle and is_heir(write, log, case):
             case.heirs.add(write)
             borrowed = [old for old in log if old in write.seen and old in case.firsts and old.number >= born_of(write)]
             life = ({} if is_alone else life) | dict.fromkeys([*borrowed, write], write)
@@ -215,11 +215,17 @@ def born_of(write: Write) -> int:
     return max(old.number for old in write.seen if begins(old))
 
 
-def is_heir(write: Write, case: Case) -> bool:
-    """Whether it is a PUT that changes a record, and would have created it but for a repeat."""
+def is_heir(write: Write, log: list[Write], case: Case) -> bool:
+    """Whether it is a PUT that changes a record, and would have created it but for a repeat.
+
+    A delete after that repeat wins as usual.
+    """
     create = max(filter(begins, write.seen), key=lambda old: old.number, default=None)
-    is_borrowed = create in case.firsts and case.firsts[create] not in write.seen
-    return write.change.is_put and is_borrowed and write.after != write.before
+    if create not in case.firsts or case.firsts[create] in write.seen:
+        return False
+    deletes = [old for old in log if old.change.deletes and old.stored and old not in case.firsts]
+    is_ended = any(create.number < old.number < write.number for old in deletes)
+    return write.change.is_put and write.after != write.before and not is_ended
 
 
 def written(write: Write, case: Case) -> tuple[Record, Record]:
