@@ -58,7 +58,7 @@ class Value:
 
     @property
     def is_absence(self) -> bool:
-        return self.content is None or (self.element is not None and not self.content)
+        return self.content is None or (self.field in [SET, COUNTER] and not self.content)
 
     def is_in(self, content: object) -> bool:
         return content == self.content if self.element is None else (self.element in (content or [])) == self.content
