@@ -298,8 +298,8 @@ class World:
             if any(len(executions_of(one, requests)) > 1 for one in requests)
         }
         self.conflicts = {name for name in self.conflicts if name[0] not in repeated or any(name in on for on in names)}
-        for host, found in zip(self.hosts, names, strict=True):
-            require(self.conflicts <= found, f"{host.name} does not list the conflicts {self.conflicts - found}")
+        missing = {host.name: self.conflicts - found for host, found in zip(self.hosts, names, strict=True)}
+        require(not any(missing.values()), f"nodes do not list these conflicts: {missing}")
 
     def settle(self) -> None:
         """Waits until the nodes that are not cut off agree, and judges what they agree on."""
