@@ -168,7 +168,8 @@ class Ledger:
         self.traces[key].setdefault(f"{field} {conflict['at']} {lost}", Trace(number, Fate.CONFLICT, field, lost))
 
     def note_rescued(self, number: int, key: Key, record: Record) -> None:
-        for field, content in record.items():
+        """A rescued record leaves out its nulls."""
+        for field, content in (EMPTY | record).items():
             self.traces[key].setdefault(f"{field} {record}", Trace(number, Fate.RESCUED, field, content))
 
     def judge(self, key: Key, requests: frozenset[Request], found: Record | None) -> None:
