@@ -10,6 +10,7 @@ from harness.nodes import await_equal
 
 from .admin import redeclare
 from .hosts import TRANSFERS, Host
+from .ideal import Change
 from .invariants import forbid, judge_reach
 from .records import TRANSFER_KEYS, Key
 from .rights import MANAGERS, OWNERS, TEAMS
@@ -45,13 +46,13 @@ def attempt(turn: Turn, caller: str, request: str, body: Record | None = None) -
     for name, key in zip(IDS, TRANSFER_KEYS, strict=True):
         judge_reach(caller, key, before.get(name), after.get(name))
         if before.get(name) != after.get(name):
-            note(turn, key, before.get(name), after.get(name))
+            note(turn, key, before.get(name), after.get(name), Change(by="undo" if "/undo" in request else "api"))
     return True
 
 
-def note(turn: Turn, key: Key, before: Record | None, after: Record | None) -> None:
+def note(turn: Turn, key: Key, before: Record | None, after: Record | None, change: Change) -> None:
     """For the next merge."""
-    turn.world.acknowledge(turn.host, turn.caller, key, before, after)
+    turn.world.acknowledge(turn.host, turn.caller, key, before, after, change)
     turn.world.audit.transfers[turn.host.ideal.requests[key]] = after
 
 

@@ -190,7 +190,7 @@ class World:
         """Notes a write for the next merge, without judging its caller's rights."""
         seen, change = host.ideal.requests[key], change or Change()
         request = Request(
-            next(self.numbers), caller, key, before, after, {*change.values}, change.by == "compact", seen,
+            next(self.numbers), caller, key, before, after, {*change.values}, change.by in ["undo", "compact"], seen,
             change.receipt, add=change.add, elements=frozenset(change.elements),
         )
         host.ideal.requests[key] |= {request}
