@@ -38,6 +38,7 @@ class RareCase(enum.Enum):
     """The only exceptions, in the words of docs/rare-cases.md."""
 
     SURVIVOR = "A record that only an absent node has survives a `drop`"
+    ASSIGNED_AGAIN = "The nodes may remove that conflict once the counter has the assigned value again"
     SURPLUS_CONFLICT = "a repeat can leave one too many"
 
 

@@ -101,8 +101,9 @@ class World:
         # The collections and keys whose last drop or compaction may have missed a replica, with its time.
         self.ended: dict[str, str] = {}
         self.counted: set[tuple[Row | RareCase, object]] = set()
-        # The key, field and time of those that a node has listed.
+        # The key, field and time of those that a node has listed, and their lost values.
         self.conflicts: set[tuple[str, ...]] = set()
+        self.lost: dict[tuple[str, ...], object] = {}
         # The ids that nodes had in another cluster.
         self.detached: list[str] = []
         self.story: list[str] = []
@@ -284,13 +285,10 @@ class World:
         """Each node lists a conflict until it is dismissed, or its collection is dropped. No run lasts a day.
 
         The nodes withdraw a conflict once they know that only a repeat has caused it."""
-        names = [
-            {
-                (f"{one['collection']}/{one['id']}", one["field"], one["at"])
-                for one in listed if one["collection"] in [*COLLECTIONS, PRODUCTS]
-            }
-            for listed in lists
-        ]
+        def name_of(conflict: Record) -> tuple[str, ...]:
+            return f"{conflict['collection']}/{conflict['id']}", conflict["field"], conflict["at"]
+
+        names = [{name_of(one) for one in listed if one["collection"] in [*COLLECTIONS, PRODUCTS]} for listed in lists]
         self.conflicts = self.conflicts.union(*names) - {name[:3] for name in merged.dismissed}
         self.conflicts = {name for name in self.conflicts if name[2] > self.ended.get(collection_of(name[0]), "")}
         repeated = {
@@ -298,6 +296,11 @@ class World:
             if any(len(executions_of(one, requests)) > 1 for one in requests)
         }
         self.conflicts = {name for name in self.conflicts if name[0] not in repeated or any(name in on for on in names)}
+        self.lost |= {name_of(one): one["lost"] for listed in lists for one in listed}
+        for name in [name for name in self.conflicts.difference(*names) if name[1] == "hits"]:
+            if sum(bool(one.after) and one.after["hits"] == self.lost[name] for one in merged.requests[name[0]]) > 1:
+                self.note_rare_case(RareCase.ASSIGNED_AGAIN, name)
+                self.conflicts.remove(name)
         missing = {host.name: self.conflicts - found for host, found in zip(self.hosts, names, strict=True)}
         require(not any(missing.values()), f"nodes do not list these conflicts: {missing}")
 
