@@ -104,7 +104,8 @@ def test_a_record_that_is_put_back_chooses_no_empty_value(fields: Record) -> Non
     with items(PLAIN) as [node]:
         for name in ["edited", "same"]:
             node.ask("PUT", f"/api/items/{name}", {})
-        declare([node], fields)
+        if fields != PLAIN:
+            declare([node], fields)
         for name, edit in [("edited", {"name": "a"}), ("same", {})]:
             node.ask("PUT", f"/api/items/{name}", node.ask("GET", f"/api/items/{name}") | edit)
         assert migrated(node) == dict.fromkeys(["edited", "same"], DEFAULTS)

@@ -167,7 +167,30 @@ def rescue(a, b):
     b.shows(price=450)
 
 
-@script("A write counts even if it repeats a value.")
+@script("The same, but B sends its whole record by `PUT` | 400, since a `PUT` leaves equal values alone")
+def repeated_by_put(a, b):
+    a.create(**TEA)
+    yield
+    a.patch(price=400)
+    b.put(**TEA | {"name": "Mate"})
+    yield
+    a.shows(name="Mate", price=400)
+    a.has_lost()
+
+
+@script("A adds -5 to `stock` and then sets it to 90; B sets it to 90 too | 90")
+def counted_twice(a, b):
+    a.create(**TEA)
+    yield
+    a.patch(stock={"$add": -5})
+    a.patch(stock=90)
+    b.patch(stock=90)
+    yield
+    a.shows(stock=90)
+    a.has_lost()
+
+
+@script("`price` is 350. A sets it to 400; B sends 350 again by `PATCH` | 350, and 400 as a conflict")
 def repeated_value(a, b):
     a.create(**TEA)
     yield
