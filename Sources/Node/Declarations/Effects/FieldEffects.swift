@@ -209,7 +209,10 @@ struct FieldEffects {
             new.effect(
                 .loses, field: field.name, "Each write will replace the value of a field with \(value)",
                 advice: "To keep the values, add another field for auto", counted: "stored values",
-                tally: .certain { $0[name] == .null ? 0 : 1 })
+                tally: .certain { $0[name] == .null ? 0 : 1 }),
+            new.effect(
+                .refuses, field: field.name, "A write that sends its own value for an automatic field will be refused",
+                advice: "Let clients leave \(field.name) out"),
         ]
     }
 
