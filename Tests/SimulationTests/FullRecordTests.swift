@@ -107,7 +107,8 @@ struct SmallLimitTests {
         }
         let created = Stamp(time: HybridTime(milliseconds: 1), origin: NodeID(1))
         let empty = UserRecord(
-            creating: Things.key(Self.floor), atMilliseconds: 1, over: nil, at: created, WriteTerms(writer: 1))
+            creating: Things.key(Self.floor), atMilliseconds: 1, over: nil, at: created,
+            WriteTerms(writer: 1, keepsHistory: true))
         let start: UserRecord = try write("a", isAdded: true, by: 1, .eager, to: empty)
         func includes(_ element: String, isAdded: Bool, _ rule: Compaction) throws -> Bool {
             EncodedRow(start).includes(EncodedRow(try write(element, isAdded: isAdded, by: 2, rule, to: start)))
