@@ -102,7 +102,7 @@ struct EditTimeTests {
         #expect(try await scene.end() == ["a|again|0", "a|again|NULL"])
     }
 
-    @Test("an insert loses to a later create, and an update after both wins", arguments: Life.allCases)
+    @Test("an insert loses to a later create, and an update after both wins only in a record", arguments: Life.allCases)
     func inserts(life: Life) async throws {
         let scene = try await Scene(life)
         try await scene.sql(
@@ -113,7 +113,7 @@ struct EditTimeTests {
         _ = try await scene.peer.created("b", "peer")
         _ = try await scene.peer.write([product(.create, "b", ["name": .string("peer")])])
         try await scene.sql("UPDATE todos SET completed = 1; UPDATE products SET \"order\" = 1")
-        #expect(try await scene.end() == ["a|first|1", "b|peer|1", "a|first|1", "b|peer|1"])
+        #expect(try await scene.end() == ["a|first|1", "b|peer|0", "a|first|1", "b|peer|1"])
     }
 
     @Test("an insert wins over an earlier delete or create, whatever its created_at", arguments: Life.allCases)

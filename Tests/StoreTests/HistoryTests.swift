@@ -47,13 +47,18 @@ struct StoreHistoryTests {
         try await shop.store.past(selection, of: "products", shop.layout.history ?? Self.day, at: time)
     }
 
-    @Test("an edit that waits while its collection is no longer declared keeps marks, so peers can find a conflict")
+    @Test(
+        "an edit that waits while its collection is no longer declared is a conflict if a peer's delete has not seen it"
+    )
     func editOfUndeclared() async throws {
         let shop = try shop(nil)
         try await put(["old"], in: shop)
         try await shop.restart([], sql: "UPDATE products SET name = 'new'")
         let record = try #require(await shop.row("tea").record)
-        #expect(name(record) == "new" && !record.marks.isEmpty)
+        let later = Stamp(time: record.latestStamp.time.successor, origin: NodeID(7))
+        let delete = UserRecord(key: record.key, presence: Register(.deleted, later), marks: [record.presence.stamp])
+        let found = record.conflicts(with: delete, in: record.merged(with: delete), Watermark())
+        #expect(name(record) == "new" && found.map(\.lost) == [FieldValue(.string("new"))])
     }
 
     /// Expects that the history reaches back exactly so far.
