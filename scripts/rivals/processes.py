@@ -86,6 +86,10 @@ class Server:
                 command, cwd=directory, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                 start_new_session=True)
 
+    @property
+    def pid(self) -> int:
+        return self._process.pid
+
     def require_running(self) -> None:
         if (status := self._process.poll()) is not None:
             tail = self._log.read_text(errors="replace")[-1500:]

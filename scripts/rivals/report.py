@@ -13,7 +13,7 @@ UNEQUAL = ("etcd is called through gRPC. Its page is a range of keys with a limi
 
 
 def terminal(results: Results) -> str:
-    tables = [_columns(table) for table in _tables(results)]
+    tables = [columns(table) for table in _tables(results)]
     promises = [_wrap(f"{one.name} {one.version}: {one.promise}".replace("`", ""), "  ") for one in results.systems]
     behind = [f"  {row.name}, against {rival}" for row in results.rows for rival in results.rivals
               if (ratio := row.ratio(rival)) is not None and ratio <= 1]
@@ -74,7 +74,7 @@ def _tables(results: Results) -> list[list[list[str]]]:
     return tables
 
 
-def _columns(table: list[list[str]]) -> list[str]:
+def columns(table: list[list[str]]) -> list[str]:
     widths = [max(map(len, column)) for column in zip(*table, strict=True)]
     return ["  ".join([name.ljust(widths[0]), *map(str.rjust, cells, widths[1:])]) for name, *cells in table]
 
