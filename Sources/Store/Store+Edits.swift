@@ -27,7 +27,7 @@ extension Store {
         let rest: LockedBox<Int> = LockedBox(length)
         do throws(StoreError) {
             try await inParts { (core) throws(StoreError) in
-                let count: Int = try core.takeEdits(of: collection)
+                let count: Int = try core.takeEdits(of: collection, wantedCount: rest.value)
                 rest.value -= count
                 return count > 0 && rest.value > 0
             }

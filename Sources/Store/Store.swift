@@ -72,9 +72,6 @@ package final class Store: Sendable {
     /// The rows that have entered `committed`. An acknowledged write is among them.
     package var committedRowCount: Int { rows.shared.committedRows.value }
 
-    /// The changes of rows since the start, by local writes and by merges. Read from memory.
-    package var changedRowCount: Int { rows.shared.changedRows.value }
-
     /// Number of todos, without tombstones. Read from memory.
     package var todoCount: Int { rows.shared.read { index, _ in index.todoCount } }
 
@@ -92,8 +89,17 @@ package final class Store: Sendable {
         return try await todo(write.address).flatMap(write.idleOutcome) ?? .missing
     }
 
-    /// Carries out the writes in one transaction. Returns the number of those that have changed a todo.
-    package func write(_ writes: [TodoWrite]) async throws(StoreError) -> Int { try await write(.todos(writes)) }
+    /// Carries out the writes in order, in as many parts as they need. Returns the number of those that have changed a todo.
+    package func write(_ writes: [TodoWrite]) async throws(StoreError) -> Int {
+        var rest = BulkRest(writes)
+        var count: Int = 0
+        while let next = rest.next {
+            let part: (doneCount: Int, writtenCount: Int) = try await write(.todos(next))
+            rest.removeFirst(part.doneCount)
+            count += part.writtenCount
+        }
+        return count
+    }
 
     // MARK: Members, counters, end
 

@@ -33,19 +33,6 @@ struct ImportRequestSizeTests {
         #expect(size.bytes == large / 2)
     }
 
-    @Test("another writer counts for half a minute, and one between two imports for a single request")
-    func otherWriters() {
-        var (others, changes, start) = (OtherWriters(), 0, ContinuousClock.now)
-        let requests = [
-            (0, 0, true), (1, 0, false), (2, 1, true), (30, 0, true), (32, 0, false), (900, 5, true), (901, 0, false),
-        ]
-        for (second, foreign, expected) in requests {
-            changes += 10 + foreign
-            let found = others.areActive(afterCreating: 10, changedRowCount: changes, at: start + .seconds(second))
-            #expect(found == expected, "at \(second) s")
-        }
-    }
-
     @Test("requests do not grow without advice, or after a refusal")
     func noGrowth() {
         var size = ImportRequestSize()

@@ -26,7 +26,7 @@ struct ExportTests {
         #expect(Data(try directory.command("export \(cluster[0].client.urlOption)").utf8) == data)
     }
 
-    @Test("a node asks for large requests only while it has no peer and no other writer")
+    @Test("a node asks for large requests only while it has no peer")
     func requestSizes() async throws {
         let cluster = try TestCluster(2, transport: "udp")
         try await cluster.startAll()
@@ -46,9 +46,6 @@ struct ExportTests {
             to: cluster.directory.appendingPathComponent("in"))
         #expect(
             try cluster.directory.command("import in \(cluster[0].client.urlOption)").hasPrefix("Created 200000 todos"))
-
-        #expect(try await cluster[0].client.send("POST", "/todos", #"{"extern_id":"a","todo":"x"}"#).status == 201)
-        for _ in 0..<2 { #expect(try await mebibytes() == 1) }
     }
 
     @Test("an import names the first wrong line, and writes nothing")

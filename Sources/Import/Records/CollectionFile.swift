@@ -90,6 +90,17 @@ package struct CollectionFile {
         return layout.counters.contains { namesAll || targets.hasColumn(for: $0.name) }
     }
 
+    /// Gives the id that a result of `next` has, or gets as a new record. `nil`: the order of the rows matters, since one
+    /// may take the unique key that another gives up.
+    var sortKey: ((JSONValue) -> String)? {
+        let declaration: CollectionDeclaration = rules.declaration
+        guard mode == .skip || declaration.key.isEmpty else { return nil }
+        return { json in
+            guard case .object(let row) = json else { return "" }
+            return row.string("id") ?? declaration.derivedID(of: row) ?? ""
+        }
+    }
+
     /// The first columns for which the collection has no field.
     var ignored: [String] { targets.ignored }
 

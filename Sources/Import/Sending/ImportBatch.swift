@@ -20,6 +20,8 @@ struct ImportBatch: Sendable {
     private var ends: [(bytes: Int, values: Int)] = [(0, 0)]
     /// Where the file has the rows.
     private(set) var places: [Record] = []
+    /// One for each row, or none: see `BatchSpool`.
+    private(set) var sortKeys: [String] = []
 
     init(_ kind: Kind = .rows) { self.kind = kind }
 
@@ -35,7 +37,8 @@ struct ImportBatch: Sendable {
             && row.valueCount + 4 <= Operation.maximumImportBytes / 32
     }
 
-    mutating func append(_ row: JSONValue, from source: Record) {
+    mutating func append(_ row: JSONValue, from source: Record, sortKey: String? = nil) {
+        if let sortKey { sortKeys.append(sortKey) }
         text.writeStaticString(",")
         text.writeJSON(row)
         ends.append((text.writerIndex, ends[places.count].values + row.valueCount))
@@ -50,15 +53,16 @@ struct ImportBatch: Sendable {
         places.append(other.places[index])
     }
 
-    /// Appends the first rows in the form that `init(decoding:)` reads. Only this process reads it.
-    func encode(first count: Int, to bytes: inout ByteBuffer) {
-        bytes.writeInteger(kind.rawValue)
-        bytes.writeInteger(count)
-        for (place, end) in zip(places.prefix(count), ends.dropFirst()) {
+    /// Appends these rows in the form that `init(decoding:)` reads. Only this process reads it.
+    func encode(_ range: Range<Int>, to bytes: inout ByteBuffer) {
+        let start: (bytes: Int, values: Int) = ends[range.lowerBound]
+        bytes.writeMultipleIntegers(kind.rawValue, range.count)
+        for (place, end) in zip(places[range], ends[(range.lowerBound + 1)...]) {
             bytes.writeMultipleIntegers(
-                UInt32(end.bytes), UInt32(end.values), place.line, place.number ?? 0, UInt8(place.isRow ? 1 : 0))
+                UInt32(end.bytes - start.bytes), UInt32(end.values - start.values), place.line, place.number ?? 0,
+                UInt8(place.isRow ? 1 : 0))
         }
-        bytes.writeBytes(text.readableBytesView.prefix(ends[count].bytes))
+        bytes.writeBytes(text.readableBytesView[start.bytes..<ends[range.upperBound].bytes])
     }
 
     /// `nil` for damaged bytes.

@@ -65,7 +65,7 @@ package final class Importer {
             let notes: [String] = (source.table?.notes ?? []) + records.notes + missing.notes
             notes.map(source.locate).forEach(TerminalProgress.warn)
         }
-        try await check(.rows) {
+        try await check(.rows, sortedBy: records.sortKey) {
             guard let next = try records.next() else { return nil }
             missing.note(next.json, from: next.source)
             if records.endsOpen, case .object = next.json { openEnd.append(next.json, from: next.source) }
@@ -159,8 +159,11 @@ package final class Importer {
         return pass.tally.updated > 0
     }
 
-    /// `next` returns an array for the parts of a very large record.
-    private func check(_ kind: ImportBatch.Kind, _ next: () throws -> (json: JSONValue, source: Record)?) async throws {
+    /// `next` returns an array for the parts of a very large record. `sortKey`: see `BatchSpool`.
+    private func check(
+        _ kind: ImportBatch.Kind, sortedBy sortKey: ((JSONValue) -> String)? = nil,
+        _ next: () throws -> (json: JSONValue, source: Record)?
+    ) async throws {
         var batch = ImportBatch(kind)
         var size: ImportRequestSize = trial.size
         var end: (any Error)?
@@ -183,11 +186,12 @@ package final class Importer {
                     try await check(first: parts.count, of: large)
                     continue
                 }
-                batch.append(row, from: source)
+                let key: String? = spool == nil ? nil : sortKey?(row)
+                batch.append(row, from: source, sortKey: key)
                 guard !batch.isWithin(size) else { continue }
                 try await check(first: batch.indices.count - 1, of: batch)
                 batch = ImportBatch(kind)
-                batch.append(row, from: source)
+                batch.append(row, from: source, sortKey: key)
                 size = trial.size
                 isOver = spool != nil && trial.faulty.count > 0
             }

@@ -21,6 +21,19 @@ extension Node {
         do { return try await store.forecast(writes) } catch { throw NodeError(ofWrite: error) }
     }
 
+    /// Carries out one request of an import, as `writeLocally` does. An empty collection may do without its indexes until
+    /// the request that `isLast`.
+    package func writeImported(_ writes: [RecordWrite], by rules: RecordRules, isLast: Bool) async throws(NodeError)
+        -> [RecordOutcome]
+    {
+        let store: Store = try servingStore
+        // The writes report a fault of the store, and the upkeep builds the indexes that are still missing.
+        if writes.count >= Store.minLoadRowCount { try? await store.noteLoad(of: rules.declaration.name) }
+        let outcomes: [RecordOutcome] = try await writeLocally(each: writes, by: rules)
+        if isLast { try? await store.finishLoad(of: rules.declaration.name) }
+        return outcomes
+    }
+
     /// What the collection would lose by an import. `notAsked` is the result of `catchUp`.
     package func losses(ofImport totals: ImportTotals, into declaration: CollectionDeclaration, notAsked: [String])
         async throws(NodeError) -> [Loss]

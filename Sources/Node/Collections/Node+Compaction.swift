@@ -51,6 +51,8 @@ extension Node {
             let new: [RecordOutcome] = try result.mapError { NodeError(ofWrite: $0) }.get()
             if mode == .separate {
                 for (index, outcome) in zip(full, new) { outcomes[index] = outcome }
+                // The part has ended before these, so the next round takes them.
+                for index in full.dropFirst(new.count) { writes[index].compactsUpTo = nil }
             } else {
                 outcomes = new
             }

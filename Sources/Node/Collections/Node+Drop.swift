@@ -53,6 +53,8 @@ extension Node {
             let keys: [RowKey] = try await store.drop(collection, after: last)
             page.count = keys.count
             page.next = keys.last?.id
+            // The upkeep tries again, and the drop is complete either way.
+            if keys.isEmpty { try? await store.finishLoad(of: collection) }
         } catch { throw NodeError(error) }
         if id == nil { logger.log(.info, "An operator drops a collection", [.collection: collection]) }
         return page

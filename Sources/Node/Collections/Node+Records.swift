@@ -143,12 +143,16 @@ extension Node {
         -> [RecordOutcome]
     {
         var outcomes: [RecordOutcome] = []
-        while outcomes.count < writes.count {
-            outcomes += try await submit(Array(writes[outcomes.count...]), .separate).outcomes
-            for case (let write, .rejected(let rejection)) in zip(writes, outcomes) {
+        var rest = BulkRest(writes)
+        while let next = rest.next {
+            let part: [RecordOutcome] = try await submit(Array(next), .separate).outcomes
+            for (index, outcome) in zip(next.indices, part) {
+                guard case .rejected(let rejection) = outcome else { continue }
                 let error: NodeError = rules.error(for: rejection)
-                throw NodeError(error.code, "the record \(write.key.id.debugDescription): \(error)")
+                throw NodeError(error.code, "the record \(next[index].key.id.debugDescription): \(error)")
             }
+            rest.removeFirst(part.count)
+            outcomes += part
         }
         return outcomes
     }

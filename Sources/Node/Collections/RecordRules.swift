@@ -33,6 +33,8 @@ package final class RecordRules: Sendable {
     /// The fields that each write sets.
     let automatic: [CollectionLayout.Column]
     let counters: [CollectionLayout.Column]
+    /// For each stored name, the place of its field in the declaration.
+    private let places: [ArraySlice<UInt8>: Int]
     /// The counters and sets.
     private let merging: [FieldDeclaration]
     /// The names of the fields of the type `json`.
@@ -50,6 +52,7 @@ package final class RecordRules: Sendable {
         self.declaration = declaration
         self.clock = clock
         let fields = declaration.fields
+        places = Dictionary(fields.enumerated().map { ($1.column.storedName, $0) }) { first, _ in first }
         sets = declaration.layout.sets
         writerNames = fields.filter(\.namesWriter).map(\.column.storedName)
         automatic = fields.filter(\.isAutomatic).map(\.column)
@@ -311,6 +314,8 @@ package final class RecordRules: Sendable {
     package func defaultValue(of name: ArraySlice<UInt8>) -> FieldValue? {
         defaults.first { $0.value.name == name }?.value.value
     }
+
+    func field(storedAs name: ArraySlice<UInt8>) -> FieldDeclaration? { places[name].map { declaration.fields[$0] } }
 
     /// Throws for a whole record that lacks one of `suppliable`.
     private func checkSupplied(in body: JSONObject, besides kept: [String]) throws(NodeError) {

@@ -101,6 +101,19 @@ extension Node {
         return undone
     }
 
+    /// Whether the history is known to tell the past for all pages of an undo, without reading them. Throws `beyondHistory`
+    /// if it finds a record for which it does not.
+    package func knowsPast(of rules: RecordRules, at time: Int64, fields: [String]?) async throws(NodeError) -> Bool {
+        let store: Store = try servingStore
+        let keys: [RowKey]?
+        do { keys = try await store.doubtfulRecords(in: rules.declaration.name, since: time) } catch {
+            throw NodeError(error)
+        }
+        guard let keys else { return false }
+        let names: [ArraySlice<UInt8>]? = try rules.undoColumns(named: fields)?.map(\.storedName)
+        return try await past(.listed(keys), rules.declaration, time, in: names).count == keys.count
+    }
+
     /// What the undo of a whole collection would lose. `notAsked` is the result of `catchUp`. It reads only as many pages
     /// as the answer needs: none if all replicas were asked, and the history has room for all changed records.
     package func losses(ofUndoing rules: RecordRules, to time: Int64, fields: [String]?, notAsked: [String])
@@ -239,23 +252,24 @@ extension RecordRules {
     /// A counter without a value shows 0, and such a set is empty. An undo restores no field with `auto: user`.
     fileprivate func showsSame(_ left: UserRecord, _ right: UserRecord, in columns: [CollectionLayout.Column]?) -> Bool
     {
-        func values(_ record: UserRecord) -> [RecordWrite.Value] {
-            record.values.map { converting($0, over: right) }.filter { name, value in
-                guard name != UserRecord.expiryName || declaration.timeToLive != nil else { return false }
-                guard !writerNames.contains(name) else { return false }
-                return !declaration.layout.fields.contains {
-                    $0.storedName == name && FieldValue($0.content(of: .null)) == value
-                }
-            }
+        func shown(_ value: FieldValue, as name: ArraySlice<UInt8>) -> FieldValue {
+            let converted: FieldValue = converting((name, value), over: right).value
+            let empty: FieldValue? = field(storedAs: name).map { FieldValue($0.column.content(of: .null)) }
+            return converted == empty ? .null : converted
         }
-        if let columns {
-            func chosen(_ record: UserRecord) -> [RecordWrite.Value] {
-                values(record).filter { value in columns.contains { $0.storedName == value.name } }
-            }
-            return chosen(left).elementsEqual(chosen(right), by: ==)
+        func differs(in name: ArraySlice<UInt8>) -> Bool {
+            let (old, new): (FieldValue, FieldValue) = (left[name], right[name])
+            guard old != new, !writerNames.contains(name) else { return false }
+            guard name != UserRecord.expiryName || declaration.timeToLive != nil else { return false }
+            return shown(old, as: name) != shown(new, as: name)
         }
-        return left.createdAtMilliseconds == right.createdAtMilliseconds
-            && values(left).elementsEqual(values(right), by: ==)
+        if let columns { return !columns.contains { differs(in: $0.storedName) } }
+        func namesDifference(_ record: UserRecord) -> Bool {
+            record.entries.isEmpty
+                ? record.fields.contains { differs(in: $0.name) } : record.values.contains { differs(in: $0.name) }
+        }
+        return left.createdAtMilliseconds == right.createdAtMilliseconds && !namesDifference(left)
+            && !namesDifference(right)
     }
 
     /// Makes the record what it was. No rule applies. A record that would have expired by `now` does not come back. If it
@@ -290,8 +304,8 @@ extension RecordRules {
     /// A value of an earlier type would show as null, so it comes back in the declared one, if that can hold it. A value that
     /// the record still has is left to a migration.
     fileprivate func converting(_ old: RecordWrite.Value, over present: UserRecord?) -> RecordWrite.Value {
-        guard let field = declaration.fields.first(where: { $0.column.storedName == old.name }),
-            field.column.hides(old.value), !declaration.key.contains(field.column), present?[old.name] != old.value
+        guard present?[old.name] != old.value, let field = field(storedAs: old.name), field.column.hides(old.value),
+            !declaration.key.contains(field.column)
         else { return old }
         return (old.name, field.converted(old.value).flatMap(field.column.value) ?? old.value)
     }

@@ -17,9 +17,7 @@ extension Node {
     }
 
     /// The memory that the records of a page take.
-    private static let migrationPageBytes: Int = 2 << 20
-    /// The writes of clients wait for one transaction of so many records at most.
-    private static let migrationWriteCount: Int = 256
+    private static let migrationPageBytes: Int = 16 << 20
 
     /// Migrates some records after `last`. The page only selects them: the writer judges each one again.
     /// `notAsked` is the result of `catchUp`.
@@ -62,18 +60,14 @@ extension Node {
                 count(steps, of: record.key, isChanged: isDue)
             }
         }
-        for start in stride(from: 0, to: due.count, by: Self.migrationWriteCount) {
-            let part: ArraySlice<(key: RowKey, steps: [RecordMigration.Step])> =
-                due[start...].prefix(Self.migrationWriteCount)
-            let writes: [RecordWrite] = part.map {
-                var write = RecordWrite(.patch, $0.key)
-                write.resolver = migration
-                return write
-            }
-            for (record, outcome) in zip(part, try await writeLocally(each: writes, by: rules)) {
-                let isChanged: Bool = if case .updated = outcome { true } else { false }
-                count(record.steps, of: record.key, isChanged: isChanged)
-            }
+        let writes: [RecordWrite] = due.map {
+            var write = RecordWrite(.patch, $0.key)
+            write.resolver = migration
+            return write
+        }
+        for (record, outcome) in zip(due, try await writeLocally(each: writes, by: rules)) {
+            let isChanged: Bool = if case .updated = outcome { true } else { false }
+            count(record.steps, of: record.key, isChanged: isChanged)
         }
         return page
     }

@@ -15,10 +15,9 @@ final class ImportEndpoints: Sendable {
     private let node: Node
     private let feed: EventFeed
     private let log: ImportLog
-    private let otherWriters: LockedBox<OtherWriters> = LockedBox(OtherWriters())
     /// The import that has caught up last, the time of its latest request, and the result.
     private let caughtUp: LockedBox<(run: String, at: ContinuousClock.Instant, notAsked: [String])?> = LockedBox(nil)
-    /// One request writes while the next one is read. So `otherWriters` can tell whose changes the store has counted.
+    /// One request writes while the next one is read. Two at once would keep each other's parts short.
     private let turns: AsyncSemaphore = AsyncSemaphore(1, maximumWaiting: 1_024)
 
     init(_ node: Node, feed: EventFeed) { (self.node, self.feed, log) = (node, feed, ImportLog(node.logger)) }
@@ -108,7 +107,8 @@ final class ImportEndpoints: Sendable {
             created: forecast.created.count, updated: forecast.updated.count, deleted: forecast.deleted.count)
         var size: JSONValue = .integer(Operation.sharedImportBytes)
         if !consent.isDryRun, !writes.isEmpty || body["totals"] == nil {
-            (counts, size) = try await write { try await carryOut(writes, rules) }
+            let isLast: Bool = arguments.text(Operation.Parameter.importRun.name)?.hasSuffix(" last") == true
+            (counts, size) = try await write { try await carryOut(writes, rules, isLast: isLast) }
             log.add(counts, to: declaration.name, by: arguments)
         }
         func examples(_ ids: [String]) -> JSONValue? { consent.isDryRun ? ImportForecast.examples(ids) : nil }
@@ -173,22 +173,18 @@ final class ImportEndpoints: Sendable {
         return notAsked
     }
 
-    /// Returns the counts, and the size of the next request. Large commits write far fewer pages. But other writes wait for
-    /// them, and they overrun peers and readers of events.
+    /// Returns the counts, and the size of the next request. Large commits write far fewer pages, but they overrun peers and
+    /// readers of events.
     private func write(_ body: () async throws -> ImportCounts) async throws -> (ImportCounts, JSONValue) {
-        try await turns.run {
-            let counts: ImportCounts = try await body()
-            let (own, all) = (counts.created + counts.updated + counts.deleted, node.figures?.changedRowCount ?? 0)
-            guard !otherWriters.update({ $0.areActive(afterCreating: own, changedRowCount: all, at: .now) }),
-                await feed.figures.readers == 0, await node.look({ core, _ in core.replication.peers.isEmpty }) != false
-            else { return (counts, .integer(Operation.sharedImportBytes)) }
-            return (counts, .integer(Operation.maximumImportBytes))
-        }
+        let counts: ImportCounts = try await turns.run(body)
+        guard await feed.figures.readers == 0, await node.look({ core, _ in core.replication.peers.isEmpty }) != false
+        else { return (counts, .integer(Operation.sharedImportBytes)) }
+        return (counts, .integer(Operation.maximumImportBytes))
     }
 
-    private func carryOut(_ writes: [RecordWrite], _ rules: RecordRules) async throws -> ImportCounts {
+    private func carryOut(_ writes: [RecordWrite], _ rules: RecordRules, isLast: Bool) async throws -> ImportCounts {
         var counts: ImportCounts = ImportCounts()
-        for (index, outcome) in try await node.writeLocally(each: writes, by: rules).enumerated() {
+        for (index, outcome) in try await node.writeImported(writes, by: rules, isLast: isLast).enumerated() {
             switch outcome {
             case .exists(let holder) where writes[index].action == .sync: throw writes[index].takenKey(by: holder.key)
             case .created: counts.created += 1

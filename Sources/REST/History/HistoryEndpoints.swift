@@ -319,6 +319,10 @@ struct HistoryEndpoints: Sendable {
         let page: Node.UndonePage = try await node.undo(
             rules, to: time, fields: fields, after: after, isDryRun: consent.isDryRun,
             as: arguments.caller.name(in: rules.declaration))
+        var isPastKnown: Bool = false
+        if consent.isDryRun, after == nil {
+            isPastKnown = try await node.knowsPast(of: rules, at: time, fields: fields)
+        }
         let increments: [JSONValue] = page.increments.map {
             ["field": .string($0.field), "records": .integer($0.recordCount), "change": .integer($0.change)]
         }
@@ -328,6 +332,7 @@ struct HistoryEndpoints: Sendable {
                 "to": .string(Timestamp.format(time)),
                 "records": .array(page.changes.map { ["id": .string($0.id), "change": .string($0.change.rawValue)] }),
                 "increments": .array(increments),
+                "past_known": isPastKnown ? .boolean(true) : nil,
                 "shortened": page.shortenedCount > 0 ? .integer(page.shortenedCount) : nil,
                 "after": page.next.map(JSONValue.string), "not_asked": JSONValue.notAsked(notAsked),
                 "losses": JSONValue.losses(losses),

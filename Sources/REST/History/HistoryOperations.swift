@@ -176,8 +176,8 @@ extension Operation {
             id: "admin-undo", method: .post, path: "/admin/collections/\(collection)/undo",
             tag: AdminEndpoints.tag.name,
             summary: "Undo the changes of a collection since some time",
-            note: "Each request does up to 1,000 records. Repeat it with the `to` and `after` of its answer. "
-                + "Any page can get 410, so go through all with `dry_run` first. "
+            note: "Each request does some records. Repeat it with the `to` and `after` of its answer. "
+                + "Any page can get 410, so go through all with `dry_run` first, unless the first one has `past_known`. "
                 + "The first request judges the `losses` of all pages.",
             parameters: [.collection],
             body: .closedObject(
@@ -195,6 +195,9 @@ extension Operation {
                         .required(
                             "increments",
                             Schema.array(of: increments).noted("The counters whose increments are taken back.")),
+                        .optional(
+                            "past_known",
+                            Schema.boolean.noted("In the first answer of a dry run: the history has all pages.")),
                         .optional(
                             "shortened",
                             Schema.integer(1...Int64.max).noted(

@@ -128,10 +128,7 @@ extension RecordWriter {
             return try renew(record, by: write)
         }
         var changes: FieldChanges = write.changes
-        if write.action == .restore {
-            changes.values += record.values.filter { old in !changes.values.contains { $0.name == old.name } }
-                .map { ($0.name, .null) }
-        }
+        if write.action == .restore { changes.values += Self.nulls(for: record.values, besides: changes.values) }
         if write.action == .sync || write.action == .restore {
             changes.values.removeAll { record[$0.name] == $0.value }
         }
@@ -182,6 +179,19 @@ extension RecordWriter {
         let row: EncodedRow = try encoded(new)
         if write.isCopy, !terms.limits.admits(row, over: living) { return (.rejected(changes.overflow), nil) }
         return (.updated(row), row)
+    }
+
+    /// Both lists mostly have the same order, so each search begins behind the last find.
+    private static func nulls(for old: [RecordWrite.Value], besides given: [RecordWrite.Value]) -> [RecordWrite.Value] {
+        var next: Int = 0
+        return old.compactMap { name, _ in
+            let later: Int? = given[next...].firstIndex { $0.name == name }
+            guard let place = later ?? given[..<next].firstIndex(where: { $0.name == name }) else {
+                return (name, .null)
+            }
+            next = place + 1
+            return nil
+        }
     }
 
     private func amend(_ record: UserRecord, by write: RecordWrite) throws(Failure) -> (RecordOutcome, EncodedRow?) {

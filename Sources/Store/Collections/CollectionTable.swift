@@ -90,7 +90,9 @@ final class CollectionTable {
         statistics.changeCount += 1
         guard let record, !record.isDeleted else { return _ = try delete.run(key.id) }
         if let old, !old.isDeleted {
-            let kept: [Int] = indexed.filter { old.content(of: columns[$0]) == record.content(of: columns[$0]) }
+            let kept: [Int] =
+                old === record
+                ? indexed : indexed.filter { old.content(of: columns[$0]) == record.content(of: columns[$0]) }
             if try write(record, with: preparedUpdate(keeping: kept)) { return }
         } else {
             if insert == nil { insert = try preparedInsert(or: "IGNORE") }

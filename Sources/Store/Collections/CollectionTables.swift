@@ -39,9 +39,10 @@ struct CollectionTables {
     var isBuilding: Bool { builds.names.contains { !missing.contains($0) } }
 
     /// Makes the collection's table and its build follow a change of a record.
-    mutating func show(_ new: UserRecord?, after old: UserRecord?, key: RowKey) throws(StoreError) {
+    mutating func show(_ new: UserRecord?, after old: UserRecord?, key: RowKey, isEdit: Bool = false) throws(StoreError)
+    {
         try builds.show(new, after: old, key: key)
-        try live.show(new, after: old, key: key)
+        try live.show(new, after: old, key: key, isEdit: isEdit)
     }
 
     /// The same for new living records.

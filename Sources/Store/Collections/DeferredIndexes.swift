@@ -12,14 +12,22 @@ struct DeferredIndexes {
     private var collections: Set<String> = []
     /// Whether the last batch is stored.
     var isOver: Bool = false
+    /// Large jobs do without these indexes too.
+    var loads = Loads()
 
     var isEmpty: Bool { collections.isEmpty }
 
-    func contains(_ collection: String) -> Bool { collections.contains(collection) }
+    func contains(_ collection: String) -> Bool {
+        collections.contains(collection) || loads.defersIndexes(of: collection)
+    }
 
-    /// Drops the indexes of a collection, except the one in which writes look up its `key`.
     mutating func drop(of layout: CollectionLayout, _ connection: borrowing Connection) throws(StoreError) {
         collections.insert(layout.name)
+        try Self.dropIndexes(of: layout, connection)
+    }
+
+    /// Drops the indexes of a collection, except the one in which writes look up its `key`.
+    static func dropIndexes(of layout: CollectionLayout, _ connection: borrowing Connection) throws(StoreError) {
         for columns in layout.allIndexes where !layout.findsKey(columns) {
             try connection.execute("DROP INDEX IF EXISTS \(layout.name(ofIndex: columns).quotedForSQL)")
         }

@@ -44,13 +44,13 @@ struct LiveTables {
 
     // MARK: - Rows
 
-    /// Makes the collection's table follow a change of a record.
-    mutating func show(_ new: UserRecord?, after old: UserRecord?, key: RowKey) throws(StoreError) {
+    /// Makes the collection's table follow a change of a record. `isEdit`: its row has the new values, perhaps in another form.
+    mutating func show(_ new: UserRecord?, after old: UserRecord?, key: RowKey, isEdit: Bool) throws(StoreError) {
         guard let table = tables[key.collection] else {
             if (new?.isDeleted ?? true) != (old?.isDeleted ?? true) { haveFiguresChanged = true }
             return
         }
-        try table.show(new, after: old, key: key)
+        try table.show(new, after: isEdit ? new : old, key: key)
         try countMistyped(table.mistypedCount(in: new) - table.mistypedCount(in: old), in: table)
     }
 

@@ -70,7 +70,10 @@ struct SearchIndexes {
         "FROM acs_searches WHERE name || ' ' GLOB \((collection + " *").literalForSQL)"
     }
 
-    var areComplete: Bool { indexes.values.allSatisfy { $0.lastID == .max } }
+    /// The collection whose index is to be filled next.
+    func firstIncomplete(besides paused: [String]) -> String? {
+        indexes.lazy.filter { $0.value.lastID < .max && !paused.contains($0.key) }.map(\.key).min()
+    }
 
     /// The collections whose index is begun, and not complete.
     var unfinished: [String] { indexes.filter { (1 ..< .max).contains($0.value.lastID) }.keys.sorted() }
@@ -148,10 +151,8 @@ struct SearchIndexes {
     }
 
     /// Adds the next records to an index that is not complete.
-    mutating func fillPart(maxBytes: Int, _ connection: borrowing Connection) throws(StoreError) {
-        guard let (name, index) = indexes.filter({ $0.value.lastID < .max }).min(by: { $0.key < $1.key }) else {
-            return
-        }
+    mutating func fillPart(of name: String, maxBytes: Int, _ connection: borrowing Connection) throws(StoreError) {
+        guard let index = indexes[name] else { return }
         let last: Int64 = try Self.readTexts(of: index.scope, after: index.lastID, maxBytes: maxBytes, connection) {
             pending.append((index.write, $0, $1, false))
         }

@@ -3,19 +3,26 @@ internal import Transport
 
 /// Turns what other programs have written to the tables of collections into writes of this node.
 extension Transaction {
-    /// A part of the edits ends at this size. Records beyond twice as much are not broadcast: walks bring them to the peers.
-    private static let editPartBytes: Int = 4 << 20
+    /// A step of the edits ends at this size. Records beyond twice as much are not broadcast: walks bring them to the peers.
+    private static let editStepBytes: Int = 4 << 20
 
     /// Notes how many edits still wait.
     mutating func countEdits() throws(StoreError) { state.tableWork.editCount = try state.tables.log.count() }
 
     /// Takes over one part of the edits that wait, of one collection or of all. Returns the number of their entries.
+    /// `wantedCount`: no further step begins after so many.
     @discardableResult
-    mutating func takeNextEdits(of collection: String? = nil) throws(StoreError) -> Int {
-        changes.outside.invalidIDs += try state.tables.edits.setInvalidRowsAside(
-            among: EditLog.nextPart(of: collection), database.connection)
+    mutating func takeNextEdits(of collection: String? = nil, wantedCount: Int = .max) throws(StoreError) -> Int {
+        let isOver: () -> Bool = context.queue.beginPart()
+        var count: Int = 0
+        try writePart { (transaction) throws(StoreError) in
+            transaction.changes.outside.invalidIDs += try transaction.state.tables.edits.setInvalidRowsAside(
+                among: EditLog.nextPart(of: collection), transaction.database.connection)
+            let stepCount: Int = try transaction.takeEdits(of: collection, inPart: true, until: isOver)
+            count += stepCount
+            return stepCount > 0 && count < wantedCount
+        }
         if changes.outside.invalidIDs > 0 { changes.asideTables = try AsideTables.names(database.connection) }
-        let count: Int = try takeEdits(of: collection, inPart: true, until: context.queue.beginPart())
         try countEdits()
         // Only deletes may use the last room.
         if isShortOfRoom, changes.outside.takenOver + changes.outside.edited > 0 { throw .diskFull(path: path) }
@@ -30,8 +37,8 @@ extension Transaction {
         let wall: WallReading = context.wallForEdits
         var bytes: Int = 0
         func takeOne(_ edit: WaitingEdits.Edit) throws(StoreError) -> Bool {
-            bytes += try take(edit, at: wall, broadcasts: bytes <= 2 * Self.editPartBytes)
-            return !inPart || bytes < min(Self.editPartBytes, bytesForLog) && !isOver()
+            bytes += try take(edit, at: wall, broadcasts: bytes <= 2 * Self.editStepBytes)
+            return !inPart || bytes < min(Self.editStepBytes, bytesForLog) && !isOver()
         }
         let before: Range<Int>? = try state.tables.log.rowids()
         var count: Int = 0
@@ -71,7 +78,7 @@ extension Transaction {
             try state.tables.live[edit.key.collection]?.show(old, after: old, key: edit.key)
             return stored?.encoded.bytes.count ?? 0
         }
-        try writeLocal(new, over: stored, broadcasts: broadcasts)
+        try writeLocal(new, over: stored, broadcasts: broadcasts, isEdit: true)
         let count: WritableKeyPath<OutsideChanges, Int> =
             new.header.isDeleted ? \.removed : old?.isDeleted == false ? \.edited : \.takenOver
         changes.outside[keyPath: count] += 1

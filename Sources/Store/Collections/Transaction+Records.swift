@@ -6,35 +6,43 @@ extension Transaction: RecordWriter {
     /// The records that the writes of one transaction touch. Beyond that it fails, and its requests are tried apart.
     private static let maxTransactionBytes = 128 << 20
 
-    /// Carries out the writes in order. See `RecordWrite.maxTouchedBytes`. Separate writes take no `key`.
+    /// Carries out the writes in order. See `RecordWrite.maxTouchedBytes`. Separate writes take no `key`, and their
+    /// outcomes end with the part: see `writePart`.
     mutating func write(_ asked: [RecordWrite], mode: RecordWrite.Mode, key: IdempotencyKey? = nil) throws(StoreError)
         -> [RecordOutcome]
     {
-        let writes: [RecordWrite] = try prepare(asked, mode: mode)
-        guard mode == .separate else {
-            let plan: RecordPlan<StoredRow> = try plan(writes, mode: mode, key: key)
-            if let refused = try outcomesOverQuota(writes, plan) { return refused }
-            return try store(plan)
-        }
+        guard mode == .separate else { return try writeTogether(prepare(asked, mode: mode), mode: mode, key: key) }
         var outcomes: [RecordOutcome] = []
-        let limit: Int = changes.touchedBytes + RecordWrite.maxTouchedBytes
-        for run in MultiRowStatement.runs(of: writes) {
-            if run.allSatisfy(\.alwaysCreates), try database.rows.areNew(run.map(\.key), database.connection) {
-                let created: [(RecordOutcome, EncodedRow?)] = try run.map { (write) throws(StoreError) in
-                    try plan(write, over: nil)
-                }
-                let rows: [EncodedRow] = created.compactMap(\.1)
-                try touch(rows.reduce(0) { $0 + $1.bytes.count })
-                try insert(rows[...], from: .client)
-                outcomes += created.lazy.map(\.0)
-            } else {
-                let plan: RecordPlan<StoredRow> = try plan(Array(run), mode: mode)
-                if let refused = try outcomesOverQuota(writes, plan) { return refused }
-                outcomes += try store(plan)
-            }
-            if changes.touchedBytes > limit { break }
+        try writePart { (transaction) throws(StoreError) in
+            let run: ArraySlice<RecordWrite> = asked[outcomes.count...].prefix(MultiRowStatement.rowsPerRun)
+            outcomes += try transaction.write(run: Array(run))
+            return outcomes.count < asked.count
         }
         return outcomes
+    }
+
+    /// Separate writes. New records share one `INSERT`.
+    private mutating func write(run asked: [RecordWrite]) throws(StoreError) -> [RecordOutcome] {
+        let run: [RecordWrite] = try prepare(asked, mode: .separate)
+        guard run.allSatisfy(\.alwaysCreates), try database.rows.areNew(run.map(\.key), database.connection) else {
+            return try writeTogether(run, mode: .separate, key: nil)
+        }
+        let created: [(RecordOutcome, EncodedRow?)] = try run.map { (write) throws(StoreError) in
+            try plan(write, over: nil)
+        }
+        let rows: [EncodedRow] = created.compactMap(\.1)
+        try touch(rows.reduce(0) { $0 + $1.bytes.count })
+        try insert(rows[...], from: .client)
+        return created.map(\.0)
+    }
+
+    @inline(__always)
+    private mutating func writeTogether(_ writes: [RecordWrite], mode: RecordWrite.Mode, key: IdempotencyKey?)
+        throws(StoreError) -> [RecordOutcome]
+    {
+        let plan: RecordPlan<StoredRow> = try plan(writes, mode: mode, key: key)
+        if let refused = try outcomesOverQuota(writes, plan) { return refused }
+        return try store(plan)
     }
 
     /// See `Store.forecast`.

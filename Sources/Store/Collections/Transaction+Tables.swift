@@ -10,8 +10,10 @@ extension Transaction {
         collections.filter { $0.hasSearchIndex && state.tables.live.isCurrent($0.name) }.map { SearchScope($0) }
     }
 
+    private var unfilledSearch: String? { state.search.firstIncomplete(besides: state.tables.deferred.loads.dropping) }
+
     var hasBuilds: Bool {
-        !state.search.areComplete || !replaced.isEmpty || !state.tables.outdated.isEmpty
+        unfilledSearch != nil || !replaced.isEmpty || !state.tables.outdated.isEmpty
             || !state.tables.postponed.tables.isEmpty
     }
 
@@ -81,13 +83,13 @@ extension Transaction {
             try build(replaced)
             // Lists need this table, so it may take as much room as clients.
             if try database.room()?.admitsWrites != false { return }
-        } else if state.search.areComplete {
+        } else if let name = unfilledSearch {
+            try checkRoomForBuild()
+            try state.search.fillPart(of: name, maxBytes: min(TableBuild.partBytes, bytesForLog), database.connection)
+        } else {
             // Nobody has asked for a table with the same fields, so it begins only if it is likely to fit.
             try checkRoomForBuild(share: state.tables.isBuilding ? 0 : 0.5)
             try build(state.tables.outdated)
-        } else {
-            try checkRoomForBuild()
-            try state.search.fillPart(maxBytes: min(TableBuild.partBytes, bytesForLog), database.connection)
         }
         try checkRoomForBuild()
     }

@@ -10,17 +10,26 @@ extension WriterCore {
 
     /// Takes over a part of the edits before a result of `markEdits`. Returns whether more of them wait.
     func takeEdits(before mark: Int) throws(StoreError) -> Bool {
-        if state.tableWork.hasEdits(before: mark) { try advanceTables() }
+        if state.tableWork.hasEdits(before: mark) {
+            try takeNextEdits(wantedCount: mark - state.tableWork.takenLength)
+        }
         return state.tableWork.hasEdits(before: mark)
     }
 
     /// Takes over a part of one collection's edits, and returns the number of their entries.
-    func takeEdits(of collection: String) throws(StoreError) -> Int {
+    func takeEdits(of collection: String, wantedCount: Int) throws(StoreError) -> Int {
         try takeOutsideChanges()
-        guard state.tableWork.editCount > 0 else { return 0 }
-        defer { saveTreeIfDue() }
-        return try transact(Transaction.Options(isPatient: true)) { (transaction) throws(StoreError) in
-            try transaction.takeNextEdits(of: collection)
+        return state.tableWork.editCount > 0 ? try takeNextEdits(of: collection, wantedCount: wantedCount) : 0
+    }
+
+    /// See `Transaction.takeNextEdits`.
+    @discardableResult
+    private func takeNextEdits(of collection: String? = nil, wantedCount: Int = .max) throws(StoreError) -> Int {
+        let count: Int = try transact(Transaction.Options(isPatient: true)) { (transaction) throws(StoreError) in
+            try transaction.takeNextEdits(of: collection, wantedCount: wantedCount)
         }
+        saveTreeIfDue()
+        database.checkpointAfterAnswers()
+        return count
     }
 }

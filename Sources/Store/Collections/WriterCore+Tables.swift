@@ -57,6 +57,7 @@ extension WriterCore {
             throw error
         }
         saveTreeIfDue()
+        database.checkpointAfterAnswers()
         return true
     }
 
@@ -68,10 +69,11 @@ extension WriterCore {
         }
     }
 
-    /// Ends a bulk load and a backfill, as far as they are over.
+    /// Ends a bulk load, a backfill and the `Loads`, as far as they are over.
     func buildMissingIndexes() throws(StoreError) {
         try endBulkLoadIfDue()
         try endBackfillIfDue()
+        while try endLoadIfDue(), !context.queue.hasLocalRequests {}
     }
 
     /// Builds the indexes that a bulk load has left out, once its end was asked for.

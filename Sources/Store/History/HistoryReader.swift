@@ -11,7 +11,8 @@ final class HistoryReader {
 
     /// A delete without a timestamp counts as later than a write of its node that arrived so long before it.
     private static let catchUpMilliseconds: Int64 = 60_000
-    private static let pastPage: (count: Int, bytes: Int) = (1_000, 4 << 20)
+    /// By `Item.byteCount`. A small first page keeps the first answer of an undo quick.
+    private static let pastPage: (firstCount: Int, count: Int, bytes: Int) = (1_000, 16_000, 16 << 20)
 
     init(_ collection: String, on reader: Reader, of node: NodeID) throws(StoreError) {
         (self.reader, self.collection, self.node) = (reader, collection, node)
@@ -126,7 +127,9 @@ final class HistoryReader {
             func include(_ part: UserRecord?) { then = part.map { then?.merged(with: $0) ?? $0 } ?? then }
             var undated: [NodeID: Int64] = [:]
             var doubt = PastDoubt(of: fields, at: time)
+            var latest: EncodedRow??
             let shown: EncodedRow? = try changes(of: key) { change in
+                if latest == nil { latest = .some(change.after) }
                 guard change.place > place else { return false }
                 include(change.part(upTo: time))
                 if change.isUndatedDelete, change.origin != node { undated[change.origin] = change.arrival }
@@ -139,8 +142,8 @@ final class HistoryReader {
             for (origin, arrival) in undated {
                 if try arrival - firstArrival(from: origin, after: place) < Self.catchUpMilliseconds { writer = origin }
             }
-            let present: EncodedRow? = try reader.record(key)
-            bytes += (present?.bytes.count ?? 0) + (then.map { Item.record($0).byteCount } ?? 0)
+            let present: EncodedRow? = latest ?? shown
+            for case let record? in [present?.record, then] { bytes += Item.record(record).byteCount }
             try reader.conflicts(of: key, in: index) { own in
                 doubt.note(conflict: own, state: then, shown: shown?.record)
                 return true
@@ -153,15 +156,36 @@ final class HistoryReader {
         }
         switch selection {
         case .one(let key): try add(key)
+        case .listed(let keys): for key in keys where bytes < Self.pastPage.bytes { try add(key) }
         case .changed(let last):
+            let count: Int = last == nil ? Self.pastPage.firstCount : Self.pastPage.count
             let ids: Statement = try Statement(
                 "SELECT DISTINCT id FROM \(table) WHERE id > ?1 AND +place > ?2 ORDER BY id", on: reader.connection)
             try ids.bind([last ?? "", place])
-            while all.count < Self.pastPage.count, bytes < Self.pastPage.bytes, try ids.step() {
+            while all.count < count, bytes < Self.pastPage.bytes, try ids.step() {
                 if let key = ids.validText(0).flatMap({ RowKey(collection: collection, id: $0) }) { try add(key) }
             }
         }
         return all
+    }
+
+    /// See `Store.doubtfulRecords`.
+    func doubtfulRecords(since time: Int64) throws(StoreError) -> [RowKey]? {
+        let conflicts = try Statement(RecordTable.keysWithPrefix, on: reader.connection)
+        guard try !conflicts.run("\(Conflict.collection)/\(Conflict.idPrefix(of: collection))") else { return nil }
+        let merged = try Statement(
+            """
+            SELECT DISTINCT +id FROM \(HistoryTables.table(of: collection))
+              LEFT JOIN \(HistoryTables.notes(of: collection)) USING (place, at)
+              WHERE place > ?1 AND (origin <> ?2 OR is_own = 0)
+            """, on: reader.connection)
+        try merged.bind([try reader.connection.lastPlace(in: collection, upTo: time), node.rawValue])
+        var keys: [RowKey] = []
+        while try merged.step() {
+            guard keys.count < Self.pastPage.firstCount else { return nil }
+            if let key = merged.validText(0).flatMap({ RowKey(collection: collection, id: $0) }) { keys.append(key) }
+        }
+        return keys
     }
 
     private func firstArrival(from origin: NodeID, after place: Int64) throws(StoreError) -> Int64 {

@@ -54,6 +54,8 @@ extension Store {
     /// Which records `past` reads.
     package enum PastSelection: Sendable {
         case one(RowKey)
+        /// The first of these, as many as a page holds.
+        case listed([RowKey])
         /// Some of those that have changed since, by id. Empty at the end.
         case changed(after: String?)
     }
@@ -114,6 +116,16 @@ extension Store {
                 guard time >= max(reach, oldest) else { throw .beyondHistory(reachesTo: max(reach, oldest)) }
                 return try HistoryReader(collection, on: reader, of: nodeID)
                     .past(selection, in: fields, at: time, now: now, index)
+            }
+        }
+    }
+
+    /// The only records whose state at that time may lack a write: those that a merge has changed since. `nil`: there are
+    /// many, or the collection has conflicts.
+    package func doubtfulRecords(in collection: String, since time: Int64) async throws(StoreError) -> [RowKey]? {
+        try await readers.read(.list) { [nodeID] (reader) throws(StoreError) in
+            try reader.snapshot { () throws(StoreError) in
+                try HistoryReader(collection, on: reader, of: nodeID).doubtfulRecords(since: time)
             }
         }
     }

@@ -27,37 +27,84 @@ struct Drops {
 }
 
 extension Transaction {
-    /// The records that one transaction of a drop deletes.
-    private var dropPageBytes: Int { min(256 << 10, bytesForLog) }
+    /// The records that one step of a drop deletes.
+    private var dropStepBytes: Int { min(256 << 10, bytesForLog) }
 
-    /// See `Store.drop`.
-    mutating func drop(_ collection: String, after last: RowKey?) throws(StoreError)
-        -> [RowKey]
-    {
+    /// See `Store.drop`. The first part is a single step, since its marker lets all nodes put their indexes aside.
+    mutating func drop(_ collection: String, after last: RowKey?) throws(StoreError) -> [RowKey] {
+        var keys: [RowKey] = []
+        try writePart { (transaction) throws(StoreError) in
+            let deleted: [RowKey] = try transaction.dropStep(collection, after: keys.last ?? last)
+            keys += deleted
+            return !deleted.isEmpty && last != nil
+        }
+        return keys
+    }
+
+    /// The marker is stamped after the deletes, but goes before them. So no node adds them to a history or a search index.
+    private mutating func dropStep(_ collection: String, after last: RowKey?) throws(StoreError) -> [RowKey] {
         let end: RowKey? = try takeEdits(of: collection, after: last)
-        let keys: [RowKey] = try database.connection.items(
-            of: .collection(collection), after: last, maxBytes: dropPageBytes
-        )
-        .map(\.key).filter { $0 <= end ?? $0 }
-        for key in keys { try delete(key) { $0.markedByCommand } }
+        var deletes: [(old: StoredRow, new: EncodedRow)] = []
+        for found in try records(of: collection, after: last, through: end) {
+            var old: StoredRow = found
+            if try hasWaitingEdit(of: found.encoded.key) {
+                try takeEdit(of: found.encoded.key)
+                old = try row(found.encoded.key) ?? found
+            }
+            guard let record = old.encoded.record else { continue }
+            let stamp: Stamp = try stamp(after: record.latestStamp.time)
+            deletes.append((old, EncodedRow(record.deleted(at: stamp).markedByCommand)))
+        }
+        let marker: RowKey = Drops.marker(of: collection)
+        let earlier: StoredRow? = try row(marker)
+        let stamp: Stamp = try creation(after: earlier?.encoded.header.latestStamp.time, atMilliseconds: nil).1
+        try writeLocal(EncodedRow(UserRecord(key: marker, presence: Register(.deleted, stamp))), over: earlier)
+        for (old, new) in deletes { try writeLocal(new, over: old) }
+        let keys: [RowKey] = deletes.map(\.new.key)
         // A damaged record or key would survive in silence.
         let left = try Statement(RecordTable.anyBetween, on: database.connection)
         if try left.run(last?.text.string ?? collection + "/", keys.last?.text.string ?? collection + "0") {
             throw .corrupt(path: path, reason: "a record of \(collection) cannot be found by its key")
         }
-        let marker: RowKey = Drops.marker(of: collection)
-        let old: StoredRow? = try row(marker)
-        let stamp: Stamp = try creation(after: old?.encoded.header.latestStamp.time, atMilliseconds: nil).1
-        try writeLocal(EncodedRow(UserRecord(key: marker, presence: Register(.deleted, stamp))), over: old)
         return keys
     }
 
-    /// One page of `Store.markDeletes`. Returns its last key; `nil` at the end.
+    /// The sound records for one step, in the order of their keys.
+    private func records(of collection: String, after last: RowKey?, through end: RowKey?) throws(StoreError)
+        -> [StoredRow]
+    {
+        let select = try Statement(RecordTable.inKeyRange, on: database.connection)
+        // A NUL makes the least key that is greater, and the digit follows the slash.
+        try select.bind([
+            last.map { $0.text.string + "\0" } ?? collection + "/",
+            end.map { $0.text.string + "\0" } ?? collection + "0",
+        ])
+        var rows: [StoredRow] = []
+        var bytes: Int = 0
+        while bytes < dropStepBytes, try select.step() {
+            guard select.type(1) == .text, let row = select.verifiedRecord(in: .records), let record = row.record
+            else { continue }
+            rows.append(StoredRow(reference: RowReference(.records, select.integer(0)), encoded: row))
+            bytes += Item.record(record).byteCount
+        }
+        return rows
+    }
+
+    /// One part of `Store.markDeletes`. Returns its last key; `nil` at the end.
     mutating func markDeletes(of collection: String, after last: String?) throws(StoreError) -> String? {
+        var end: String? = last
+        try writePart { (transaction) throws(StoreError) in
+            end = try transaction.markStep(of: collection, after: end)
+            return end != nil
+        }
+        return end
+    }
+
+    private mutating func markStep(of collection: String, after last: String?) throws(StoreError) -> String? {
         let next = try Statement(RecordTable.deletedKeys, on: database.connection)
         // The digit follows the slash.
         try next.bind([last ?? collection + "/", collection + "0"])
-        try next.bind(Int64(max(1, dropPageBytes / 128)), at: 3)
+        try next.bind(Int64(max(1, dropStepBytes / 128)), at: 3)
         var texts: [String] = []
         while try next.step() { if let text = next.validText(0) { texts.append(text) } }
         next.reset()
@@ -83,7 +130,7 @@ extension Transaction {
             """, on: database.connection)
         var end: RowKey? = last
         var bytes: Int = 0
-        while bytes < dropPageBytes {
+        while bytes < dropStepBytes {
             try next.bind([collection, end?.id ?? ""])
             end = nil
             while end == nil, try next.step() {
@@ -118,6 +165,11 @@ extension Transaction {
         for name in changes.drops.purged.sorted() { try purgeDerivedData(of: name) }
         for name in changes.drops.arrived.sorted() {
             guard let drop = try lastDrop(of: name) else { continue }
+            if try Statement(RecordTable.anyOfCollection, on: database.connection).run(name) {
+                try noteLoad(of: name, isDrop: true)
+            } else {
+                state.tables.deferred.loads.finish(name)
+            }
             try state.history.clear(name, at: wallReading.milliseconds, database.connection)
             changes.asideTables = try AsideTables.drop(of: name, database.connection)
             // A later stamp would advance the clock before the writes that wait.
@@ -129,11 +181,11 @@ extension Transaction {
         }
     }
 
-    private mutating func delete(_ key: RowKey, finish: (UserRecord) -> UserRecord = { $0 }) throws(StoreError) {
+    private mutating func delete(_ key: RowKey) throws(StoreError) {
         try takeEdit(of: key)
         guard let old = try row(key), let record = old.encoded.record else { return }
         let stamp: Stamp = try stamp(after: record.latestStamp.time)
-        try writeLocal(EncodedRow(finish(record.deleted(at: stamp))), over: old)
+        try writeLocal(EncodedRow(record.deleted(at: stamp)), over: old)
     }
 }
 

@@ -13,11 +13,6 @@ final class MultiRowStatement {
         (self.columnCount, self.sql) = (columnCount, sql)
     }
 
-    /// The elements in parts of `rowsPerRun`.
-    static func runs<Element>(of all: [Element]) -> [ArraySlice<Element>] {
-        stride(from: 0, to: all.count, by: rowsPerRun).map { all[$0...].prefix(rowsPerRun) }
-    }
-
     /// An insert. After an error the caller must roll its transaction back: `OR FAIL` spares SQLite the statement journal.
     convenience init(into table: String, columns: [String]) {
         self.init(columnCount: columns.count) {

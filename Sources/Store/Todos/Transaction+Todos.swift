@@ -27,20 +27,28 @@ extension Transaction {
         return Todo(id: try writeLocal(EncodedRow(new), over: old).id, row: new).map(TodoOutcome.updated) ?? .deleted
     }
 
-    /// Carries out the writes of an import in their order, and returns the number of todos that they have written.
-    mutating func write(_ writes: [TodoWrite]) throws(StoreError) -> Int {
+    /// Carries out the first writes of an import in their order, as one part. Returns their number, and that of the todos
+    /// that they have written.
+    mutating func write(_ writes: ArraySlice<TodoWrite>) throws(StoreError) -> (doneCount: Int, writtenCount: Int) {
         let earlierCount: Int = changes.local.count
-        for run in MultiRowStatement.runs(of: writes) {
-            let keys: [RowKey] = run.compactMap(\.key)
-            if keys.count == run.count, try database.rows.areNew(keys, database.connection) {
-                let rows: [EncodedRow?] = try run.map { (write) throws(StoreError) in try created(by: write, over: nil)
-                }
-                try insert(rows.compactMap(\.self)[...], from: .client)
-            } else {
-                for each in run { _ = try write(each) }
-            }
+        var rest: ArraySlice<TodoWrite> = writes
+        try writePart { (transaction) throws(StoreError) in
+            let run: ArraySlice<TodoWrite> = rest.prefix(MultiRowStatement.rowsPerRun)
+            try transaction.write(run: run)
+            rest.removeFirst(run.count)
+            return !rest.isEmpty
         }
-        return changes.local.count - earlierCount
+        return (writes.count - rest.count, changes.local.count - earlierCount)
+    }
+
+    private mutating func write(run: ArraySlice<TodoWrite>) throws(StoreError) {
+        let keys: [RowKey] = run.compactMap(\.key)
+        if keys.count == run.count, try database.rows.areNew(keys, database.connection) {
+            let rows: [EncodedRow?] = try run.map { (write) throws(StoreError) in try created(by: write, over: nil) }
+            try insert(rows.compactMap(\.self)[...], from: .client)
+        } else {
+            for each in run { _ = try write(each) }
+        }
     }
 
     /// `nil` unless the write is a create.

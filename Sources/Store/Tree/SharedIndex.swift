@@ -30,8 +30,6 @@ final class SharedIndex: @unchecked Sendable {
     let lives: LockedBox<DeclaredLives> = LockedBox(DeclaredLives())
     /// See `Store.committedRowCount`.
     let committedRows = AtomicCount()
-    /// See `Store.changedRowCount`.
-    let changedRows: AtomicCount = AtomicCount()
     /// See `Store.conflictCount`.
     let conflicts: AtomicCount = AtomicCount()
     let conflictIndex = ConflictIndex()

@@ -60,7 +60,6 @@ struct CommitNews {
         shared.apply(item.changes.tree, item.gc, rescuedCount: item.rescuedCount, spoiltCount: item.spoiltCount)
         publish(ofCommit: item.changes.outside)
         if !item.changes.tree.isEmpty {
-            shared.changedRows.add(item.changes.tree.count)
             onCommit(CommitReport(rowCount: item.changes.tree.count, duration: item.duration))
         }
         if !item.changes.local.isEmpty {

@@ -37,6 +37,7 @@ final class MergeRequest {
     func run(_ range: Range<Int>, _ transaction: inout Transaction) throws(StoreError) {
         part = MergeOutcome(isNews: [])
         part.isNews.reserveCapacity(range.count)
+        if mode == .ordinary { try transaction.noteLoads(in: rows[range]) }
         var rest: Range<Int> = range
         repeat {
             let usual: Range<Int> = rest.prefix(WriteQueue.maxMergeRows)

@@ -28,6 +28,10 @@ extension Transaction {
         var lastBulkKey: RowKey?
         /// The sizes of the records that local writes have read or made.
         var touchedBytes = 0
+        /// About the memory that the old and new versions of the changed rows take until the commit is published.
+        var heldBytes: Int = 0
+        /// The size of the new versions' encodings.
+        var storedBytes: Int = 0
         var outside = OutsideChanges()
         /// See `Options.suspects`.
         var suspendedIndexes: [ForeignSchema.Object] = []

@@ -3,7 +3,7 @@ extension Transaction {
     /// Whether the last room is kept for deletes. Edits of other programs then wait, as the writes of peers do.
     var isShortOfRoom: Bool { options.savesRoom || room?.admitsMerges == false }
 
-    /// The records that a drop or a take-over handles in one transaction, by `Item.byteCount`, which is at least 128.
+    /// The records that a drop or a take-over handles in one step, by `Item.byteCount`, which is at least 128.
     var bytesForLog: Int { room.map { 128 * $0.rowsPerTransaction } ?? .max }
 
     /// Throws `diskFull` unless work in the background may keep what it has written so far. `share`: the part of the

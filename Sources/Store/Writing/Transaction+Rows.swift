@@ -132,12 +132,13 @@ extension Transaction {
         return Stamp(time: time, origin: nodeID)
     }
 
-    /// A write of this node. Without `broadcasts`, only walks bring it to the peers.
+    /// A write of this node. Without `broadcasts`, only walks bring it to the peers. `isEdit`: another program has written
+    /// these values to the collection's table.
     @discardableResult
-    mutating func writeLocal(_ row: EncodedRow, over old: StoredRow?, broadcasts: Bool = true) throws(StoreError)
-        -> RowReference
+    mutating func writeLocal(_ row: EncodedRow, over old: StoredRow?, broadcasts: Bool = true, isEdit: Bool = false)
+        throws(StoreError) -> RowReference
     {
-        let reference: RowReference = try write(row, over: old, from: nil)
+        let reference: RowReference = try write(row, over: old, from: nil, isEdit: isEdit)
         if let old = old?.encoded.header, old.presenceStamp != row.header.presenceStamp {
             state.gc.noteSuperseded(old, at: wallReading)
             changes.ended.append(old)
@@ -178,8 +179,8 @@ extension Transaction {
     }
 
     @discardableResult
-    private mutating func write(_ row: EncodedRow, over old: StoredRow?, from origin: NodeID?) throws(StoreError)
-        -> RowReference
+    private mutating func write(_ row: EncodedRow, over old: StoredRow?, from origin: NodeID?, isEdit: Bool = false)
+        throws(StoreError) -> RowReference
     {
         let reference: RowReference = try database.rows.storage(of: row.key.kind).store(row, replacing: old)
         if row.hasNotes, let before = old?.encoded.record, row.record?.isCompaction(of: before) == true {
@@ -188,7 +189,7 @@ extension Transaction {
         }
         if let record = row.record {
             let living: RowReference = record.isDeleted ? old?.reference ?? reference : reference
-            try show(record, after: old?.encoded.record, key: record.key, id: living.id)
+            try show(record, after: old?.encoded.record, key: record.key, id: living.id, isEdit: isEdit)
         }
         if let old { context.note(old.encoded, replacedBy: row) }
         try keepHistory(from: old?.encoded, to: row, origin: origin)
@@ -197,16 +198,20 @@ extension Transaction {
     }
 
     /// Makes table and search index follow a record that has, or had, this id in `acs_records`.
-    private mutating func show(_ new: UserRecord?, after old: UserRecord?, key: RowKey, id: Int64) throws(StoreError) {
-        try state.tables.show(new, after: old, key: key)
+    private mutating func show(_ new: UserRecord?, after old: UserRecord?, key: RowKey, id: Int64, isEdit: Bool = false)
+        throws(StoreError)
+    {
+        try state.tables.show(new, after: old, key: key, isEdit: isEdit)
         guard state.search.covers(key) else { return }
-        try state.search.show(new, after: old, id: id, database.connection)
-        guard let old, !old.isDeleted, old.presence.stamp != new?.presence.stamp else { return }
-        changes.deletedInSearch.insert(key.collection)
-        // The marker of a drop may overtake its deletes.
-        if let drop = try lastDrop(of: key.collection), old.isDropped(at: drop, by: new) {
-            changes.drops.purged.insert(key.collection)
+        if let old, !old.isDeleted, old.presence.stamp != new?.presence.stamp {
+            changes.deletedInSearch.insert(key.collection)
+            // The purge empties the whole index at the end of the transaction.
+            if let drop = try lastDrop(of: key.collection), old.isDropped(at: drop, by: new) {
+                changes.drops.purged.insert(key.collection)
+                return
+            }
         }
+        try state.search.show(new, after: old, id: id, database.connection)
     }
 
     /// Notes a change for the tree and the sweep.
@@ -254,6 +259,9 @@ extension Transaction {
         let entryCount: Int = (before?.record?.entries.count ?? 0) + (after?.record?.entries.count ?? 0)
         let entryBytes: Int = entryCount * MemoryLayout<UserRecord.Field>.stride
         changes.visible.note(from: before, to: after, origin: origin, bytes: bytes + entryBytes)
+        let fieldCount: Int = (before?.record?.fields.count ?? 0) + (after?.record?.fields.count ?? 0)
+        changes.heldBytes += 256 + bytes + entryBytes + fieldCount * MemoryLayout<UserRecord.Field>.stride
+        changes.storedBytes += new?.encoded.bytes.count ?? 0
     }
 }
 

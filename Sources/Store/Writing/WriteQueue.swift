@@ -118,12 +118,15 @@ final class WriteQueue: @unchecked Sendable {
 
     var hasLocalRequests: Bool { condition.withLock { !locals.isEmpty } }
 
-    /// Call this as a part of upkeep begins. The result tells whether the part has to end: see `Pace`. Without a writer
+    /// Call this as a part of upkeep or of a job begins. The result tells whether the part has to end: see `Pace`. Without a writer
     /// thread it never does, so the simulator does not depend on the processor.
     func beginPart(at start: ContinuousClock.Instant = .now) -> () -> Bool {
         guard vitals.thread.value != nil else { return { false } }
-        return { .now - start >= Pace.slice && self.waitingCount > 0 }
+        return { .now - start >= Pace.slice && self.hasOtherWrites }
     }
+
+    /// Whether a write waits in the queue, or for the commit that it shares with the running request.
+    private var hasOtherWrites: Bool { condition.withLock { locals.count + merges.count > 0 || taken?.count ?? 0 > 1 } }
 
     /// See `Store.isIdle`.
     var isIdle: Bool { condition.withLock { taken == nil && locals.isEmpty && merges.isEmpty && chores.isEmpty } }

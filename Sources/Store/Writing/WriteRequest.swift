@@ -24,11 +24,11 @@ struct WriteRequest<Value: Sendable>: Sendable {
         }
     }
 
-    static func todos(_ writes: [TodoWrite]) throws(StoreError) -> Self where Value == Int {
+    /// One part of the writes: see `Transaction.write`.
+    static func todos(_ writes: ArraySlice<TodoWrite>) throws(StoreError) -> Self
+    where Value == (doneCount: Int, writtenCount: Int) {
         Self(bytes: try writes.map(bytes).reduce(0, +), needsRoom: writes.contains { $0.action != .delete }) {
-            (transaction) throws(StoreError) in
-            try transaction.database.expect(rowCount: writes.count)
-            return try transaction.write(writes)
+            (transaction) throws(StoreError) in try transaction.write(writes)
         }
     }
 
@@ -37,7 +37,6 @@ struct WriteRequest<Value: Sendable>: Sendable {
         let needsRoom: Bool = mode != .dryRun && writes.contains { $0.action != .delete }
         return Self(bytes: writes.reduce(0) { $0 + $1.bytes }, needsRoom: needsRoom) {
             (transaction) throws(StoreError) in
-            try transaction.database.expect(rowCount: mode == .separate ? writes.count : 0)
             let outcomes: [RecordOutcome] = try transaction.write(writes, mode: mode, key: key)
             return transaction.changes.packsRows ? outcomes.map { $0.packed } : outcomes
         }

@@ -9,7 +9,7 @@ final class WriterConnection {
     static let maxUsualLogBytes: Int64 = 64 << 20
     /// Beyond this size, writes wait for the node's own readers.
     static let maxLogBytes: Int64 = 96 << 20
-    /// SQLite's page cache during an import. It holds a key index of a million rows, and the rows of a request.
+    /// SQLite's page cache during a large job. It holds a key index of a million rows, and the rows of a request.
     private static let largeCacheBytes: Int = 64 << 20
     static let maxUsualRowCount: Int = 8_000
     /// A checkpoint of so many pages of the log takes about one `Pace.slice`.
@@ -37,7 +37,7 @@ final class WriterConnection {
     /// See `StoreConfiguration.checkpointPages`.
     private let checkpointPages: Int
     private var overwritesFreedPages: Bool = true
-    /// During an import: the calls of `relax` that its settings still last for.
+    /// During a large job: the calls of `relax` that its settings still last for.
     private var largeWrites: Int?
     /// Both are `nil` for a simulated or frozen file.
     private let checkpointLock: CheckpointLock?
@@ -167,14 +167,14 @@ final class WriterConnection {
     /// fit into the cache would be written to the log and read back again and again.
     func expect(rowCount: Int) throws(StoreError) {
         guard rowCount > Self.maxUsualRowCount else { return }
-        largeWrites = 3
+        guard exchange(&largeWrites, with: 3) == nil else { return }
         try connection.execute("PRAGMA cache_size = -\(Self.largeCacheBytes >> 10)")
     }
 
-    /// Makes a checkpoint if the log is long. That of an import waits for `checkpointAfterAnswers`.
+    /// Makes a checkpoint if the log is long. That of a large job waits for `checkpointAfterAnswers`.
     func checkpointAfterCommit() { if largeWrites == nil { copyLog(from: checkpointPages) } }
 
-    /// The next request of an import is parsed meanwhile.
+    /// The next request of a large job is prepared meanwhile.
     func checkpointAfterAnswers() { if largeWrites != nil { copyLog(from: checkpointPages) } }
 
     /// Makes a short checkpoint, so that only a busy writer gets to the long one after a commit. For the upkeep.

@@ -46,7 +46,7 @@ struct CollectionImportTests {
         }
     }
 
-    @Test("A node asks for large requests only while nobody else writes", arguments: CollectionKind.allCases)
+    @Test("A node asks for large requests also while others write", arguments: CollectionKind.allCases)
     func pace(kind: CollectionKind) async throws {
         try await ServedCollection.with(kind) { served in
             var sizes: [Int?] = []
@@ -55,7 +55,7 @@ struct CollectionImportTests {
                 let answer = try await served.import((0..<1_500).map { kind.item("\(round)-\($0)") })
                 sizes.append(answer.object["max_bytes"] as? Int)
             }
-            #expect(sizes == [1 << 20, 8 << 20, 1 << 20])
+            #expect(sizes == [8 << 20, 8 << 20, 8 << 20])
         }
     }
 }

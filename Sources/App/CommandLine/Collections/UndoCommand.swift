@@ -52,7 +52,7 @@ struct UndoCommand: AsyncParsableCommand {
                     "--field: \(collection) has no field \(RecordFault.quote(unknown)), only "
                         + declared.joined(separator: ", "))
             }
-            // The node may refuse any page, so all are read before the first write.
+            // The node may refuse any page, so all are checked before the first write.
             outcome = try await pass(to: outcome.time, isDryRun: true, &absent, client)
             if isConfirmed { outcome = try await pass(to: outcome.time, isDryRun: false, &absent, client) }
         }
@@ -111,7 +111,7 @@ struct UndoCommand: AsyncParsableCommand {
         return counters + [advice]
     }
 
-    /// Goes through all pages.
+    /// Goes through all pages. The check before the writes ends as soon as the node vouches for the rest.
     private func pass(to time: String, isDryRun: Bool, _ absent: inout NotAsked, _ client: NodeClient)
         async throws -> Outcome
     {
@@ -139,6 +139,7 @@ struct UndoCommand: AsyncParsableCommand {
                 outcome.increments[field, default: (0, 0)].count += counter.integer("records") ?? 0
                 outcome.increments[field, default: (0, 0)].change += Int128(counter.integer("change") ?? 0)
             }
+            if isConfirmed, answer.boolean("past_known") == true { break }
             for record in answer.objects("records") {
                 let kind: String = record.string("change") ?? ""
                 let (count, ids): (Int, [String]) = outcome.changes[kind] ?? (0, [])

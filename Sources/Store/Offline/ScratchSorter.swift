@@ -1,0 +1,30 @@
+/// Sorts places in a file by a text, in 4 MiB of memory and temporary files like a `ScratchSet`. For one thread at a time.
+package final class ScratchSorter {
+    private let connection: Connection
+    private let insertion: Statement
+    private let sorted: Statement
+
+    package init() throws(StoreError) {
+        let connection: Connection = try Connection(path: ScratchSet.temporaryPath, mode: .readWrite)
+        try connection.execute(
+            """
+            PRAGMA journal_mode = OFF; PRAGMA cache_size = -2048; PRAGMA temp_store = FILE;
+            CREATE TABLE places (name TEXT, start INTEGER, end INTEGER); BEGIN
+            """)
+        let insertion: Statement = try Statement("INSERT INTO places VALUES (?, ?, ?)", on: connection)
+        let sorted: Statement = try Statement("SELECT start, end FROM places ORDER BY name, start", on: connection)
+        self.insertion = insertion
+        self.sorted = sorted
+        self.connection = connection
+    }
+
+    /// Keys are compared byte for byte. Call this before the first `next`.
+    package func insert(_ place: Range<Int>, at key: String) throws(StoreError) {
+        try insertion.run(key, Int64(place.lowerBound), Int64(place.upperBound))
+    }
+
+    /// The place with the next key; `nil` at the end.
+    package func next() throws(StoreError) -> Range<Int>? {
+        try sorted.step() ? Int(sorted.integer(0))..<Int(sorted.integer(1)) : nil
+    }
+}
