@@ -57,6 +57,14 @@ def test_a_backup_has_no_trace_of_a_searched_text_and_searches_again(tmp_path, e
         assert Client(restored).get(search).ids == Client(node).get(search).ids == ["c7"]
 
 
+def test_a_backup_has_no_value_that_a_write_with_a_key_has_replaced():
+    with cluster(2, declared()) as [node, _]:
+        node.ask("PUT", PERSON, {"name": SECRET})
+        Client(node).expect(204, f"DELETE {PERSON}", None, {"Idempotency-Key": "erase"})
+        assert query(node.database, "SELECT record FROM acs_displaced") == ["customers/17"]
+        assert traces(back_up(node)) == []
+
+
 def test_a_backup_has_no_samples_of_statistics():
     """Only some builds of SQLite write them, so this test writes them as such a build does."""
     with cluster(1, declared()) as [node]:

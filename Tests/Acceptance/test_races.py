@@ -6,25 +6,27 @@ from harness.apart import apart
 from harness.clients import Client, cluster
 from test_owners import moment
 
+RACES = races.RACES | races.OWN_WRITES
+
 
 @pytest.fixture(scope="module")
 def nodes():
     with cluster(2, {"collections": races.ORDERS}) as pair:
-        races.play(races.RACES, *pair)
+        races.play(RACES, *pair)
         yield pair
 
 
-@pytest.mark.parametrize("name", races.RACES)
+@pytest.mark.parametrize("name", RACES)
 def test_the_end_of(nodes, name):
     for node in nodes:
-        found, right = races.ends(name, races.RACES[name], node)
+        found, right = races.ends(name, RACES[name], node)
         assert found == right
 
 
 def test_each_origin_is_a_node(nodes):
     for client in map(Client, nodes):
         listed = client.get("/api/_conflicts").json
-        for name in races.RACES:
+        for name in RACES:
             listed += client.get(f"{races.path_of(name)}/history").json
         assert {one["origin"] for one in listed} == {node.name for node in nodes}
 

@@ -3,8 +3,17 @@
 import Transport
 
 /// Three nodes write one record, repeat requests and hand rows to each other. Three twins do the same, but in place of a repeat
-/// they get what the first execution has left.
+/// they get what the first execution has left, or nothing.
 struct RepeatHistory {
+    enum Kind {
+        /// A repeat finds the record as its first execution did.
+        case exact
+        /// It finds any record of the same life. Clients write no more to a node that may show a repeat.
+        case displacing
+        /// Nodes repeat whatever they have, restart, and get single rows. Their twins then prove nothing.
+        case free
+    }
+
     private struct Request {
         let write: RecordWrite
         let key: IdempotencyKey
@@ -20,8 +29,11 @@ struct RepeatHistory {
     private(set) var repeatCount = 0
     /// Whether the nodes list a value that their twins do not, or list it twice.
     private(set) var hasSurplusConflict = false
-    /// Nodes repeat whatever they have, restart, and get single rows. Their twins then prove nothing.
-    private let isFree: Bool
+    private let kind: Kind
+    private var isFree: Bool { kind == .free }
+    private var closed: Set<Int> = []
+    /// The increments that a repeated assignment has seen, a bit for each. They count on top of it or not.
+    private var seenByRepeats: Int64 = 0
     private var generator: SeededGenerator
     private var nodes = (1...3).map { MemoryReplica(nodeID: NodeID($0 * 0x1111_1111_1111)) }
     private var twins = (1...3).map { MemoryReplica(nodeID: NodeID($0 * 0x1111_1111_1111)) }
@@ -32,9 +44,9 @@ struct RepeatHistory {
     private var versions: [[(EncodedRow, EncodedRow)]] = [[], [], []]
     private var number: Int64 = 0
 
-    init(seed: UInt64, isFree: Bool) {
+    init(seed: UInt64, _ kind: Kind) {
         generator = SeededGenerator(seed: seed)
-        self.isFree = isFree
+        self.kind = kind
     }
 
     private var wall: WallReading { WallReading(milliseconds: 1_000_000 + 1_000 * number) }
@@ -43,7 +55,10 @@ struct RepeatHistory {
 
     /// Returns what is wrong at the end.
     mutating func play() -> String? {
+        var state = GCState()
+        for node in nodes { state.roster.admit(Roster.Replica(nodeID: node.nodeID, name: "node")) }
         for index in nodes.indices {
+            (nodes[index].gc, twins[index].gc) = (ReplicaGC(state), ReplicaGC(state))
             _ = nodes[index].restart(wall, shareWriter: 100 + UInt64(index))
             _ = twins[index].restart(wall, shareWriter: 100 + UInt64(index))
         }
@@ -55,6 +70,7 @@ struct RepeatHistory {
             number += 1
             let (node, choice) = (pick(3), pick(10))
             if choice < 5 {
+                if closed.contains(node) { continue }
                 // A client that is told something else may go on in another way.
                 guard write(someWrite(), on: node) || isFree else { return nil }
             } else if choice < 8 {
@@ -115,18 +131,37 @@ struct RepeatHistory {
     private mutating func repeatRequest() {
         let open = nodes.indices.flatMap { node in
             requests.filter { request in
-                nodes[node].rows[request.key.receipt.text] == nil
-                    && (isFree || request.before == twins[node].rows[Self.key.text])
+                nodes[node].rows[request.key.receipt.text] == nil && admits(request, on: node)
             }.map { (node, $0) }
         }
         guard let (node, request) = open.randomElement(using: &generator) else { return }
         log.append("\(number): repeat \(request.key.fingerprint) on \(node)")
         repeatCount += 1
+        let before = nodes[node].rows[Self.key.text]
         _ = nodes[node].write([request.write], key: request.key, at: wall)
-        _ = twins[node].merge([request.after].compactMap(\.self), at: wall)
+        guard kind == .displacing else {
+            _ = twins[node].merge([request.after].compactMap(\.self), at: wall)
+            return
+        }
+        replaced.formUnion(Set(Self.values(before)).subtracting(Self.values(nodes[node].rows[Self.key.text])))
+        if request.write.changes.values.contains(where: { $0.name == Self.count }) {
+            seenByRepeats |= (before?.record?[Self.count].count ?? 0) % 1_000_000
+        }
+        closed.insert(node)
+        if pick(3) == 0 { _ = nodes[node].restart(wall, shareWriter: 200 + UInt64(log.count)) }
+    }
+
+    private func admits(_ request: Request, on node: Int) -> Bool {
+        switch kind {
+        case .exact: request.before == twins[node].rows[Self.key.text]
+        case .displacing:
+            request.before?.header.presenceStamp == nodes[node].rows[Self.key.text]?.header.presenceStamp
+        case .free: true
+        }
     }
 
     private mutating func deliver(from: Int, to: Int) {
+        if closed.contains(from) { closed.insert(to) }
         // A stream brings earlier versions first.
         if pick(3) == 0, let (row, twin) = versions[from].randomElement(using: &generator) {
             log.append("an earlier version of \(from) to \(to)")
@@ -156,7 +191,12 @@ struct RepeatHistory {
             _ = twins[to].merge(twins[from].rows.values.sorted { $0.key < $1.key }, at: wall)
         }
         let (found, expected) = (Self.shown(by: nodes[0]), Self.shown(by: twins[0]))
-        guard found == expected else { return "\(found) is shown, and not \(expected)" }
+        let (ours, theirs) = (nodes[0].rows[Self.key.text]?.record, twins[0].rows[Self.key.text]?.record)
+        let lacking = (theirs?[Self.count].count ?? 0) - (ours?[Self.count].count ?? 0)
+        let isAbsorbed =
+            lacking > 0 && lacking & ~seenByRepeats == 0
+            && found.replacing(/count=\d+/, with: "") == expected.replacing(/count=\d+/, with: "")
+        guard found == expected || isAbsorbed else { return "\(found) is shown, and not \(expected)" }
         let (listed, due) = (Self.lostValues(on: nodes[0]), Self.lostValues(on: twins[0]))
         hasSurplusConflict = !listed.allSatisfy(due.contains) || Set(listed).count < listed.count
         return due.allSatisfy { listed.contains($0) || replaced.contains($0) }

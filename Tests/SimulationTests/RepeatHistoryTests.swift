@@ -10,7 +10,7 @@ struct RepeatHistoryTests {
         var repeatCount = 0
         var surplus: [UInt64] = []
         for seed in 1...3_000 as ClosedRange<UInt64> {
-            var history = RepeatHistory(seed: seed, isFree: false)
+            var history = RepeatHistory(seed: seed, .exact)
             #expect(history.play() == nil, "seed \(seed): \(history.log)")
             repeatCount += history.repeatCount
             if history.hasSurplusConflict { surplus.append(seed) }
@@ -20,10 +20,21 @@ struct RepeatHistoryTests {
         #expect(surplus.count <= 20, "\(surplus)")
     }
 
+    @Test("A repeat takes no write of its own node with it")
+    func displacingRepeats() {
+        var repeatCount = 0
+        for seed in 1...2_000 as ClosedRange<UInt64> {
+            var history = RepeatHistory(seed: seed, .displacing)
+            #expect(history.play() == nil, "seed \(seed): \(history.log)")
+            repeatCount += history.repeatCount
+        }
+        #expect(repeatCount > 1_500)
+    }
+
     @Test("Corrections come to an end, whatever the nodes had and however the rows arrive")
     func freeHistories() {
         for seed in 1...1_000 as ClosedRange<UInt64> {
-            var history = RepeatHistory(seed: seed, isFree: true)
+            var history = RepeatHistory(seed: seed, .free)
             #expect(history.play() == nil, "seed \(seed): \(history.log)")
         }
     }

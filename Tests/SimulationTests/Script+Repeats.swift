@@ -76,6 +76,18 @@ extension Script {
             world.hand(request.key.receipt.text, from: 1, to: 0)
             return world.nodes[0].replica.visible(World.till)?.text?.value == "refunded"
         },
+        Script(.displacedVersions, nodes: 2, "a refund stays, though the repeat replaces it on its own node") { world in
+            world.openShop(cutting: [1])
+            var request = KeyedRequest(number: 9)
+            request.other = RecordWrite(.patch, Things.key(World.till), [(Things.text, FieldValue(.string("paid")))])
+            world.play(request, on: 0)
+            world.play(.update(text: "refunded", completed: nil), World.till, on: 1)
+            world.play(request, on: 1)
+            world.kill(1)
+            world.start(1)
+            world.hand(request.key.receipt.text, from: 0, to: 1)
+            return world.nodes[1].replica.rows[World.till]?.record?[Things.text] == FieldValue(.string("refunded"))
+        },
         Script(.joinedOffsets, nodes: 2, "a sale that the losing assignment has seen does not count on top") { world in
             world.openShop(cutting: [1])
             world.play(.sale, on: 1)

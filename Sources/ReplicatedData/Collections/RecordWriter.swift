@@ -11,6 +11,8 @@ package protocol RecordWriter {
 
     /// The record with this key, which may be a tombstone.
     func record(_ key: RowKey) throws(Failure) -> (stored: Stored, row: EncodedRow)?
+    /// The row of a record that `record` has given.
+    func row(of stored: Stored) -> EncodedRow
     /// The terms of a write to this record.
     func terms(for key: RowKey) -> WriteTerms
     /// The stamp of an update or a delete.
@@ -27,6 +29,8 @@ package struct RecordPlan<Stored> {
     package internal(set) var outcomes: [RecordOutcome] = []
     /// The rows to store, one for each record.
     package internal(set) var rows: [(old: Stored?, new: EncodedRow)] = []
+    /// What writes with a key replace. Only a node with other replicas has to keep that.
+    package internal(set) var displaced: [DisplacedVersion] = []
     /// See `RecordWrite.maxTouchedBytes`.
     package internal(set) var touchedBytes: Int = 0
 }

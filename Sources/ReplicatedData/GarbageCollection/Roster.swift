@@ -49,7 +49,9 @@ package struct Roster: Hashable, Sendable {
     }
 
     /// Whether another node is in, or may come back.
-    func hasReplica(besides node: NodeID) -> Bool { entries.contains { $0 != node && (!$1.isOut || $1.isEvicted) } }
+    package func hasReplica(besides node: NodeID) -> Bool {
+        entries.contains { $0 != node && (!$1.isOut || $1.isEvicted) }
+    }
 
     /// Whether further nodes find no room.
     var isFull: Bool { entries.count >= VersionVector.maxCount || nameBytes > Self.maxAllNameBytes - Self.maxNameBytes }

@@ -1,12 +1,13 @@
 extension Connection {
-    /// Drops the tables that keep a value after its delete: search indexes, and the samples of other programs' `ANALYZE`. The
+    /// Drops the tables that keep a value after its delete: search indexes, displaced versions, and the samples of `ANALYZE`. The
     /// copies of replaced tables lose the rows of deleted records. FTS5 notes a delete by writing the trigrams once more, and keeps both until a merge.
     /// For a backup, outside of a transaction. A restored node builds its search indexes anew.
     func dropStaleCopies() throws(StoreError) {
         var tables: [String] = try texts(
             """
             SELECT name FROM sqlite_schema WHERE type = 'table' AND rootpage > 0
-              AND (\(DerivedSearch.condition(tables: "")) OR name GLOB 'sqlite_stat[2-4]')
+              AND (\(DerivedSearch.condition(tables: "")) OR name GLOB 'sqlite_stat[2-4]'
+                OR name = '\(DisplacedVersions.table)')
             """)
         // SQLite refuses all writes of a transaction that has met damage.
         var damaged: Set<String> = []

@@ -67,6 +67,7 @@ extension Transaction: RecordWriter {
     private mutating func store(_ plan: RecordPlan<StoredRow>) throws(StoreError) -> [RecordOutcome] {
         try touch(plan.touchedBytes)
         for (old, new) in plan.rows { try writeLocal(new, over: old) }
+        displacedVersions += plan.displaced
         // A full record may never change again, and the last start has emptied the queue.
         for index in plan.outcomes.indices {
             guard let key = plan.outcomes[index].compactable else { continue }
@@ -85,6 +86,8 @@ extension Transaction: RecordWriter {
     func record(_ key: RowKey) throws(StoreError) -> (stored: StoredRow, row: EncodedRow)? {
         try row(key).map { ($0, $0.encoded) }
     }
+
+    func row(of stored: StoredRow) -> EncodedRow { stored.encoded }
 
     func tooLarge(bytes: Int, limit: Int) -> StoreError { .tooLarge(bytes: bytes, limit: limit) }
 }

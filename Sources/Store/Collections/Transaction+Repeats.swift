@@ -105,6 +105,10 @@ private struct Corrector: RepeatCorrector {
         try RepeatLinks.keys(for: prefix, by: links.keys)
     }
 
+    func displaced(_ id: DisplacedVersion.ID) throws(StoreError) -> EncodedRow? {
+        try DisplacedVersions.row(id, transaction.database.connection)
+    }
+
     func link(_ record: RowKey, to receipt: RowKey, as link: RepeatLink?) throws(StoreError) {
         if let link {
             try links.put.run(record.text.string, receipt.text.string, link == .open)

@@ -24,6 +24,7 @@ extension WriterCore {
         try buildMissingIndexes()
         // The next call tries again. Writes report a fault of the disk.
         try? trimHistory()
+        try? trimDisplacedVersions()
     }
 
     private func repairRows(buckets: [UInt16]) throws(StoreError) {

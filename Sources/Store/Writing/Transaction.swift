@@ -38,6 +38,7 @@ struct Transaction {
     var state: WriterState
     var changes = Changes()
     var repeats = RepeatNews()
+    var displacedVersions: [DisplacedVersion] = []
     /// Whether the running write belongs to the last step of its record in the history.
     var continuesVersion: Bool = false
     /// The wall time at which the running request arrived: see `WallReading.forWrite`.
@@ -69,6 +70,7 @@ struct Transaction {
 
     /// Brings histories and derived data into line with the rows that the body has written.
     mutating func finishDerivedData(_ shared: SharedIndex) throws(StoreError) {
+        try keepDisplacedVersions()
         try correctRepeats()
         if !changes.shortLived.isEmpty { try extendShortLives() }
         try finishDrops()

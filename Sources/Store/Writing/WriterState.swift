@@ -16,6 +16,8 @@ struct WriterState {
     var receiptCount: Int = 0
     /// `false` once the table `acs_repeats` is known to be empty. Merges then cost nothing more.
     var mayHaveRepeats: Bool = true
+    /// The milliseconds of the first of the `DisplacedVersions`, or the greatest number without any; `nil`: not read yet.
+    var oldestDisplaced: Int64?
 
     var hasManyColumns: Bool { tables.declared.reduce(0) { $0 + $1.fields.count + 2 } > Self.manyColumns }
 

@@ -77,6 +77,19 @@ RACES = {
     "a true conflict": Race([CREATE, REFUNDED], [CREATE, patch(status="sent")], {"status": "sent", "note": "first"},
                             ["refunded"], start=None),
 }
+# The second node writes, and then takes a repeat. It has to keep what that replaces, which release 0.8.0 does not.
+OWN_WRITES = {
+    "a refund before the repeat": Race([PAID], [REFUNDED, PAID], {"status": "refunded"}, ["paid"]),
+    "a removal before the repeat": Race(
+        [patch("k", tags={"$add": ["b"]})], [patch(tags={"$remove": ["b"]}), patch("k", tags={"$add": ["b"]})], {},
+        [["a", "b"]]),
+    "a new record before the repeat": Race(
+        [delete("d")], [delete(), put(note="again"), delete("d")], EMPTY | {"note": "again"}),
+    "an edit before the repeated delete": Race([delete("d")], [patch(note="late"), delete("d")], None, ["late"]),
+    "a queue in reverse": Race(QUEUE[1:], QUEUE[:0:-1], {"status": "refunded"}),
+    "a count and a sale in reverse": Race(
+        [patch("k", stock=7_000), add(13, "a")], [add(13, "a"), patch("k", stock=7_000)], {"stock": 7_013}),
+}
 
 
 def path_of(name: str) -> str:

@@ -137,6 +137,11 @@ def overrules(repeat: Write, first: Write, other: Write) -> bool:
     return repeat.knows(other) and not first.knows(other) and not other.knows(first)
 
 
+def displaces(repeat: Write, first: Write, other: Write) -> bool:
+    """Whether the other write may be gone. A node keeps what a repeat replaces only for its replicas."""
+    return overrules(repeat, first, other) and any(one.is_outside or one.is_beyond for one in [repeat, first])
+
+
 def begins(write: Write) -> bool:
     return write.creates or write.change.by == "compact"
 
@@ -278,13 +283,13 @@ def winners(
         rivals += [write] if write else []
         if write and may_skip(write):
             passed = passed | {(Row.EQUAL_VALUE, write)}
-        elif write and any(overrules(repeat, case.firsts[repeat], write) for repeat in repeats):
+        elif write and any(displaces(repeat, case.firsts[repeat], write) for repeat in repeats):
             passed = passed | {(Row.REPEAT, write)}
         else:
             break
     for repeat in repeats:
         first = case.firsts[repeat]
-        if not write or write.number <= first.number or any(overrules(repeat, first, rival) for rival in rivals):
+        if not write or write.number <= first.number or any(displaces(repeat, first, rival) for rival in rivals):
             yield repeat, {(Row.REPEAT, repeat)}
 
 

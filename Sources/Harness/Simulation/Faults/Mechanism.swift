@@ -252,6 +252,8 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case keptEdits
     /// That holds also if the receipt comes after the record, with `StoreKind.memory`.
     case contestedMerges
+    /// A repeat beats no later write on its own node, with `StoreKind.memory`.
+    case displacedVersions
     /// A record that only a repeated create has brought back is deleted again, with `StoreKind.memory`.
     case repeatedDelete
     /// A node dismisses the conflicts that only a repeat has caused, with `StoreKind.memory`.

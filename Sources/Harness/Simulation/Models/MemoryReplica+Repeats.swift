@@ -33,6 +33,9 @@ extension MemoryReplica: RepeatCorrector {
         expiries.keys.filter { $0.text.utf8.starts(with: prefix.utf8) }.sorted()
     }
 
+    /// See the protocol. The model never forgets one.
+    package func displaced(_ id: DisplacedVersion.ID) -> EncodedRow? { displacedRows[id] }
+
     package mutating func link(_ record: RowKey, to receipt: RowKey, as link: RepeatLink?) {
         repeatLinks[record, default: [:]][receipt] = link
         if repeatLinks[record]?.isEmpty == true { repeatLinks[record] = nil }

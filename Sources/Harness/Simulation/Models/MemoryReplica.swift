@@ -50,6 +50,7 @@ package struct MemoryReplica: Replica, Sendable {
     /// See `RepeatCorrector`: the receipts of each record.
     var repeatLinks: [RowKey: [RowKey: RepeatLink]] = [:]
     var repeatNews = RepeatNews()
+    var displacedRows: [DisplacedVersion.ID: EncodedRow] = [:]
     /// See `RepeatCorrector`.
     package var contestedMerges = ContestedMerges()
     /// The wall time of the last write or merge.
@@ -165,6 +166,9 @@ package struct MemoryReplica: Replica, Sendable {
             CompactionQueue.Place(of: self[$0]?.record, for: $0, terms.compaction)
         }
         compactions.note(full)
+        if gc.state.roster.hasReplica(besides: nodeID), !without.contains(.displacedVersions) {
+            for version in plan?.displaced ?? [] { displacedRows[version.id] = version.row }
+        }
         for (old, new) in planned {
             if let old, old.header.presenceStamp != new.header.presenceStamp { gc.noteSuperseded(old.header, at: wall) }
             noteWrite(of: new, over: old, at: wall)
@@ -327,6 +331,8 @@ private final class Planner: RecordWriter {
     func record(_ key: RowKey) throws(StoreError) -> (stored: EncodedRow, row: EncodedRow)? {
         rows[key.text].map { ($0, $0) }
     }
+
+    func row(of stored: EncodedRow) -> EncodedRow { stored }
 
     func stamp(after earlier: HybridTime) throws(StoreError) -> Stamp {
         let least: HybridTime = max(earlier, greatest ?? .zero)

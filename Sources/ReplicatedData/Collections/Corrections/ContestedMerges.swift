@@ -26,6 +26,8 @@ package struct ContestedMerges: Sendable {
             }
         }
 
+        func has(_ row: EncodedRow) -> Bool { rows.contains { $0.elementsEqual(row.bytes) } }
+
         fileprivate var bytes: Int {
             listed.reduce(rows.reduce(256) { $0 + $1.count }) { $0 + 512 + $1.lost.bytes.count + $1.kept.bytes.count }
         }

@@ -93,7 +93,7 @@ extension Remerge {
             guard original == register.stamp, original != shown.stamp else { return original < register.stamp }
             return shown.value != register.value && shown.value.type != .timestamp
         }
-        var due: [Field] = ideal.fields.shown.filter { isBehind($0) || lacksOffsets(of: $0) }
+        var due: [Field] = ideal.fields.shown.filter { isBehind($0) || hasOtherOffsets(of: $0) }
         if due.contains(where: { $0.name == UserRecord.expiryName }),
             let note = ideal.expiryNote.flatMap({ ideal.fields.shown($0.register.name) }), !due.contains(note)
         {
@@ -111,11 +111,12 @@ extension Remerge {
             }
     }
 
-    private func lacksOffsets(of base: Field) -> Bool {
+    private func hasOtherOffsets(of base: Field) -> Bool {
         ideal.entries.shown(.share, of: base.name).contains { (share: Field) -> Bool in
-            guard let due = ideal.offset(of: share, base: base) else { return false }
-            guard let own = current.entries.shown(share.name) else { return share.life < current.since }
-            return current.fields.shown(base.name).flatMap { current.offset(of: own, base: $0) }?.value != due.value
+            let due: Field? = ideal.offset(of: share, base: base)
+            guard let own = current.entries.shown(share.name) else { return due != nil && share.life < current.since }
+            let shown: Field? = current.fields.shown(base.name).flatMap { current.offset(of: own, base: $0) }
+            return due == nil ? shown.map(isOutdated) == true : shown?.value != due?.value
         }
     }
 

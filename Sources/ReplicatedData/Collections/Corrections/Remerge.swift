@@ -41,8 +41,11 @@ package struct Remerge {
             let (living, end): (UserRecord, UserRecord?) = resolving(version)
             // A plain merge with a repeat leaves marks that cover the writes which it has dropped.
             let doubted: [Conflict] = !listed.isEmpty && aliases.isUnaware(version) ? listed : []
+            let isEndRepeated: Bool = aliases.end(version.since) != version.since
             merge(living, executions) { field, stamp in
-                !doubted.contains { $0.field == field.fieldName && $0.stamp == stamp }
+                // Only its repeat can have seen a write that is later than a delete.
+                if isEndRepeated, field.life < living.since, living.since.time < stamp.time { return false }
+                return !doubted.contains { $0.field == field.fieldName && $0.stamp == stamp }
             }
             // The marks of such a version are those of the delete and of the repeat's side together.
             if let end { merge(end, executions) { executions.isRepeated($1) } }
@@ -90,11 +93,24 @@ package struct Remerge {
         return (all.first { $0.stamp == original } ?? all.max { $0.stamp < $1.stamp } ?? register).value
     }
 
+    /// Whether this base or offset is from a repeat, and a better source tells which increments the assignment has seen.
+    func isOutdated(_ register: Field) -> Bool {
+        let original: Stamp = aliases[register.stamp]
+        guard original != register.stamp, !register.stamp.origin.isOfAliases else { return false }
+        return versions.contains { (version: UserRecord) -> Bool in
+            guard let base = version.fields.shown(register.concernedField)?.stamp else { return false }
+            return base == original || base.origin.isOfAliases && aliases[base] == original
+        }
+    }
+
     /// The version with original stamps. If its own `since` then ends a life, that comes as a tombstone of its own.
     private func resolving(_ version: UserRecord) -> (UserRecord, end: UserRecord?) {
         let since: Stamp = aliases.end(version.since)
-        // With other stamps, a first create would look as if its marks were missing.
-        let marks: [Stamp] = version.marks + version.firstMarks + [.least]
+        // With other stamps, a first create would look as if its marks were missing. And its creator's later write would not
+        // show that it has seen the earlier ones.
+        let last: Stamp = version.latestStamp
+        let own: [Stamp] = version.marks.isEmpty && aliases[last].time < last.time ? [last.predecessor] : []
+        let marks: [Stamp] = version.marks + version.firstMarks + own + [.least]
         let tombstone = UserRecord(key: version.key, presence: Register(.deleted, since), marks: marks)
         guard !version.isDeleted else { return (tombstone, nil) }
         func resolved(_ field: Field) -> Field {
@@ -109,7 +125,7 @@ package struct Remerge {
         let living = UserRecord(
             key: version.key, presence: Register(version.presence.value, lives[lives.count - 1]),
             since: isWhole ? since : .least, fields: version.fields.filter { !$0.isOfNoLife }.map(resolved),
-            entries: version.entries.map(resolved), marks: marks)
+            entries: version.entries.filter { $0.entryKind != .offset || !isOutdated($0) }.map(resolved), marks: marks)
         return (living, isWhole ? nil : tombstone)
     }
 }

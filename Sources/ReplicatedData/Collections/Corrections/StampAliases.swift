@@ -134,6 +134,9 @@ extension NodeID {
 }
 
 extension Stamp {
+    /// The stamp of the same node just before this one, whose time must not be 0.
+    var predecessor: Stamp { Stamp(time: HybridTime(rawValue: time.rawValue - 1), origin: origin) }
+
     /// A stamp just above this one, which beats no later write. Nodes that correct alike have the same `hash`.
     func nextAlias(hash: UInt64) -> Stamp {
         let steps: UInt64 = 1 << 24

@@ -94,7 +94,7 @@ extension Receipt.Effect {
     func date(after first: Self) -> Stamp {
         let next: Stamp = deletes ? first.life : first.stamp
         guard deletes != first.deletes, next.time > .zero else { return first.date }
-        return Stamp(time: HybridTime(rawValue: next.time.rawValue - 1), origin: next.origin)
+        return next.predecessor
     }
 
     /// The effect with the shares of its increments in other lives.

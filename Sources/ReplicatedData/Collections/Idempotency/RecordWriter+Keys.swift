@@ -55,7 +55,7 @@ extension RecordWriter {
             // The client must not take a refusal for the fate of a request that has succeeded elsewhere.
             return isRepeat && !open.isEmpty ? RecordPlan(rejecting: .incompleteRepeat) : result
         }
-        let (receipt, effects): (UserRecord, [Receipt.Effect]) = try receipt(
+        let (receipt, effects, stamp): (UserRecord, [Receipt.Effect], Stamp) = try receipt(
             for: result, of: open, in: progress.writes, key, over: found?.row.record, isAlive: isAlive)
         if isRepeat {
             for effect in effects {
@@ -63,6 +63,10 @@ extension RecordWriter {
                 progress.note(effect.steps, of: effect.key, row, at: wallReading)
             }
             result.outcomes = progress.outcomes
+        }
+        for (old, new) in result.rows {
+            guard let before = old.map(row(of:))?.record, let after = new.record else { continue }
+            if let version = DisplacedVersion(before, by: after, at: stamp.time) { result.displaced.append(version) }
         }
         result.rows.append((found?.stored, EncodedRow(receipt)))
         return result
@@ -123,11 +127,11 @@ extension RecordWriter {
         }
     }
 
-    /// The receipt after this execution. `open`: the places in `writes` of the plan's outcomes.
+    /// The receipt after this execution, its effects, and the stamp of their registers. `open`: the places in `writes` of the plan's outcomes.
     private func receipt(
         for plan: RecordPlan<Stored>, of open: [Int], in writes: [RecordWrite], _ key: IdempotencyKey,
         over old: UserRecord?, isAlive: Bool
-    ) throws(Failure) -> (UserRecord, [Receipt.Effect]) {
+    ) throws(Failure) -> (UserRecord, [Receipt.Effect], Stamp) {
         // A presumed end would drop the execution of an evicted node. The filter keeps a collected receipt out.
         let terms = WriteTerms(writer: terms(for: key.receipt).writer)
         let base: UserRecord
@@ -152,7 +156,7 @@ extension RecordWriter {
         let fields: [UserRecord.Field] =
             [UserRecord.Field(name: expiry.name, value: expiry.value, stamp: stamp, life: base.life)]
             + Receipt.registers(of: effects, stamp: common, life: base.life)
-        return (base.writing(fields), effects)
+        return (base.writing(fields), effects, common)
     }
 }
 

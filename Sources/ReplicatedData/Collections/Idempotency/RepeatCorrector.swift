@@ -23,6 +23,8 @@ package protocol RepeatCorrector {
     func receipts(of record: RowKey, includingSettled: Bool) throws(Failure) -> [RowKey]
     /// The keys of the living records that begin with this text, in a fixed order.
     func keys(startingWith prefix: String) throws(Failure) -> [RowKey]
+    /// The row of one of the `RecordPlan.displaced`, while the store keeps it.
+    func displaced(_ id: DisplacedVersion.ID) throws(Failure) -> EncodedRow?
     /// Sets or removes a link.
     mutating func link(_ record: RowKey, to receipt: RowKey, as link: RepeatLink?) throws(Failure)
     /// Stores and broadcasts a write of this node.
@@ -136,6 +138,8 @@ extension RepeatCorrector {
         var merges: [ContestedMerges.Merge] = contestedMerges.merges(of: record.key).filter { merge in
             merge.milliseconds > oldest && merge.versions.allSatisfy(isIncluded)
         }
+        merges =
+            try displacedVersions(by: requests, besides: merges).filter { $0.versions.allSatisfy(isIncluded) } + merges
         // A delete that has seen that version may lie behind a repeated one, so it must bring no life back.
         let before: UserRecord? = replaced?.isDeleted == true || replaced?.since == record.since ? replaced : nil
         let versions: [UserRecord] =
@@ -187,6 +191,21 @@ extension RepeatCorrector {
         if corrected != record, let stored = try latest(record.key)?.stored {
             try store(correction: EncodedRow(corrected), over: stored)
         }
+    }
+
+    /// What this node's repeats have replaced, the oldest first. It is remembered like a merge, since conflicts follow from it.
+    private func displacedVersions(by requests: [[Receipt.Effect]], besides known: [ContestedMerges.Merge])
+        throws(Failure) -> [ContestedMerges.Merge]
+    {
+        let repeats: [Receipt.Effect] = requests.flatMap { $0.dropFirst() }.filter { $0.receiptStamp.origin == nodeID }
+        var found: [ContestedMerges.Merge] = []
+        for effect in repeats.sorted(by: { $0.date < $1.date }) {
+            guard let row = try displaced(DisplacedVersion.ID(time: effect.receiptStamp.time, record: effect.key)),
+                !known.contains(where: { $0.has(row) })
+            else { continue }
+            found.append(ContestedMerges.Merge([row], listed: [], at: wallReading))
+        }
+        return found
     }
 
     private mutating func withdraw(_ key: RowKey) throws(Failure) {
