@@ -42,6 +42,11 @@ final class LoopExecutor: TaskExecutor, @unchecked Sendable {
         if mustDrain { drain() }
     }
 
+    /// See `LoopTurn`. An endpoint that runs on the pool has no turn to wait for.
+    func postpone(_ action: @escaping @Sendable () -> Void) {
+        if loop.inEventLoop { loop.execute(action) } else { action() }
+    }
+
     /// Returns whether the caller has to start `drain`.
     private func wake(for job: UnownedJob?) -> Bool {
         lock.lock()

@@ -1,4 +1,5 @@
 internal import ACSAPIValues
+internal import ACSRuntime
 internal import HTTPTypes
 internal import HummingbirdCore
 internal import NIOCore
@@ -25,7 +26,9 @@ final class ServedConnection: ServerChildChannelValue {
     /// Answers requests until the connection has ended. A cancellation closes the connection.
     func serve(_ respond: Respond) async {
         await withTaskCancellationHandler {
-            await withTaskExecutorPreference(executor) { await answerAll(respond) }
+            await LoopTurn.$postpone.withValue(executor.postpone) {
+                await withTaskExecutorPreference(executor) { await answerAll(respond) }
+            }
         } onCancel: {
             // The close may wait for the client to take the last answer.
             onLoop { $0.dismissTask() }

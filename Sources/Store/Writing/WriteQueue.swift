@@ -277,8 +277,7 @@ final class WriteQueue: @unchecked Sendable {
         condition.lock()
         defer {
             condition.unlock()
-            // Under the lock, the writer would wake only to wait for the lock.
-            if wakes { condition.signal() }
+            if wakes { LoopTurn.atEnd(wakeWriter) }
         }
         guard !isClosed else { return .closed }
         guard !stall.isStalled else { return .diskHangs }
@@ -286,7 +285,14 @@ final class WriteQueue: @unchecked Sendable {
         guard waiting < maxRequests, waiting == 0 || bytes + requestBytes <= maxBytes else { return .overloaded }
         append()
         bytes += requestBytes
-        (wakes, isWriterWaiting) = (isWriterWaiting, false)
+        wakes = isWriterWaiting
         return nil
+    }
+
+    /// Each request that has found the writer asleep calls this, so none depends on the turn of another loop.
+    private func wakeWriter() {
+        let wakes: Bool = condition.withLock { exchange(&isWriterWaiting, with: false) }
+        // Under the lock, the writer would wake only to wait for the lock.
+        if wakes { condition.signal() }
     }
 }
