@@ -34,6 +34,28 @@ struct StoreBackfillTests {
             try shop.rows(#"SELECT count(*) FROM "acs_history:products""#) == ["\(DeferredIndexes.minRowCount + 1)"])
     }
 
+    @Test("a batch may mix new rows with equal, newer, older and deleted ones, beside keys that only the store has")
+    func mixedBatch() async throws {
+        let layout = try Shop.layout(indexes: [["order"]])
+        let (donor, shop) = (try Shop(layout), try Shop(layout))
+        let ids = ["a", "aa", "b", "c", "d", "e", "f", "é"]
+        for id in ids { try await donor.write(.create, id, ["order": .integer(1)]) }
+        for id in ["aa", "c", "d", "f"] { _ = try await shop.store.merge([try await donor.row(id)]) }
+        try await donor.write(.patch, "c", ["order": .integer(2)])
+        try await shop.write(.patch, "d", ["order": .integer(3)])
+        try await shop.write(.delete, "f")
+        try await shop.write(.create, "bb", ["order": .integer(4)])
+        var rows: [EncodedRow] = []
+        for id in ids { rows.append(try await donor.row(id)) }
+
+        let outcome = try await shop.store.merge(rows, mode: .backfill(isLast: true))
+        #expect(outcome.isNews == [true, false, true, true, false, true, false, true])
+        #expect(
+            try shop.rows(#"SELECT id || "order" FROM products ORDER BY id"#)
+                == ["a1", "aa1", "b1", "bb4", "c2", "d3", "e1", "é1"])
+        #expect(try await shop.store.merge(rows, mode: .backfill(isLast: true)).isNews.allSatisfy { !$0 })
+    }
+
     @Test("a restart brings it back too")
     func restart() async throws {
         let shop = try await backfilled()

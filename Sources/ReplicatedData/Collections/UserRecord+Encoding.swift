@@ -155,6 +155,16 @@ extension UserRecord {
     }
 }
 
+extension RowCodec {
+    /// Reads only the beginning of an encoding; `nil`: it is not that of a record.
+    package static func head(ofRecord bytes: UnsafeRawBufferPointer) -> (key: UnsafeRawBufferPointer, isDeleted: Bool)? {
+        guard bytes.count >= 4, bytes[0] == RowKey.Kind.record.rawValue else { return nil }
+        let end: Int = 4 + (Int(bytes[2]) << 8 | Int(bytes[3]))
+        guard end <= bytes.count else { return nil }
+        return (UnsafeRawBufferPointer(rebasing: bytes[4..<end]), bytes[1] & 1 == 0)
+    }
+}
+
 extension EncodedRow {
     /// See `UserRecord.hasNotes`. It decodes no packed row.
     package var hasNotes: Bool { bytes.first == RowKey.Kind.record.rawValue && bytes[bytes.startIndex + 1] & 4 != 0 }

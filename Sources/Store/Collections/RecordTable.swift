@@ -345,9 +345,14 @@ extension Statement {
 
     /// For the columns id, extern_id, bytes, checksum; `nil`: the row is not as this program wrote it.
     borrowing func verifiedRecord(in space: RowSpace) -> EncodedRow? {
-        guard let row = decodedRecord(2), RowChecksum.of(row) == integer(3), row.record?.isDeleted == space.isDeleted
-        else { return nil }
-        var text: String = row.key.text.string
-        return text.withUTF8 { key in withRawBytes(1) { $0.elementsEqual(key) } } ? row : nil
+        isVerifiedRecord(in: space) ? decodedRecord(2) : nil
+    }
+
+    /// The same without decoding. The program stores only valid records, so the checksum vouches for the rest.
+    borrowing func isVerifiedRecord(in space: RowSpace) -> Bool {
+        withRawBytes(2) { bytes in
+            guard RowChecksum.of(bytes) == integer(3), let head = RowCodec.head(ofRecord: bytes) else { return false }
+            return head.isDeleted == space.isDeleted && order(of: head.key, to: 1) == 0
+        }
     }
 }

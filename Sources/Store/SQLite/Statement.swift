@@ -1,4 +1,5 @@
 internal import CACSSQLite
+internal import Glibc
 
 /// One prepared statement, which is finalised when this value ends. For the thread of its connection.
 ///
@@ -133,6 +134,16 @@ struct Statement: ~Copyable {
     func withRawBytes<Value>(_ column: Int32, _ body: (UnsafeRawBufferPointer) -> Value) -> Value {
         let bytes = sqlite3_column_blob(handle, column)
         return body(UnsafeRawBufferPointer(start: bytes, count: Int(sqlite3_column_bytes(handle, column))))
+    }
+
+    /// Negative if `bytes` come before those of the column, and 0 if they are the same. This is SQLite's order of texts.
+    func order(of bytes: UnsafeRawBufferPointer, to column: Int32) -> Int32 {
+        withRawBytes(column) { stored in
+            guard let left = bytes.baseAddress, let right = stored.baseAddress,
+                case let order = memcmp(left, right, min(bytes.count, stored.count)), order != 0
+            else { return Int32(clamping: bytes.count - stored.count) }
+            return order
+        }
     }
 
     /// Returns `false`, and appends nothing, if the value is no text.

@@ -58,6 +58,17 @@ final class RowScanner {
         }
     }
 
+    /// The entry of a row whose `state` is `verified`. A record is not decoded.
+    func verifiedEntry(_ hasher: RowHasher) -> TreeIndex.Entry? {
+        guard space.kind == .record else {
+            if case .verified(let entry, _, _) = state(hasher) { return entry }
+            return nil
+        }
+        guard statement.isVerifiedRecord(in: space) else { return nil }
+        let key = RowKey(.record, ByteString(statement.text(1)))
+        return TreeIndex.Entry(digest: statement.withRawBytes(2) { hasher.digest(of: $0, key: key) }, reference: reference)
+    }
+
     /// The row with its encoding, for other nodes; `nil`: it is not as this program wrote it. Such a row has to wait until
     /// the writer has taken it over or repaired it, since its stamps do not belong to its values.
     func verifiedRow() -> EncodedRow? {
@@ -79,7 +90,9 @@ final class RowScanner {
 
     /// The bytes of `verifiedRow`. A todo costs no buffer if the caller has let go of the last result.
     func verifiedEncoding() -> ArraySlice<UInt8>? {
-        guard space.kind == .todo else { return verifiedRow()?.bytes }
+        guard space.kind == .todo else {
+            return statement.isVerifiedRecord(in: space) ? statement.withRawBytes(2) { Array($0)[...] } : nil
+        }
         guard let stored = try? statement.storedRow(in: space) else { return nil }
         scratch.removeAll(keepingCapacity: true)
         RowCodec.append(stored.row, to: &scratch)

@@ -51,12 +51,13 @@ extension RowTables {
         "SELECT 1 FROM \(space.rawValue) WHERE extern_id = ?1 AND +id = ?2"
     }
 
-    /// The keys from ?1 to ?2, of living rows and of tombstones.
+    /// The keys from ?1 to ?2 in order, of living rows and of tombstones. A record comes with its encoding.
     static func keysInRange(of kind: RowKey.Kind) -> String {
         [false, true].map {
-            "SELECT extern_id FROM \(RowSpace(kind, isDeleted: $0).rawValue) WHERE extern_id BETWEEN ?1 AND ?2"
+            "SELECT extern_id, \(kind == .record ? "bytes" : "NULL") FROM \(RowSpace(kind, isDeleted: $0).rawValue)"
+                + " WHERE extern_id BETWEEN ?1 AND ?2"
         }
-        .joined(separator: " UNION ALL ")
+        .joined(separator: " UNION ALL ") + " ORDER BY 1"
     }
 
     /// The key, the id, and whether it is a tombstone, of the rows from the key ?1 on. SQLite merges the two indexes.

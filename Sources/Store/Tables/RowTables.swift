@@ -3,6 +3,14 @@ internal import ACSReplicatedData
 /// The statements for all replicated rows. They hold no state of a transaction, and touch no derived data. For the thread of
 /// their connection.
 final class RowTables {
+    /// What the file has under the key of a row.
+    enum Match {
+        case absent
+        /// A record with the same encoding. A merge with it would change nothing.
+        case equal
+        case other
+    }
+
     let todos: TodoTable
     let records: RecordTable
     private let todoKeys: Statement
@@ -30,18 +38,41 @@ final class RowTables {
         try todos.rewrite(row, at: reference)
     }
 
-    /// The keys of living and deleted rows in this range; `nil`: there are more than `limit`.
-    func keys(of kind: RowKey.Kind, in range: ClosedRange<ByteString>, limit: Int)
-        throws(StoreError) -> Set<ByteString>?
-    {
-        func read(_ select: borrowing Statement) throws(StoreError) -> Set<ByteString>? {
+    /// Compares the rows with the file in one scan, so that only those with the match `other` need a look-up. `nil` unless
+    /// the rows are of one kind and in ascending order, and the file has at most as many keys in their range.
+    func matches(of rows: ArraySlice<EncodedRow>) throws(StoreError) -> [Match]? {
+        let keys: [RowKey] = rows.map(\.key)
+        guard let first = keys.first, let last = keys.last, first.kind == last.kind,
+            keys.indices.dropFirst().allSatisfy({ keys[$0 - 1] < keys[$0] })
+        else { return nil }
+        func scan(_ select: borrowing Statement) throws(StoreError) -> [Match]? {
             defer { select.reset() }
-            try select.bind([range.lowerBound.string, range.upperBound.string])
-            var keys: Set<ByteString> = []
-            while keys.count <= limit, try select.step() { keys.insert(ByteString(select.text(0))) }
-            return keys.count <= limit ? keys : nil
+            try select.bind([first.text.string, last.text.string])
+            var matches: [Match] = Array(repeating: .absent, count: keys.count)
+            var place: Int = 0
+            var storedCount: Int = 0
+            func order() -> Int32 {
+                var text: String = keys[place].text.string
+                return text.withUTF8 { select.order(of: UnsafeRawBufferPointer($0), to: 0) }
+            }
+            while try select.step() {
+                storedCount += 1
+                guard storedCount <= keys.count else { return nil }
+                var found: Int32 = order()
+                while found < 0, place + 1 < keys.count {
+                    place += 1
+                    found = order()
+                }
+                guard found == 0 else { continue }
+                let isEqual: Bool = rows[rows.startIndex + place].bytes.withUnsafeBytes {
+                    select.order(of: $0, to: 1) == 0
+                }
+                // After damage, a living row and a tombstone may have one key.
+                matches[place] = isEqual && matches[place] == .absent ? .equal : .other
+            }
+            return matches
         }
-        return kind == .todo ? try read(todoKeys) : try read(recordKeys)
+        return first.kind == .todo ? try scan(todoKeys) : try scan(recordKeys)
     }
 
     /// Whether these keys of one kind differ, and neither a row nor a tombstone has one of them.

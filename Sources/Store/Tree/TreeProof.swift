@@ -46,7 +46,7 @@ struct TreeProof {
                     continue
                 }
                 // Damage may have put the ids out of order.
-                guard rows.id > position, case .verified(let entry, _, _) = rows.state(hasher) else {
+                guard rows.id > position, let entry = rows.verifiedEntry(hasher) else {
                     return verdict = .wrong
                 }
                 position = rows.id

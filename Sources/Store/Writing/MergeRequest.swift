@@ -55,26 +55,27 @@ final class MergeRequest {
         let isSorted: Bool = mode != .ordinary && refusal == nil && transaction.room?.admitsMerges != false
         let (wall, trust) = (transaction.wallReading, transaction.state.gc.trust(in: floor))
         if isSorted, mode == .bulkLoad, let last = range.last { transaction.changes.lastBulkKey = rows[last].key }
-        let storedKeys: Set<ByteString>? = isSorted ? try transaction.storedKeys(among: rows[range]) : nil
-        let source: Transaction.NewRowSource = mode == .bulkLoad ? .bulkLoad : .peer
-        // The rows from here to the present one are admitted, and not written yet.
-        var firstNew: Int = range.lowerBound
+        let matches: [RowTables.Match]? = isSorted ? try transaction.matches(of: rows[range]) : nil
+        // These are written last, so they share their statements also where stored keys lie between them.
+        var admitted: [EncodedRow] = []
         for index in range {
-            let header: RowHeader = rows[index].header
+            let row: EncodedRow = rows[index]
+            let header: RowHeader = row.header
+            let match: RowTables.Match = matches?[index - range.lowerBound] ?? .other
             // The merge of an earlier row may have written a conflict.
-            let isNew: Bool =
-                storedKeys.map { ($0.isEmpty || !$0.contains(header.key.text)) && !Conflict.isKey(header.key) } ?? false
-            if isNew, transaction.admitNew(rows[index], header, trust, at: wall) {
+            let isNew: Bool = match == .absent && !Conflict.isKey(header.key)
+            if match == .equal {
+                part.note(.known, of: header, at: wall)
+            } else if isNew, transaction.admitNew(row, header, trust, at: wall) {
                 part.note(.news(over: nil), of: header, at: wall)
-                continue
+                admitted.append(row)
+            } else {
+                let step: MergeOutcome.Step = try transaction.merge(row, trust, isNew: isNew, at: wall)
+                part.note(step, of: header, at: wall)
+                if step == .lacksRoom { refusal = .diskFull(path: transaction.path) }
             }
-            if firstNew < index { try transaction.insert(rows[firstNew..<index], from: source) }
-            firstNew = index + 1
-            let step: MergeOutcome.Step = try transaction.merge(rows[index], trust, isNew: isNew, at: wall)
-            part.note(step, of: header, at: wall)
-            if step == .lacksRoom { refusal = .diskFull(path: transaction.path) }
         }
-        try transaction.insert(rows[firstNew..<range.upperBound], from: source)
+        try transaction.insert(admitted[...], from: mode == .bulkLoad ? .bulkLoad : .peer)
     }
 
     /// Notes the commit of a part. After the last part it sends the result.

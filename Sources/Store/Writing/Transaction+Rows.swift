@@ -49,15 +49,9 @@ extension Transaction {
         return true
     }
 
-    /// The stored keys within the range of these rows, so that the other rows need no look-up. `nil` unless the rows are of
-    /// one kind and in ascending order, and the file has at most as many keys in their range.
-    func storedKeys(among rows: ArraySlice<EncodedRow>) throws(StoreError) -> Set<ByteString>? {
-        guard state.tableWork.editCount == 0, let first = rows.first?.key,
-            let last = rows.last?.key,
-            first.kind == last.kind,
-            rows.indices.dropFirst().allSatisfy({ rows[$0 - 1].key < rows[$0].key })
-        else { return nil }
-        return try database.rows.keys(of: first.kind, in: first.text...last.text, limit: rows.count)
+    /// See `RowTables.matches`. A waiting edit makes a row differ from the stored one, so there is no result then.
+    func matches(of rows: ArraySlice<EncodedRow>) throws(StoreError) -> [RowTables.Match]? {
+        state.tableWork.editCount == 0 ? try database.rows.matches(of: rows) : nil
     }
 
     // MARK: Garbage collection
