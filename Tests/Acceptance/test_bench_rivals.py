@@ -34,13 +34,13 @@ def test_a_link_carries_every_sale_in_a_tunnel(tmp_path: pathlib.Path) -> None:
 
 
 def test_a_returning_node_fetches_compressed_rows(tmp_path: pathlib.Path, transport: str) -> None:
-    found = figures(tmp_path, "--rows", "return", "--records", "6400", "--transport", transport)
+    found = figures(tmp_path, "--rows", "return", "--records", "6400", "--rounds", "1", "--transport", transport)
     assert 0 < found["first sync of 6,400, ascending ids, between nodes"] * 1e6 < 6_400 * 130
     assert found["return 6,400 behind, random ids, between nodes"] > 0
 
 
 def test_a_return_writes_little_more_than_a_first_sync(tmp_path: pathlib.Path) -> None:
-    found = figures(tmp_path, "--rows", "return", "--records", "30000")
+    found = figures(tmp_path, "--rows", "return", "--records", "30000", "--rounds", "1")
     if not found["first sync of 30,000, random ids, written"]:
         pytest.skip("needs a temporary directory on a disk")
     assert found["return divided by first sync, ascending ids, bytes written"] <= 1.5
