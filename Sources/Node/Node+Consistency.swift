@@ -4,6 +4,7 @@ internal import struct Foundation.Data
 internal import ACSReplicatedData
 package import ACSReplication
 internal import ACSStore
+internal import CACSSodium
 internal import Transport
 
 /// Tokens and write concern. The rules are those of the core.
@@ -145,7 +146,7 @@ extension Node {
     package func text(of token: consuming SyncToken, with write: Confirmation) throws(NodeError) -> String {
         guard let store else { throw NodeError(notReady: readiness) }
         token.add(.init(stream: store.stream, head: write.head), at: driver?.now ?? .zero + .nanoseconds(1))
-        return Data(token.encoded(for: store.cluster)).base64EncodedString()
+        return token.encoded(for: store.cluster).base64
     }
 
     /// Waits until the replicas of the concerns have all that this node has written so far.
@@ -166,6 +167,20 @@ extension Node {
         let isMet: Bool = concerns.allSatisfy { $0.isMet(by: 1, of: store.holdupsAlone.count + 1) }
         reply(
             standsAlone ? Confirmation(head: 1, end: concerns.isEmpty ? nil : Wait.End(isMet ? .met : .timedOut)) : nil)
+    }
+}
+
+extension [UInt8] {
+    /// With padding. Each write has a token, and Foundation would copy the bytes twice.
+    fileprivate var base64: String {
+        let length: Int = (count + 2) / 3 * 4
+        return String(unsafeUninitializedCapacity: length + 1) { text in
+            text.withMemoryRebound(to: CChar.self) { text in
+                guard let start = text.baseAddress else { return 0 }
+                sodium_bin2base64(start, length + 1, self, count, sodium_base64_VARIANT_ORIGINAL)
+                return length
+            }
+        }
     }
 }
 

@@ -35,12 +35,23 @@ struct RecordForm: Sendable {
 
     /// Takes a value for each column.
     func write(_ values: [FieldValue.Content], to text: inout ByteBuffer) {
-        write(values.indices, to: &text) { values[$0] }
+        for index in values.indices { text.write(values[index], after: bytes[names[index]]) }
+        text.writeStaticString("}")
     }
 
-    /// Asks for the value of each column by its index.
-    func write(_ columns: Range<Int>, to text: inout ByteBuffer, _ value: (Int) -> FieldValue.Content) {
-        for index in columns { text.write(value(index), after: bytes[names[index]]) }
+    /// Writes what the columns show of a living record. A plain text needs no `String`.
+    func write(_ record: UserRecord, _ columns: [CollectionLayout.Column], to text: inout ByteBuffer) {
+        for index in columns.indices {
+            let name: ArraySlice<UInt8> = bytes[names[index]]
+            if columns[index].type == .string, !columns[index].storedName.isEmpty,
+                case let value = record[columns[index].storedName], value.type == .string,
+                value.bytes.withUnsafeBufferPointer({ $0.isPlainASCII })
+            {
+                value.bytes.withUnsafeBufferPointer { text.write(quoting: $0, after: name) }
+            } else {
+                text.write(record.content(of: columns[index]), after: name)
+            }
+        }
         text.writeStaticString("}")
     }
 
@@ -116,7 +127,7 @@ extension ByteBuffer {
         }
     }
 
-    private mutating func write(quoting text: UnsafeBufferPointer<UInt8>, after name: ArraySlice<UInt8>) {
+    fileprivate mutating func write(quoting text: UnsafeBufferPointer<UInt8>, after name: ArraySlice<UInt8>) {
         write(name, room: text.count + 2) {
             $0.put("\"")
             $0.put(text)

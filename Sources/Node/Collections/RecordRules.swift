@@ -124,7 +124,7 @@ package final class RecordRules: Sendable {
 
     /// Throws `notFound` for an id that no record can have.
     package func key(_ id: String) throws(NodeError) -> RowKey {
-        guard let key = RowKey(collection: declaration.name, id: id) else { throw .noSuchRecord }
+        guard let key = RowKey(collection: declaration.layout.name, id: id) else { throw .noSuchRecord }
         return key
     }
 

@@ -5,16 +5,16 @@ package import ACSStore
 extension FieldDeclaration {
     /// What a client may write. Each value that passes has a `FieldType.content(of:)`.
     package var schema: Schema {
-        guard column.kind != .set else { return Self.elements.checked(by: checkSize) }
+        guard column.kind != .set else { return Self.elements.checked(by: type.checkSize) }
         switch type {
         case .string where isAutomatic:
             return .string().noted("Each write sets it to the `sub` of its JWT, or else to its role.").readOnly
         case .string:
             let length = (minimumLength ?? 0)...(maximumLength ?? FieldValue.maxBytes)
             let schema: Schema = .string(length: length, format: format?.rawValue, values: choices)
-            guard let format else { return schema.checked(by: checkSize) }
+            guard let format else { return schema.checked(by: type.checkSize) }
             return schema.example(.string(format.example)).checked { value in
-                guard case .string(let text) = value, !format.isMet(by: text) else { return checkSize(value) }
+                guard case .string(let text) = value, !format.isMet(by: text) else { return type.checkSize(value) }
                 return "expected a text such as \(format.example)"
             }
         case .integer: return .integer(integerRange)
@@ -27,7 +27,7 @@ extension FieldDeclaration {
         case .timestamp:
             return isAutomatic ? .timestamp.noted("Each write sets it to the present time.").readOnly : .timestamp
         case .json:
-            return .any.checked { $0 == .null ? "expected a value" : checkSize($0) }.example(
+            return .any.checked { $0 == .null ? "expected a value" : type.checkSize($0) }.example(
                 JSONValue.object(JSONObject()))
         }
     }
@@ -50,14 +50,6 @@ extension FieldDeclaration {
 
     /// What a record keeps of a value; `nil`: the value is not of the field's type.
     package func value(of json: JSONValue) -> FieldValue? { column.value(of: json) }
-
-    private func checkSize(_ value: JSONValue) -> String? {
-        switch type.content(of: value) {
-        case .string(let text), .json(let text):
-            text.utf8.count > FieldValue.maxBytes ? "expected at most \(FieldValue.maxBytes) bytes" : nil
-        default: nil
-        }
-    }
 
     private func checkBounds(_ value: JSONValue) -> String? {
         guard minimum != nil || maximum != nil, case .number(let number) = type.content(of: value) else { return nil }
@@ -84,6 +76,14 @@ extension FieldType {
         case .boolean: .boolean
         case .timestamp: .createdAt
         case .json: .any
+        }
+    }
+
+    fileprivate func checkSize(_ value: JSONValue) -> String? {
+        switch content(of: value) {
+        case .string(let text), .json(let text):
+            text.utf8.count > FieldValue.maxBytes ? "expected at most \(FieldValue.maxBytes) bytes" : nil
+        default: nil
         }
     }
 }

@@ -14,7 +14,7 @@ package struct Preconditions: Sendable {
 
     /// Reads the parameters `ifMatch` and `ifNoneMatch`. A parameter that the operation does not have sets no
     /// condition. Throws a 422 if a header has too many tags.
-    package init(_ arguments: Arguments) throws(Problem) {
+    package init(_ arguments: borrowing Arguments) throws(Problem) {
         ifMatch = try Self.tags(of: .ifMatch, arguments)
         ifNoneMatch = try Self.tags(of: .ifNoneMatch, arguments)
     }

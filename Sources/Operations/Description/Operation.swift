@@ -130,6 +130,7 @@ package struct Operation: Sendable {
 extension Operation {
     var isConditional: Bool { parameters.contains { $0.field == .ifMatch || $0.field == .ifNoneMatch } }
 
+    @inline(__always)
     func bodyLimit(_ limits: HTTPLimits) -> Int { max(limits.maximumBodyBytes, maximumBodyBytes ?? 0) }
 
     var isRead: Bool { method == .get }

@@ -51,7 +51,7 @@ struct ParameterReader {
     }
 
     /// All parameters of the query, decoded as a form is. Adds a fault for each that the operation cannot take.
-    func formItems(for operation: Operation, _ faults: inout RequestFaults) -> [(name: String, value: String)] {
+    func formItems(for endpoint: Endpoint, _ faults: inout RequestFaults) -> [(name: String, value: String)] {
         items.compactMap { item in
             var location: String { "query.\(String(Substring(item.name)).prefix(100))" }
             guard let name = PercentEncoding.decodeForm(item.name), let value = PercentEncoding.decodeForm(item.value)
@@ -59,9 +59,9 @@ struct ParameterReader {
                 faults.add("invalid percent-encoding", at: location, nil)
                 return nil
             }
-            if operation.queryRule == .free { return (name, value) }
-            if !operation.parameters.contains(where: { $0.place == .query && $0.name == name }) {
-                let advice = operation.unsupportedParameters.first { $0.names.contains(name) }?.advice
+            if endpoint.operation.queryRule == .free { return (name, value) }
+            if !endpoint.operation.parameters.contains(where: { $0.place == .query && $0.name == name }) {
+                let advice = endpoint.operation.unsupportedParameters.first { $0.names.contains(name) }?.advice
                 faults.add(advice.map { "unsupported parameter; \($0)" } ?? "unknown parameter", at: location, nil)
             }
             return nil

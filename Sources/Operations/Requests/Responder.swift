@@ -169,7 +169,7 @@ package final class Responder: Sendable {
         if endpoint.operation.queryRule == .ignored {
             reader.refuse(endpoint.operation.unsupportedParameters, &faults)
         } else {
-            arguments.query = reader.formItems(for: endpoint.operation, &faults)
+            arguments.query = reader.formItems(for: endpoint, &faults)
         }
         let passesFaults: Bool = endpoint.operation.judgesBodyFaults && faults.list.isEmpty
         if let schema = endpoint.operation.body {

@@ -78,12 +78,13 @@ final class EventFeed: Sendable {
 
     /// A conflict is stored as a record, but no client has written it.
     private func count(_ changes: [ItemChange]) {
-        for change in changes {
-            if let record = (change.new ?? change.old)?.record, Conflict.isKey(record.key) {
-                continue
-            }
-            if change.origin == nil { localChanges.add(1) } else { remoteChanges.add(1) }
+        var (localCount, remoteCount): (Int, Int) = (0, 0)
+        for index in changes.indices {
+            if let record = (changes[index].new ?? changes[index].old)?.record, Conflict.isKey(record.key) { continue }
+            if changes[index].origin == nil { localCount += 1 } else { remoteCount += 1 }
         }
+        if localCount > 0 { localChanges.add(localCount) }
+        if remoteCount > 0 { remoteChanges.add(remoteCount) }
     }
 
     private func send<Event>(

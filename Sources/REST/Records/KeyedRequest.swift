@@ -25,7 +25,7 @@ struct KeyedRequest {
     let key: IdempotencyKey
 
     /// `nil`: the request has no key.
-    init?(_ arguments: Arguments, of operation: Operation) {
+    init?(_ arguments: borrowing Arguments, of operation: borrowing Operation) {
         guard let text = arguments.text(Self.parameter.name) else { return nil }
         self.text = text
         // A repeat may ask for another write concern.

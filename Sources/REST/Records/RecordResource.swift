@@ -95,7 +95,7 @@ final class RecordResource: Sendable {
     func text(_ row: EncodedRow) -> ByteBuffer {
         guard let record = row.record else { return ByteBuffer() }
         var text: ByteBuffer = ByteBufferAllocator().buffer(capacity: row.bytes.count + 32 * columns.count)
-        form.write(columns.indices, to: &text) { record.content(of: columns[$0]) }
+        form.write(record, columns, to: &text)
         return text
     }
 

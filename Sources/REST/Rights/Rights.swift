@@ -43,7 +43,7 @@ struct Rights: Equatable, Sendable {
         var teams: [FieldValue] = []
     }
 
-    init(_ caller: Caller, _ declaration: CollectionDeclaration) {
+    init(_ caller: borrowing Caller, _ declaration: borrowing CollectionDeclaration) {
         let teams: Set<FieldValue>? = declaration.team.flatMap { caller.claim?($0.claim) }.map { names in
             Set(names.filter { !$0.isEmpty }.map { FieldValue(.string($0)) })
         }

@@ -109,15 +109,8 @@ package struct RecordWrite: Sendable {
         [.create, .put, .sync].contains(action) && uniqueKey?.candidates.isEmpty != false
     }
 
-    /// The write as it is carried out over this living record, or over none. Throws its refusal.
-    package func resolved(over living: EncodedRow?) throws -> RecordWrite {
-        var write: RecordWrite = self
-        try resolver?.resolve(&write, over: living)
-        return write
-    }
-
     /// The size of the key, the values and the elements.
-    package var bytes: Int {
+    @inline(__always) package var bytes: Int {
         var count: Int = changes.values.reduce(key.text.utf8.count) { $0 + $1.name.count + $1.value.bytes.count }
         for case (_, .edit(let adding, let removing)) in changes.operations {
             count += adding.byteCount + removing.byteCount

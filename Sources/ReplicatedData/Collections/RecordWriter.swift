@@ -110,13 +110,20 @@ extension RecordWriter {
         let isAlive: Bool? = old?.record?.isAlive(
             at: write.action.mayCreate ? wallReading.confirmedMilliseconds : wallReading.milliseconds)
         let living: EncodedRow? = isAlive == true ? old : nil
-        let resolved: RecordWrite
-        do { resolved = try write.resolved(over: living) } catch {
+        guard write.resolver != nil else { return try plan(resolved: write, over: old, living: living) }
+        var resolved: RecordWrite = write
+        do { try write.resolver?.resolve(&resolved, over: living) } catch {
             if living == nil, write.action == .delete { return (.missing, nil) }
             return ((error as? FieldRejection).map(RecordOutcome.rejected) ?? .refused(WriteRefusal(error)), nil)
         }
-        guard let living, let record = living.record else { return try plan(resolved, hiding: old?.record) }
-        return try plan(resolved, changing: record, in: living)
+        return try plan(resolved: resolved, over: old, living: living)
+    }
+
+    private func plan(resolved write: RecordWrite, over old: EncodedRow?, living: EncodedRow?) throws(Failure)
+        -> (RecordOutcome, EncodedRow?)
+    {
+        guard let living, let record = living.record else { return try plan(write, hiding: old?.record) }
+        return try plan(write, changing: record, in: living)
     }
 
     /// A write that finds a living record.

@@ -157,7 +157,8 @@ extension UserRecord {
 
 extension RowCodec {
     /// Reads only the beginning of an encoding; `nil`: it is not that of a record.
-    package static func head(ofRecord bytes: UnsafeRawBufferPointer) -> (key: UnsafeRawBufferPointer, isDeleted: Bool)? {
+    package static func head(ofRecord bytes: UnsafeRawBufferPointer) -> (key: UnsafeRawBufferPointer, isDeleted: Bool)?
+    {
         guard bytes.count >= 4, bytes[0] == RowKey.Kind.record.rawValue else { return nil }
         let end: Int = 4 + (Int(bytes[2]) << 8 | Int(bytes[3]))
         guard end <= bytes.count else { return nil }

@@ -25,9 +25,7 @@ package struct ByteString: Hashable, Comparable, Sendable, CustomStringConvertib
 
     /// Whether the bytes are the same.
     package static func == (left: Self, right: Self) -> Bool {
-        withBytes(left, right) { left, right in
-            left.count == right.count && firstDifference(left, right) == nil
-        }
+        left.utf8.count == right.utf8.count && withBytes(left, right) { firstDifference($0, $1) == nil }
     }
 
     /// Orders by bytes. A text comes before its continuations.

@@ -71,6 +71,7 @@ package struct CollectionLayout: Hashable, Sendable {
         }
 
         /// What the column shows of a value. A counter and a set are never null.
+        @inline(__always)  // A call would copy the column.
         package func content(of value: FieldValue) -> FieldValue.Content {
             switch kind {
             case .plain: value.content(as: type)
@@ -80,6 +81,7 @@ package struct CollectionLayout: Hashable, Sendable {
         }
 
         /// Whether the column does not show this value, since it has another type.
+        @inline(__always)
         package func hides(_ value: FieldValue) -> Bool {
             kind == .set ? value != .null && StringSet.sortedElements(of: value) == nil : value.isHidden(as: type)
         }
@@ -92,6 +94,8 @@ package struct CollectionLayout: Hashable, Sendable {
     package let name: String
     /// Without `id` and `created_at`.
     package let fields: [Column]
+    /// Whether the table shows when its records expire.
+    package let hasExpiry: Bool
     /// Each has at least one of `columns`.
     package let indexes: [[Column]]
     /// `nil`: the collection keeps no history.
@@ -124,6 +128,7 @@ package struct CollectionLayout: Hashable, Sendable {
     /// The layout of a view. One of the columns is `id`.
     init(view name: String, _ query: ViewQuery, columns: [Column]) {
         (self.name, view, fields, indexes) = (name, query, columns, [])
+        hasExpiry = columns.last == .expiresAt
     }
 
     /// `nil`: the name is not valid, there are too many fields, names repeat without regard to case, stored names repeat,
@@ -131,6 +136,7 @@ package struct CollectionLayout: Hashable, Sendable {
     package init?(_ name: String, fields: [Column], indexes: [[String]] = []) {
         let all = [Column.id, .createdAt] + fields
         (self.name, self.fields) = (name, fields)
+        hasExpiry = fields.last == .expiresAt
         self.indexes = indexes.map { $0.compactMap { name in all.first { $0.name == name } } }
         guard RowKey.isCollectionName(name.utf8), fields.count(where: { $0 != .expiresAt }) <= Self.maxFieldCount,
             Set(all.map { $0.name.lowercased() }).count == all.count,
@@ -172,9 +178,6 @@ package struct CollectionLayout: Hashable, Sendable {
 
     /// The collections that a query reads.
     var tables: [CollectionLayout] { view?.tables ?? [self] }
-
-    /// Whether the table shows when its records expire.
-    package var hasExpiry: Bool { fields.last == .expiresAt }
 
     /// The columns that a search reads.
     package var searchedColumns: [Column] {
@@ -235,6 +238,7 @@ package struct CollectionLayout: Hashable, Sendable {
 
 extension UserRecord {
     /// What a column shows of a living record.
+    @inline(__always)
     package func content(of column: CollectionLayout.Column) -> FieldValue.Content {
         if column.kind == .set, showsElements(of: column.storedName) {
             return self[column.storedName].content ?? .json("[]")

@@ -35,7 +35,8 @@ enum ColumnValue: SQLValue {
     case text(ArraySlice<UInt8>)
     case other(FieldValue.Content)
 
-    init(_ field: borrowing CollectionLayout.Column, of record: UserRecord) {
+    @inline(__always)
+    init(_ field: CollectionLayout.Column, of record: UserRecord) {
         let value: FieldValue = record[field.storedName]
         if field.kind == .plain, value.type == field.type, value.isText {
             self = .text(value.bytes)

@@ -6,7 +6,7 @@ extension Transaction {
     func outcomesOverQuota(_ writes: [RecordWrite], _ plan: RecordPlan<StoredRow>)
         throws(StoreError) -> [RecordOutcome]?
     {
-        guard !plan.rows.isEmpty, writes.contains(where: { $0.quota != nil }) else { return nil }
+        guard !plan.rows.isEmpty, writes.indices.contains(where: { writes[$0].quota != nil }) else { return nil }
         // By collection. All writes of a plan are those of one caller.
         var counts: [String: Int] = [:]
         var created: Set<RowKey> = []

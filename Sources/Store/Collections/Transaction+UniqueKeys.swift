@@ -8,7 +8,7 @@ extension Transaction {
     mutating func addingKeyCandidates(to writes: [RecordWrite], mode: RecordWrite.Mode) throws(StoreError)
         -> [RecordWrite]
     {
-        guard writes.contains(where: { $0.uniqueKey != nil }) else { return writes }
+        guard writes.indices.contains(where: { writes[$0].uniqueKey != nil }) else { return writes }
         var result: [RecordWrite] = writes
         var firstWrites: [String: [[FieldValue]: RowKey]] = [:]
         var deleteCount: Int = 0

@@ -66,7 +66,8 @@ final class RowScanner {
         }
         guard statement.isVerifiedRecord(in: space) else { return nil }
         let key = RowKey(.record, ByteString(statement.text(1)))
-        return TreeIndex.Entry(digest: statement.withRawBytes(2) { hasher.digest(of: $0, key: key) }, reference: reference)
+        return TreeIndex.Entry(
+            digest: statement.withRawBytes(2) { hasher.digest(of: $0, key: key) }, reference: reference)
     }
 
     /// The row with its encoding, for other nodes; `nil`: it is not as this program wrote it. Such a row has to wait until

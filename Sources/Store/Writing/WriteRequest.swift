@@ -34,8 +34,8 @@ struct WriteRequest<Value: Sendable>: Sendable {
 
     static func records(_ writes: [RecordWrite], mode: RecordWrite.Mode, key: IdempotencyKey? = nil) -> Self
     where Value == [RecordOutcome] {
-        let needsRoom: Bool = mode != .dryRun && writes.contains { $0.action != .delete }
-        return Self(bytes: writes.reduce(0) { $0 + $1.bytes }, needsRoom: needsRoom) {
+        let needsRoom: Bool = mode != .dryRun && writes.indices.contains { writes[$0].action != .delete }
+        return Self(bytes: writes.indices.reduce(0) { $0 + writes[$1].bytes }, needsRoom: needsRoom) {
             (transaction) throws(StoreError) in
             let outcomes: [RecordOutcome] = try transaction.write(writes, mode: mode, key: key)
             return transaction.changes.packsRows ? outcomes.map { $0.packed } : outcomes
