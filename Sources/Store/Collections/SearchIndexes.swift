@@ -99,10 +99,14 @@ struct SearchIndexes {
     /// Whether the index has no segment although its collection has records. A tool's `rebuild` fills it from the empty table.
     /// FTS5 keeps its own two records under the ids 1 and 10.
     private static func isEmptied(_ name: String, _ connection: borrowing Connection) throws(StoreError) -> Bool {
-        guard try connection.integer("SELECT max(id) FROM \((Self.name(of: name) + "_data").quotedForSQL)") <= 10 else {
-            return false
-        }
-        return try Statement(RecordTable.anyOfCollection, on: connection).run(name)
+        try Statement(ifEmptied(name), on: connection).run()
+    }
+
+    /// Has the collection's name as its row if `isEmptied`.
+    static func ifEmptied(_ name: String) -> String {
+        let (literal, data): (String, String) = (name.literalForSQL, (Self.name(of: name) + "_data").quotedForSQL)
+        return "SELECT \(literal) WHERE EXISTS (\(RecordTable.anyOfCollection.replacing("?1", with: literal)))"
+            + " AND NOT EXISTS (SELECT 1 FROM \(data) WHERE id > 10)"
     }
 
     /// `DROP TABLE` fails for a damaged index, since it opens the index first.

@@ -63,6 +63,17 @@ extension Transaction {
         for name in changing where try takeEdits(of: name) > 0 && !options.savesRoom {
             if try database.room()?.admitsMerges == false { throw .diskFull(path: path) }
         }
+        try takeFirstEdits()
+    }
+
+    /// All that `reconcileCollections` does while the `CheckedSetup` holds.
+    mutating func takeEditsOfCheckedTables() throws(StoreError) {
+        try takeFirstEdits()
+        try countEdits()
+        if changes.outside.invalidIDs > 0 { changes.asideTables = try AsideTables.names(database.connection) }
+    }
+
+    private mutating func takeFirstEdits() throws(StoreError) {
         guard !isShortOfRoom else { return }
         changes.outside.invalidIDs += try state.tables.edits.setInvalidRowsAside(
             among: EditLog.nextPart(of: nil), database.connection)

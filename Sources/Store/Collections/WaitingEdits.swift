@@ -26,11 +26,11 @@ struct WaitingEdits {
     /// Sets the written rows aside that no record can stand for, and returns their number.
     /// `edits`: a query for the entries of `EditLog` to look at.
     func setInvalidRowsAside(among edits: String, _ connection: borrowing Connection) throws(StoreError) -> Int {
-        let isEdited: Bool = try !log.isEmpty()
+        let edited: [String] = try connection.texts("SELECT DISTINCT collection FROM (\(edits))")
         var count: Int = 0
         for each in made where live[each.name] != nil {
             // Release 0.3.0, which noted no times, left such rows in the table.
-            guard isEdited || !each.notesTimes else { continue }
+            guard edited.contains(each.name) || !each.notesTimes else { continue }
             let ids: String =
                 each.notesTimes
                 ? "SELECT DISTINCT record_id FROM (\(edits)) WHERE collection = '\(each.name)'"

@@ -3,7 +3,7 @@
 enum DerivedStatistics: DerivedData {
     /// A sampled number of rows may be off by a good part of this.
     private static let maxErrorFactor: Int64 = 16
-    private static let isOfOwnTable: String =
+    static let isOfOwnTable: String =
         "(tbl GLOB 'acs_*' OR tbl IN (\(CollectionLayout.reservedTables.map(\.literalForSQL).joined(separator: ", "))))"
 
     static func condition(tables: String) -> String { "name GLOB 'sqlite_stat[0-9]'" }

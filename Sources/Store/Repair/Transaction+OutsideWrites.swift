@@ -8,7 +8,10 @@ extension Transaction {
 
     /// Returns `false` if all rows have to be read, and the options do not say so. The caller then rolls back.
     mutating func absorbOutsideWrites(_ shared: SharedIndex) throws(StoreError) -> Bool {
-        if followsOutsideWrite {
+        let schemaVersion: Int64? = followsOutsideWrite ? try database.schemaVersion() : nil
+        let hasCheckedSetup: Bool = try holdsSetup(atSchemaVersion: schemaVersion)
+        if followsOutsideWrite, !hasCheckedSetup {
+            state.setup = nil
             if try !RecordTable.isInstalled(database.connection) {
                 // A backup may have been restored over the file.
                 guard options.readsAllRows else { return false }
@@ -23,15 +26,32 @@ extension Transaction {
         }
         if options.readsAllRows {
             try readAllRows()
-        } else if followsOutsideWrite, try !takeLoggedWrites(rowCount: shared.rowCount) {
+        } else if followsOutsideWrite, try !takeLoggedWrites(rowCount: shared.rowCount, hasCheckedSetup) {
             return false
         }
         guard followsOutsideWrite || state.tables.isReconcileDue else { return true }
-        do throws(StoreError) { try reconcileCollections() } catch .rowChanged where !options.readsAllRows {
+        do throws(StoreError) {
+            if hasCheckedSetup { try takeEditsOfCheckedTables() } else { try reconcileCollections() }
+        } catch .rowChanged where !options.readsAllRows {
             // Another program has edited the row of a damaged record.
             return false
         }
+        // A check that has changed tables has not looked at the new ones.
+        if let schemaVersion, !hasCheckedSetup, try schemaVersion == database.schemaVersion() {
+            state.setup = try? CheckedSetup(schemaVersion: schemaVersion, database.connection)
+        }
         return true
+    }
+
+    /// Whether other programs have written nothing but rows, and the transaction has no other reason to check the setup.
+    private func holdsSetup(atSchemaVersion version: Int64?) throws(StoreError) -> Bool {
+        guard let version, !options.readsAllRows, options.suspects == nil, !state.tables.isReconcileDue,
+            state.tables.postponed.tables.isEmpty
+        else { return false }
+        // The check knows what to do about a damaged table.
+        do throws(StoreError) { return try state.setup?.holds(atSchemaVersion: version) ?? false } catch .corrupt {
+            return false
+        }
     }
 
     /// Brings back the indexes that `Options.suspects` has taken away, if the rows allow that.
@@ -51,12 +71,16 @@ extension Transaction {
     }
 
     /// Takes over the writes to todos. Returns `false` if all rows have to be read instead.
-    private mutating func takeLoggedWrites(rowCount: Int) throws(StoreError) -> Bool {
+    private mutating func takeLoggedWrites(rowCount: Int, _ hasCheckedSetup: Bool) throws(StoreError) -> Bool {
         // Only this connection writes the bound. Another one shows that a backup was restored over the file.
         let bound = UInt64(bitPattern: try database.connection.integer("SELECT clock_bound FROM node"))
-        guard bound == database.clockBound.durable.rawValue, database.dataVersion.known != .min,
-            try ChangeLog.isInstalled(database.connection)
-        else { return false }
+        guard bound == database.clockBound.durable.rawValue, database.dataVersion.known != .min else { return false }
+        if !hasCheckedSetup, try !ChangeLog.isInstalled(database.connection) { return false }
+        if try ChangeLog.isEmpty(database.connection) {
+            changes.hasRescuedChanged = true
+            try state.tree.noteLoggedWrites(spoilt: state.tree.spoilt, state.cluster, database.connection)
+            return true
+        }
         let rows = try ChangedRows(
             on: database.connection, path: path, nodeID: nodeID, wall: context.wallForEdits, isTakeOver: false)
         var writes = LoggedWrites(after: changes, spoilt: state.tree.spoilt)

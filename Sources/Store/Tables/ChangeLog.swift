@@ -71,6 +71,15 @@ enum ChangeLog {
         return try count.step() && count.integer(0) == texts.count
     }
 
+    /// Whether no trigger on `todos` has noted anything.
+    static func isEmpty(_ connection: borrowing Connection) throws(StoreError) -> Bool {
+        try connection.integer(
+            """
+            SELECT 1 FROM acs_changes UNION ALL SELECT 1 FROM removals
+              UNION ALL SELECT 1 FROM acs_times WHERE collection = 'todos'
+            """) == 0
+    }
+
     /// Takes the logged writes back, so that the todos are those of the tree. Call this within a transaction.
     /// The log lacks the columns that other programs have added, so this throws `busy` if a row with such columns is gone.
     static func revert(_ connection: borrowing Connection, path: String) throws(StoreError) {

@@ -13,6 +13,8 @@ struct WriterState {
     var search = SearchIndexes()
     var history = HistoryTables()
     var tableWork = TableWork()
+    /// `nil`: the next commit of another program leads to a full check.
+    var setup: CheckedSetup?
     var receiptCount: Int = 0
     /// `false` once the table `acs_repeats` is known to be empty. Merges then cost nothing more.
     var mayHaveRepeats: Bool = true
@@ -28,5 +30,6 @@ struct WriterState {
         tables.declared = declared
         search = SearchIndexes()
         history = HistoryTables()
+        setup = nil
     }
 }
