@@ -42,6 +42,30 @@ extension RecordQuery {
         return layout.allIndexes.contains(where: serves) || serves([])
     }
 
+    /// The conditions by which an index finds the records, if one is a range and another index has the order. SQLite then
+    /// prefers that order, and looks up each row in it however few lie in the range.
+    var rangeBesideOrder: [Condition]? {
+        func isRange(_ condition: Condition) -> Bool {
+            switch condition.test {
+            case .compare(.equal, _), .compare(.notEqual, _): false
+            case .compare, .startsWith: true
+            default: false
+            }
+        }
+        guard conditions.contains(where: isRange), !isComputed else { return nil }
+        let equal: [Column] = equalColumns
+        var ordered: RecordQuery = self
+        ordered.conditions = conditions.filter(\.test.isEquality)
+        guard ordered.isInIndexOrder || ordered.descendingIndexKey != nil else { return nil }
+        for index in layout.allIndexes {
+            let prefix: ArraySlice<Column> = index.prefix(while: equal.contains)
+            guard let column = index.dropFirst(prefix.count).first, column != sortKeys[0].column else { continue }
+            let range: [Condition] = conditions.filter { $0.column == column && isRange($0) }
+            if !range.isEmpty { return ordered.conditions.filter { prefix.contains($0.column) } + range }
+        }
+        return nil
+    }
+
     /// An order in which the best index has the matching records, so that no page has to sort them all. Empty if no index
     /// serves a condition.
     package var cheapestOrder: [SortKey] {

@@ -47,13 +47,12 @@ extension Reader {
 
     /// Runs `body` on the query, or on the query limited to its candidates. Those win for a rare word, and the plain query
     /// for a common word or a narrow condition. No statistics tell which, so both get growing budgets in turn. Without
-    /// `mayRepeat`, `body` runs once.
+    /// `mayRepeat`, `body` runs once. `isOrdered`: it needs the rows in the query's order.
     func narrowing<Value>(
-        _ query: RecordQuery, mayRepeat: Bool = true, _ body: (RecordQuery) throws(StoreError) -> Value
+        _ query: RecordQuery, mayRepeat: Bool = true, isOrdered: Bool, _ body: (RecordQuery) throws(StoreError) -> Value
     ) throws(StoreError) -> Value {
-        guard let candidates = try searchCandidates(of: query) ?? livingCandidates(of: query) else {
-            return try body(query)
-        }
+        let others: Candidates? = livingCandidates(of: query) ?? (isOrdered ? rangeCandidates(of: query) : nil)
+        guard let candidates = try searchCandidates(of: query) ?? others else { return try body(query) }
         /// A damaged index must not fail a query that can do without it.
         func areFewer(than bound: Int) throws(StoreError) -> Bool {
             do throws(StoreError) { return try rowCount(of: candidates.rows, upTo: bound) < bound } catch .corrupt,
@@ -110,6 +109,16 @@ extension Reader {
             let time = query.expiredUpTo
         else { return nil }
         let ids: SQLText = query.layout.ids(aliveAt: time)
+        return Candidates(ids: ids, rows: ids)
+    }
+
+    /// See `RecordQuery.rangeBesideOrder`.
+    private func rangeCandidates(of query: RecordQuery) -> Candidates? {
+        guard let conditions = query.rangeBesideOrder, let source = query.sources[query.layout.name], source.hasRowids,
+            source.stored.fields == query.layout.fields, conditions.allSatisfy({ source.indexed.contains($0.column) })
+        else { return nil }
+        let tests: [SQLText] = conditions.map { $0.test.sql(on: $0.column.quoted) }
+        let ids = SQLText("SELECT id FROM main.\(query.layout.quoted) WHERE ", tests, " AND ")
         return Candidates(ids: ids, rows: ids)
     }
 

@@ -110,22 +110,24 @@ extension Reader {
 
     /// The number of all records that meet the query's conditions. Throws like `page`.
     func count(_ query: RecordQuery, timeLimit: Duration) throws(StoreError) -> Int {
-        try limited(query, to: timeLimit) { (query) throws(StoreError) in
+        try limited(query, to: timeLimit, isOrdered: false) { (query) throws(StoreError) in
             try integer(query.count)
         }
     }
 
     private func limited<Value>(
-        _ query: RecordQuery, to limit: Duration, _ body: (RecordQuery) throws(StoreError) -> Value
+        _ query: RecordQuery, to limit: Duration, isOrdered: Bool = true,
+        _ body: (RecordQuery) throws(StoreError) -> Value
     )
         throws(StoreError) -> Value
     {
         let deadline = ContinuousClock.now + limit
-        return try limited(query, until: { ContinuousClock.now > deadline }, body)
+        return try limited(query, until: { ContinuousClock.now > deadline }, isOrdered: isOrdered, body)
     }
 
     private func limited<Value>(
         _ query: RecordQuery, until isOver: @escaping @Sendable () -> Bool, mayRepeat: Bool = true,
+        isOrdered: Bool = true,
         _ body: (RecordQuery) throws(StoreError) -> Value
     ) throws(StoreError) -> Value {
         // One step of a view may work on a long text.
@@ -145,7 +147,7 @@ extension Reader {
                 search.isCancelled = nil
                 sqlite3_limit(connection.handle, SQLITE_LIMIT_LENGTH, usualBytes)
             }
-            return try narrowing(try resolved(query), mayRepeat: mayRepeat, body)
+            return try narrowing(try resolved(query), mayRepeat: mayRepeat, isOrdered: isOrdered, body)
         }
     }
 
