@@ -34,11 +34,15 @@ package struct CSVForm: Sendable {
 
     private static func quote(_ cell: String, _ text: inout ByteBuffer) {
         text.writeStaticString("\"")
-        for (index, part) in cell.utf8.split(separator: UInt8(ascii: "\""), omittingEmptySubsequences: false)
-            .enumerated()
-        {
-            if index > 0 { text.writeStaticString("\"\"") }
-            text.writeSubstring(Substring(part))
+        var cell: String = cell
+        cell.withUTF8 { bytes in
+            var start: Int = 0
+            // Each quote ends one part and begins the next.
+            for index in bytes.indices where bytes[index] == UInt8(ascii: "\"") {
+                text.writeBytes(UnsafeRawBufferPointer(UnsafeBufferPointer(rebasing: bytes[start...index])))
+                start = index
+            }
+            text.writeBytes(UnsafeRawBufferPointer(UnsafeBufferPointer(rebasing: bytes[start...])))
         }
         text.writeStaticString("\"")
     }

@@ -33,7 +33,8 @@ package enum FormulaGuard {
 
     /// Replaces each separator that stands before a formula.
     private static func rewriting(_ text: String, _ replace: (Unicode.Scalar, inout Scalars) -> String) -> String {
-        guard text.utf8.contains(where: { isSeparator(Unicode.Scalar($0)) }) else { return text }
+        var text: String = text
+        guard text.withUTF8({ $0.contains { isSeparator(Unicode.Scalar($0)) } }) else { return text }
         var result: String = ""
         var rest: Scalars = text[...].unicodeScalars
         while let scalar = rest.first {

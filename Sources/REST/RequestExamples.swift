@@ -13,14 +13,18 @@ struct RequestExamples: Sendable {
     private static let recentTime: JSONValue = "1ms"
 
     private let collections: [CollectionDeclaration]
+    private let byName: [String: CollectionDeclaration]
 
-    init(_ collections: [CollectionDeclaration]) { self.collections = collections }
+    init(_ collections: [CollectionDeclaration]) {
+        self.collections = collections
+        byName = Dictionary(collections.map { ($0.name, $0) }) { first, _ in first }
+    }
 
     func example(of operation: Operation) -> RequestExample {
         var example = RequestExample(of: operation)
         if operation.isAdmin {
             proposeAdmin(operation, in: &example)
-        } else if let collection = collections.first(where: { operation.tag == "/api/\($0.name)" }) {
+        } else if let tag = operation.tag, tag.hasPrefix("/api/"), let collection = byName[String(tag.dropFirst(5))] {
             propose(operation, of: collection, in: &example)
         } else if operation.id == Operation.batch.id {
             proposeBatch(in: &example)
@@ -45,7 +49,7 @@ struct RequestExamples: Sendable {
         guard operation.body != nil || operation.path.hasSuffix("}") || operation.path.hasSuffix("}/history") else {
             return
         }
-        let record = RecordExample(collection, among: collections)
+        let record = RecordExample(collection, among: byName)
         example.parameters["id"] = .string(record.id)
         if operation.path.hasSuffix("}/undo") {
             example.body = ["to": Self.recentTime]
@@ -67,7 +71,7 @@ struct RequestExamples: Sendable {
             example.body = nil
             return
         }
-        let record = RecordExample(collection, among: collections)
+        let record = RecordExample(collection, among: byName)
         let path: String = "/api/\(collection.name)"
         example.body =
             collection.key.isEmpty
@@ -82,6 +86,10 @@ struct RequestExamples: Sendable {
         guard case .object(let properties)? = operation.body?.kind, case .object(var body)? = example.body else {
             return
         }
+        if operation.id == Operation.exportAlikeRecords().id {
+            example.body = collection.map { ["like": [.string(RecordExample($0).id)]] }
+            return
+        }
         // The others name a member, a key or rescued records of this cluster.
         guard properties.contains(where: { $0.name == "dry_run" }) else {
             example.body = nil
@@ -89,7 +97,7 @@ struct RequestExamples: Sendable {
         }
         body.members.removeAll { member in !properties.contains { $0.name == member.name && $0.isRequired } }
         if operation.id == Operation.importRecords().id, let collection {
-            body.append("records", .array([.object(RecordExample(collection, among: collections).create)]))
+            body.append("records", .array([.object(RecordExample(collection, among: byName).create)]))
         }
         if operation.id == Operation.undo().id { body = JSONObject([("to", Self.recentTime)]) }
         body.append("dry_run", true)

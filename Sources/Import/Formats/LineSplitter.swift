@@ -8,11 +8,13 @@ package struct LineSplitter {
     package init() {}
 
     package mutating func lines(endingIn piece: ByteBuffer) -> [ArraySlice<UInt8>] {
-        let start: Int = rest.count
+        var (lines, start, place): ([ArraySlice<UInt8>], Int, Int) = ([], 0, rest.count)
         piece.withUnsafeReadableBytes { rest.append(contentsOf: $0) }
-        guard let end = rest[start...].lastIndex(of: .lineFeed) else { return [] }
-        let lines: [ArraySlice<UInt8>] = rest[..<end].split(separator: UInt8.lineFeed)
-        rest = Array(rest[(end + 1)...])
+        while let end = rest.withUnsafeBufferPointer({ $0[place...].firstIndex(of: .lineFeed) }) {
+            if end > start { lines.append(rest[start..<end]) }
+            (start, place) = (end + 1, end + 1)
+        }
+        if start > 0 { rest = Array(rest[start...]) }
         return lines
     }
 }

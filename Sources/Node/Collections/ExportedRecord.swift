@@ -101,28 +101,31 @@ package struct ExportedRecord: Sendable {
         return "expected this property only as an export has written it; give each field as a property of the body"
     }
 
-    /// Appends the line, without its end. All values that `shown` lacks are hidden. `first` comes before the id.
+    /// Appends the line, without its end. `shown` has fields of this record, each once, and all values that it lacks are hidden.
+    /// `first` comes before the id.
     package func write(showing shown: [Shown], after first: [(String, JSONValue)] = [], to text: inout ByteBuffer) {
         var line: JSONObject = JSONObject(first)
+        line.members.reserveCapacity(first.count + 2 + shown.count)
         line.append("id", .string(key.id))
         line.append("created_at", .string(Timestamp.format(createdAtMilliseconds)))
         var (names, types, hidden) = (JSONObject(), JSONObject(), JSONObject())
-        var whole: Set<ArraySlice<UInt8>> = []
+        // The stored names of the `values` that the line shows whole.
+        var whole: [ArraySlice<UInt8>] = []
+        whole.reserveCapacity(shown.count)
         var unset: [String] = []
         for (name, storedName, content) in shown {
-            let (json, stored) = (content.json, String(decoding: storedName, as: UTF8.self))
+            let json: JSONValue = content.json
+            var stored: String { String(decoding: storedName, as: UTF8.self) }
             line.append(name, json)
-            if json.mayBeUnset, storedName != UserRecord.expiryName, !nullNames.contains(storedName),
-                json == .null || !values.contains(where: { $0.name == storedName })
-            {
-                unset.append(name)
-            }
-            if stored != name { names.append(name, .string(stored)) }
+            let hasNoValue: Bool = json.mayBeUnset && (json == .null || !values.contains { $0.name == storedName })
+            if hasNoValue, storedName != UserRecord.expiryName, !nullNames.contains(storedName) { unset.append(name) }
+            if !storedName.elementsEqual(name.utf8) { names.append(name, .string(stored)) }
             guard let type = Self.type(of: content, shownAs: json) else { continue }
-            whole.insert(storedName)
+            if !hasNoValue { whole.append(storedName) }
             if type != Self.usualType(of: json) { types.append(stored, .string("\(type)")) }
         }
-        for (storedName, value) in values where !whole.contains(storedName) {
+        let wholeNames: Set<ArraySlice<UInt8>>? = whole.count == values.count ? nil : Set(whole)
+        for (storedName, value) in values where wholeNames?.contains(storedName) == false {
             let name: String = String(decoding: storedName, as: UTF8.self)
             let json: JSONValue =
                 if case .json(let text)? = value.content { .string(text) } else { value.content?.json ?? .null }
@@ -130,10 +133,14 @@ package struct ExportedRecord: Sendable {
             guard value != .null, value.content == nil || value.type != Self.usualType(of: json) else { continue }
             types.append(name, .string((value.content == nil ? nil : value.type).map { "\($0)" } ?? "unknown"))
         }
-        let parts: [(String, JSONObject)] = [
-            ("names", names), ("types", types), ("hidden", hidden), (LastIncrements.member, increments.json),
-        ]
-        var stored: JSONObject = JSONObject(parts.filter { !$1.members.isEmpty }.map { ($0, JSONValue.object($1)) })
+        var stored: JSONObject = JSONObject()
+        func note(_ name: String, _ part: JSONObject) {
+            if !part.members.isEmpty { stored.append(name, .object(part)) }
+        }
+        note("names", names)
+        note("types", types)
+        note("hidden", hidden)
+        note(LastIncrements.member, increments.json)
         if !nullNames.isEmpty {
             let names: [JSONValue] = nullNames.prefix(UserRecord.maxFieldCount).map {
                 .string(String(decoding: $0, as: UTF8.self))

@@ -114,6 +114,28 @@ extension Operation {
         return operation
     }
 
+    /// The limits of a request for `exportAlikeRecords`.
+    package static let maximumAlike: (idCount: Int, bytes: Int) = (50_000, 4 << 20)
+
+    /// `collection` is a name, or `{collection}` for the description.
+    package static func exportAlikeRecords(of collection: String = "{collection}") -> Self {
+        var operation: Operation = Operation(
+            id: "admin-export-alike-records", method: .post, path: "/admin/export/\(collection)",
+            tag: AdminEndpoints.tag.name, summary: "Export the records with some ids, and with ids like them",
+            note:
+                "`import` compares the rows of a table with these, since a spreadsheet may have made `7` of `007`. Ids are "
+                + "alike if they differ only in blanks, apostrophes, the spelling of a number, or the letter case of a "
+                + "short word. The lines have no hidden values.",
+            parameters: [.collection],
+            body: .closedObject(
+                named: "AlikeIDs", [.required("like", .array(of: .string(), upTo: maximumAlike.idCount))]),
+            answer: Answer(status: .ok, note: "One line of JSON for each record.", mediaType: "application/x-ndjson"),
+            errors: [.noSuchCollection, .downloadRuns], isAdmin: true
+        ).onRecords()
+        operation.maximumBodyBytes = maximumAlike.bytes
+        return operation
+    }
+
     /// `POST` of many todos.
     package static let importTodos: Operation = {
         var operation: Operation = Operation(

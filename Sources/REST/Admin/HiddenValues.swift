@@ -16,10 +16,15 @@ package struct HiddenValues: Sendable {
     private static let maxNameCount: Int = 10
 
     private let layout: CollectionLayout
+    /// In the order of a record's registers.
+    private let sortedFields: [CollectionLayout.Column]
     private var names: [String] = []
     private var recordCount: Int = 0
 
-    package init(in layout: CollectionLayout) { self.layout = layout }
+    package init(in layout: CollectionLayout) {
+        self.layout = layout
+        sortedFields = layout.fields.sorted { $0.storedName.lexicographicallyPrecedes($1.storedName) }
+    }
 
     /// Why the export needs a choice; `nil` if the records so far have no hidden values.
     package var refusal: String? {
@@ -30,7 +35,7 @@ package struct HiddenValues: Sendable {
 
     /// Looks through further records.
     package mutating func add(_ items: [Item]) {
-        for case .record(let record) in items {
+        for case .record(let record) in items where mayBe(in: record) {
             // The end of a record is no value of a user.
             let hidden: [RecordWrite.Value] = record.values.filter {
                 layout.hides($0) && $0.name != UserRecord.expiryName
@@ -42,6 +47,17 @@ package struct HiddenValues: Sendable {
                 if !names.contains(name) { names.append(name) }
             }
         }
+    }
+
+    /// `false` if the record certainly has none. That takes one pass over its registers.
+    func mayBe(in record: UserRecord) -> Bool {
+        guard record.entries.isEmpty else { return true }
+        var place: Int = 0
+        for index in record.fields.indices where record.fields[index].value != .null {
+            while place < sortedFields.count, sortedFields[place].storedName != record.fields[index].name { place += 1 }
+            if place == sortedFields.count || sortedFields[place].hides(record.fields[index].value) { return true }
+        }
+        return false
     }
 
     /// Throws a 409 if the records so far have hidden values.

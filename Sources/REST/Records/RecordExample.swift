@@ -15,7 +15,7 @@ struct RecordExample {
     let values: JSONObject
     private let declaration: CollectionDeclaration
 
-    init(_ declaration: CollectionDeclaration, among all: [CollectionDeclaration] = []) {
+    init(_ declaration: CollectionDeclaration, among all: [String: CollectionDeclaration] = [:]) {
         self.declaration = declaration
         var room: Int = min(Self.maxBytes, (declaration.limits?.recordBytes ?? .max) / 2)
         var values = JSONObject()
@@ -24,7 +24,7 @@ struct RecordExample {
             let isFree: Bool = !field.isAutomatic && field.writers == nil && !Self.isOfClaims(field, declaration)
             // The id of a key must not depend on other collections, which may refer back.
             let target: CollectionDeclaration? =
-                declaration.key.contains(field.column) ? nil : all.first { $0.name == field.references }
+                declaration.key.contains(field.column) ? nil : field.references.flatMap { all[$0] }
             let referenced: JSONValue? = target.map { .string(RecordExample($0).id) }
             guard isNeeded || isFree, let value = field.example(preferring: referenced) else { continue }
             let size: Int = field.name.utf8.count + (field.value(of: value)?.bytes.count ?? 0)

@@ -37,6 +37,7 @@ extension ByteBuffer {
         lines items: [Item], _ layouts: [CollectionLayout], areRescued: Bool = false, omitsHidden: Bool = false
     ) {
         self.init()
+        var current: (collection: String, layout: CollectionLayout?, hidden: HiddenValues?) = ("", nil, nil)
         for item in items {
             switch item {
             case .todo(let todo):
@@ -47,16 +48,22 @@ extension ByteBuffer {
                 ])
             case .record(let record):
                 let name: String = record.key.collection
-                let layout: CollectionLayout? = layouts.first { $0.name == name }
+                if name != current.collection {
+                    let layout: CollectionLayout? = layouts.first { $0.name == name }
+                    current = (name, layout, layout.map(HiddenValues.init))
+                }
+                let layout: CollectionLayout? = current.layout
+                let mayHide: Bool = current.hidden?.mayBe(in: record) ?? true
                 let shown: [ExportedRecord.Shown]? =
                     areRescued
                     ? nil
                     : layout?.fields.map {
-                        ($0.name, $0.storedName, $0.hides(record[$0.storedName]) ? .null : record.content(of: $0))
+                        let isHidden: Bool = mayHide && $0.hides(record[$0.storedName])
+                        return ($0.name, $0.storedName, isHidden ? .null : record.content(of: $0))
                     }
                 var exported: ExportedRecord? = ExportedRecord(record)
                 if omitsHidden, let layout {
-                    exported?.values.removeAll(where: layout.hides)
+                    if mayHide { exported?.values.removeAll(where: layout.hides) }
                     exported?.nullNames.removeAll { name in !layout.fields.contains { $0.storedName == name } }
                 }
                 exported?.write(

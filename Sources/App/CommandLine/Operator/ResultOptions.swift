@@ -28,10 +28,11 @@ struct ResultOptions: ParsableArguments {
             buffer.writeStaticString("\n")
         }
         // JSON allows the controls from DEL on without an escape, and some terminals obey them.
-        let escaped = String(buffer: buffer).unicodeScalars.map {
-            (0x7f...0x9f).contains($0.value) ? "\\u00" + String($0.value, radix: 16) : String($0)
-        }
-        try Self.write(escaped.joined())
+        func isControl(_ scalar: Unicode.Scalar) -> Bool { (0x7f...0x9f).contains(scalar.value) }
+        let text: String = String(buffer: buffer)
+        guard text.unicodeScalars.contains(where: isControl) else { return try Self.write(text) }
+        try Self.write(
+            text.unicodeScalars.map { isControl($0) ? "\\u00" + String($0.value, radix: 16) : String($0) }.joined())
     }
 
     /// Writes to the standard output at once.

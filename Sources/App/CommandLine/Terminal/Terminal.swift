@@ -22,16 +22,21 @@ struct Terminal: Sendable {
 
     /// Whether a terminal may take the character for a command.
     static func obeys(_ scalar: Unicode.Scalar) -> Bool {
-        scalar.properties.generalCategory == .control || scalar.properties.isBidiControl
+        // The tables of Unicode are slow.
+        guard !scalar.isASCII else { return scalar.value < 0x20 || scalar.value == 0x7f }
+        return scalar.properties.generalCategory == .control || scalar.properties.isBidiControl
     }
 
     /// One line for this terminal. Texts come from other people, so their control characters are replaced.
     func paint(_ text: String, _ style: Style = .plain) -> String {
-        let scalars = text.unicodeScalars.map { scalar -> Unicode.Scalar in
-            guard Self.obeys(scalar) else { return scalar }
-            return scalar.properties.isWhitespace ? " " : "\u{fffd}"
+        var text: String = text
+        if text.unicodeScalars.contains(where: Self.obeys) {
+            let scalars: [Unicode.Scalar] = text.unicodeScalars.map { scalar in
+                guard Self.obeys(scalar) else { return scalar }
+                return scalar.properties.isWhitespace ? " " : "\u{fffd}"
+            }
+            text = String(String.UnicodeScalarView(scalars))
         }
-        let text = String(String.UnicodeScalarView(scalars))
         return hasColours && style != .plain && !text.isEmpty ? "\u{1b}[\(style.rawValue)m\(text)\u{1b}[0m" : text
     }
 

@@ -3,11 +3,13 @@ struct TextTable {
     struct Cell {
         let text: String
         let style: Terminal.Style
+        let width: Int
 
         /// A missing text is shown as a dash.
         init(_ text: String?, _ style: Terminal.Style = .plain) {
             self.text = text ?? "-"
             self.style = text == nil ? .faint : style
+            width = self.text.count
         }
     }
 
@@ -24,7 +26,7 @@ struct TextTable {
     /// `cells`: one for each column.
     mutating func add(_ cells: [Cell]) {
         precondition(cells.count == widths.count, "\(cells.count) cells in a table of \(widths.count)")
-        widths = zip(widths, cells).map { max($0, $1.text.count) }
+        for column in cells.indices { widths[column] = max(widths[column], cells[column].width) }
         rows.append(cells)
     }
 
@@ -32,10 +34,14 @@ struct TextTable {
     mutating func takeLines(for terminal: Terminal) -> [String] {
         defer { rows = [] }
         return rows.map { cells in
-            cells.enumerated().map { column, cell in
-                let padding = column == cells.count - 1 ? 0 : widths[column] - cell.text.count + 2
-                return terminal.paint(cell.text, cell.style) + String(repeating: " ", count: padding)
-            }.joined()
+            var line: String = ""
+            for column in cells.indices {
+                if column > 0 {
+                    line += String(repeating: " ", count: widths[column - 1] - cells[column - 1].width + 2)
+                }
+                line += terminal.paint(cells[column].text, cells[column].style)
+            }
+            return line
         }
     }
 }
