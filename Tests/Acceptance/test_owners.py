@@ -90,6 +90,7 @@ ROUTES: dict[str, tuple[object, tuple[int, int, int, int]]] = {
     "POST /admin/backup": (None, ADMIN),
     "GET /admin/export": (None, ADMIN),
     "GET /admin/export/{collection}": (None, ADMIN),
+    "POST /admin/export/{collection}": ({}, ADMIN),
     "POST /admin/import": ({}, ADMIN),
     "POST /admin/import/{collection}": ({}, ADMIN),
     "GET /admin/collections": (None, ADMIN),

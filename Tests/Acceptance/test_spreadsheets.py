@@ -132,6 +132,26 @@ def test_a_new_id_overwrites_no_record_that_is_like_it(table: Table) -> None:
     assert table.take(text, "--replace", "--verbatim") == ([0, 0, 1], "")
 
 
+def test_the_node_finds_the_ids_that_a_cell_may_stand_for(table: Table) -> None:
+    groups = [
+        ["7", "007", "7.0", "+7", "7e0", " 7", "'7"], ["0", "000"], ["tea", "TEA", " tea\t", "t'ea"],
+        ["green tea", "'greentea"], ["Green tea"], ["12345678901234567890", "1.23456789012346E+019"],
+        ["70"], ["1-2"], ["Łodz"], ["'", " "],
+    ]
+    table.fill([{"id": each} for group in groups for each in group])
+    path = f"/admin/export/{table.name}"
+    for group in groups:
+        for cell in group:
+            lines = table.client.expect(200, f"POST {path}", {"like": [cell]}, table.client.admin_headers(path)).text
+            assert [json.loads(line)["id"] for line in lines.splitlines()] == sorted(group), cell
+
+
+def test_an_empty_cell_may_stand_for_an_id_that_means_null(table: Table) -> None:
+    table.fill([{"id": "NA", "text": "Namibia"}, {"id": "NO", "text": "Norway"}])
+    counts, notes = table.take("id,text\n,Namibia\nNO,Norway\n", "--replace")
+    assert counts == [0, 0, 0] and "for 'NA'" in notes
+
+
 def test_apostrophes_inside_texts_get_a_note_and_can_be_kept(table: Table) -> None:
     texts = {"-a": "args = [\n'--force'", "b": "x;'@bob'"}
     rows = f"""'-a,{CREATED},"{texts["-a"]}"\nb,{CREATED},"{texts["b"]}"\n"""

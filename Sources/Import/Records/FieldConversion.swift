@@ -23,9 +23,11 @@ struct FieldConversion {
     /// Whether programs write this text for a missing value. It is null in any field but one of strings or JSON.
     static func isNull(_ text: String) -> Bool {
         guard text.utf8.count <= 4, text.utf8.first?.isDecimalDigit != true else { return false }
-        return ["", "na", "n/a", "#n/a", "<na>", "nan", "nat", "null", "none", "nil", #"\n"#].contains(
-            text.lowercased())
+        return nullWords.contains(text.lowercased())
     }
+
+    /// In lower case.
+    static let nullWords: [String] = ["", "na", "n/a", "#n/a", "<na>", "nan", "nat", "null", "none", "nil", #"\n"#]
 
     /// `nil`: the text is no JSON that a field can hold.
     static func json(in text: String) -> JSONValue? {

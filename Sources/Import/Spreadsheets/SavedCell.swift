@@ -39,11 +39,8 @@ enum SavedCell {
 
     /// A text that an id shares with the cells that are the same or damaged, and with few others.
     static func likeness(of id: String) -> String {
-        let bytes: [UInt8] = id.utf8.filter { $0 > UInt8(ascii: " ") && $0 != UInt8(ascii: "'") }
-        let bare: String = String(decoding: bytes, as: UTF8.self)
-        if bytes.count < 16, bytes.first != UInt8(ascii: "0"), bytes.allSatisfy(\.isDecimalDigit) { return bare }
-        if let number = DecimalMark.value(of: bare) { return String(format: "%.15g", number) }
-        return FieldConversion.isNull(bare) ? "" : isTruth(bare) ? bare.lowercased() : bare
+        let likeness: String = AlikeIDs.likeness(of: id)
+        return FieldConversion.isNull(likeness) ? "" : likeness
     }
 
     /// Whether the cell is a long number as a spreadsheet shortens it, such as `4.00638E+12`.

@@ -1,5 +1,7 @@
 internal import ACSAPIValues
 internal import ACSCommands
+internal import ACSOperations
+internal import ACSREST
 internal import ACSStore
 package import NIOCore
 
@@ -22,6 +24,10 @@ package struct StoredRecords {
 
     private let map: ScratchMap
     private var splitter = LineSplitter()
+    /// The ids of the rows, as the elements of a JSON array; `nil`: they are too many for a request.
+    private var wanted: ByteBuffer? = ByteBuffer()
+    private var wantedCount: Int = 0
+    private var wantsNullWords: Bool = false
 
     /// Reads the ids of a table, up to its first fault. `nil`: it has no rows.
     package init?(forRowsOf file: inout CollectionFile) throws {
@@ -34,15 +40,39 @@ package struct StoredRecords {
         guard file.count > 0 else { return nil }
     }
 
+    /// The body for `Operation.exportAlikeRecords`, whose answer has all that the rows may stand for. `nil`: the table is so
+    /// long that it needs the whole export.
+    package var request: ByteBuffer? {
+        guard let wanted else { return nil }
+        var body: ByteBuffer = ByteBuffer(staticString: #"{"like":["#)
+        body.writeImmutableBuffer(wanted)
+        body.writeStaticString("]}")
+        return body
+    }
+
     /// Takes the next piece of the collection's export.
     package mutating func add(_ piece: ByteBuffer) throws {
         for line in splitter.lines(endingIn: piece) { try add(line) }
     }
 
-    private func expect(_ id: String, inRow number: Int) throws {
+    private mutating func expect(_ id: String, inRow number: Int) throws {
         try insert(String(number), .rows, id)
         let likeness: String = SavedCell.likeness(of: id)
         if likeness != id { try insert("", .likenesses, likeness) }
+        want(id)
+        // The node does not know that these words are alike.
+        guard likeness.isEmpty, !exchange(&wantsNullWords, with: true) else { return }
+        for word in FieldConversion.nullWords { want(word) }
+    }
+
+    private mutating func want(_ id: String) {
+        if wantedCount > 0 { wanted?.writeStaticString(",") }
+        wanted?.writeJSON(id)
+        wantedCount += 1
+        let limit: (idCount: Int, bytes: Int) = Operation.maximumAlike
+        if wantedCount > limit.idCount || wanted?.readableBytes ?? 0 > limit.bytes - #"{"like":[]}"#.utf8.count {
+            wanted = nil
+        }
     }
 
     /// Keeps a line of an export, if a row may stand for it.

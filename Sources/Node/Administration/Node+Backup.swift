@@ -98,6 +98,14 @@ extension Node {
         try await openedStore.items(of: source, after: last, maxBytes: maxBytes)
     }
 
+    /// See `Store.records(of:after:maxBytes:whereID:)`.
+    package func records(
+        of collection: String, after start: RowKey?, maxBytes: Int,
+        whereID isWanted: @escaping @Sendable (UnsafeRawBufferPointer) -> Bool
+    ) async throws(StoreError) -> (items: [Item], next: RowKey?) {
+        try await openedStore.records(of: collection, after: start, maxBytes: maxBytes, whereID: isWanted)
+    }
+
     /// See `Store.releaseRescued`.
     package func releaseRescued(_ keys: [RowKey]?, restores: Bool, replaces: Bool) async throws(StoreError) -> Int {
         try await (restores ? writableStore : openedStore).releaseRescued(keys, restores: restores, replaces: replaces)

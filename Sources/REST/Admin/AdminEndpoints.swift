@@ -24,6 +24,7 @@ struct AdminEndpoints: Sendable {
             Endpoint(.backup) { try await backup(for: $0.client) },
             Endpoint(.exportTodos) { try await export(.todos, $0) },
             Endpoint(.exportRecords()) { try await export(.collection($0.declaredCollection(of: parts.node)), $0) },
+            Endpoint(.exportAlikeRecords()) { try await exportAlike($0) },
             Endpoint(.listRescued) { try await export(.rescued, $0) },
         ]
     }
@@ -94,6 +95,30 @@ struct AdminEndpoints: Sendable {
             try await writer.finish(nil)
         }
         return Self.answer(of: .exportTodos, body, doubt: doubt)
+    }
+
+    private func exportAlike(_ arguments: Arguments) async throws -> Response {
+        let (node, client): (Node, Client) = (parts.node, arguments.client)
+        let lease: DownloadSlot.Lease = try await exports.takeInTurn { client.isThere() && !parts.isStopping }
+        let name: String = try arguments.declaredCollection(of: node)
+        _ = try await node.takeWaitingEdits(of: name)
+        let layouts: [CollectionLayout] = node.declarations.collections.map(\.layout)
+        let ids = AlikeIDs(arguments.body.strings("like"))
+        let body = ResponseBody { writer in
+            var next: RowKey?
+            repeat {
+                let page: (items: [Item], next: RowKey?) = try await node.records(
+                    of: name, after: next, maxBytes: DownloadSlot.pieceBytes
+                ) { ids.contains($0) }
+                if !page.items.isEmpty {
+                    try await writer.write(ByteBuffer(lines: page.items, layouts, omitsHidden: true))
+                }
+                next = page.next
+            } while next != nil
+            lease.release()
+            try await writer.finish(nil)
+        }
+        return Self.answer(of: .exportTodos, body, doubt: nil)
     }
 
     private static func answer(of operation: ACSOperations.Operation, _ body: ResponseBody, doubt: String?) -> Response

@@ -193,6 +193,10 @@ extension RecordTable {
     static let inKeyRange: String =
         RowTables.select(.all, in: .records) + " WHERE extern_id >= ?1 AND extern_id < ?2 ORDER BY extern_id"
 
+    /// Reads only the index of keys.
+    static let keysInRange: String =
+        "SELECT extern_id FROM acs_records WHERE extern_id > ?1 AND extern_id < ?2 ORDER BY extern_id"
+
     /// Whether the record of the table's present row has expired by the time in the next parameter.
     static func hasExpired(in layout: CollectionLayout) -> String {
         let key = "'\(layout.name)/' || \(layout.quoted).id"

@@ -57,3 +57,33 @@ extension Connection {
         return items
     }
 }
+
+extension Reader {
+    /// Some milliseconds.
+    private static let maxTestedKeyCount: Int = 65_536
+
+    /// See `Store.records(of:after:maxBytes:whereID:)`.
+    func records(
+        of collection: String, after start: RowKey?, maxBytes: Int, at time: Int64,
+        whereID isWanted: (UnsafeRawBufferPointer) -> Bool
+    ) throws(StoreError) -> (items: [Item], next: RowKey?) {
+        let keys: Statement = try Statement(RecordTable.keysInRange, on: connection)
+        try keys.bind([start?.text.string ?? collection + "/", collection + "0"])
+        var (items, bytes, count): ([Item], Int, Int) = ([], 0, 0)
+        let prefixBytes: Int = collection.utf8.count + 1
+        while try keys.step() {
+            count += 1
+            let isMatch: Bool = keys.withRawBytes(0) {
+                isWanted(UnsafeRawBufferPointer(rebasing: $0.dropFirst(prefixBytes)))
+            }
+            guard isMatch || count >= Self.maxTestedKeyCount, let text = keys.validText(0) else { continue }
+            let key = RowKey(.record, ByteString(text))
+            if isMatch, let record = try record(key)?.record, record.isAlive(at: time) {
+                items.append(.record(record))
+                bytes += Item.record(record).byteCount
+            }
+            if bytes >= maxBytes || count >= Self.maxTestedKeyCount { return (items, key) }
+        }
+        return (items, nil)
+    }
+}

@@ -16,6 +16,17 @@ extension Store {
         }
     }
 
+    /// About `maxBytes` of the collection's records whose id passes the test, which gets its UTF-8. A page may be empty before the
+    /// end. `start`: the `next` of the last page.
+    package func records(
+        of collection: String, after start: RowKey?, maxBytes: Int,
+        whereID isWanted: @escaping @Sendable (UnsafeRawBufferPointer) -> Bool
+    ) async throws(StoreError) -> (items: [Item], next: RowKey?) {
+        try await readers.read(.list) { [time = wallMilliseconds] (reader) throws(StoreError) in
+            try reader.records(of: collection, after: start, maxBytes: maxBytes, at: time, whereID: isWanted)
+        }
+    }
+
     /// Takes items out of the rescued ones, and returns their number: the named ones, or all for `nil`. With `restores` each
     /// is created again, as a new write of this node; one whose key exists stays. With `replaces` a record takes the place
     /// of the existing one. Of several copies of a record, a restore takes the latest, and otherwise all go. After an error

@@ -45,7 +45,7 @@ def export(turn: Turn) -> None:
 
 @step(
     "import", "POST /admin/import/{collection}", "GET /admin/collections", "GET /admin/collections/{collection}/ids",
-    weight=2,
+    "POST /admin/export/{collection}", weight=2,
 )
 def import_export(turn: Turn) -> None:
     collection, text, source, made = turn.pick(turn.world.outputs["exports"][-3:])

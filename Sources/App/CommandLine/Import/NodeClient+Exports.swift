@@ -12,12 +12,14 @@ extension NodeClient {
 
     /// Like `download`, but asks again while the node is busy with other exports.
     @discardableResult
-    func export(_ operation: Operation, _ take: (ByteBuffer) throws -> Void) async throws -> String? {
+    func export(_ operation: Operation, text body: ByteBuffer? = nil, _ take: (ByteBuffer) throws -> Void) async throws
+        -> String?
+    {
         let deadline: ContinuousClock.Instant = .now + Self.patienceForTurn
         var isFirst: Bool = true
         while true {
             do {
-                return try await download(operation) { piece, _ in try take(piece) }
+                return try await download(operation, text: body) { piece, _ in try take(piece) }
             } catch let refusal as NodeRefusal where refusal.status == 409 && ContinuousClock.now < deadline {
                 guard refusal.body[HiddenValues.member] == nil else { throw refusal }
                 if isFirst { TerminalProgress.warn("Waiting for another export of the node to end.") }
@@ -41,7 +43,9 @@ extension NodeClient {
         }
         // The table is read first: it may come through a pipe from an export, which has the node's turn until its end.
         guard var stored = try StoredRecords(forRowsOf: &file) else { return nil }
-        try await export(.exportRecords(of: declaration.name, hidden: .omit)) { try stored.add($0) }
+        let (name, body): (String, ByteBuffer?) = (declaration.name, stored.request)
+        let operation: Operation = body == nil ? .exportRecords(of: name, hidden: .omit) : .exportAlikeRecords(of: name)
+        try await export(operation, text: body) { try stored.add($0) }
         return stored
     }
 }

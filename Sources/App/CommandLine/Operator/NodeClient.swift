@@ -108,10 +108,10 @@ struct NodeClient: ImportDestination {
     /// Hands the answer to `take`, piece by piece, with its whole size if the node tells it. Throws unless the answer is
     /// complete. Returns the node's reason why the answer may lack writes, if it has one.
     @discardableResult
-    func download(_ operation: Operation, _ take: (ByteBuffer, _ totalBytes: Int?) throws -> Void) async throws
-        -> String?
-    {
-        try await send(operation, nil) { response in
+    func download(
+        _ operation: Operation, text body: ByteBuffer? = nil, _ take: (ByteBuffer, _ totalBytes: Int?) throws -> Void
+    ) async throws -> String? {
+        try await send(operation, body) { response in
             let totalBytes = response.head.headers.first(name: "Content-Length").flatMap { Int($0) }
             do {
                 while let piece = try await response.nextPiece() { try take(piece, totalBytes) }
