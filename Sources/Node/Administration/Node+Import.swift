@@ -21,17 +21,15 @@ extension Node {
         do { return try await store.forecast(writes) } catch { throw NodeError(ofWrite: error) }
     }
 
-    /// Carries out one request of an import, as `writeLocally` does. An empty collection may do without its indexes until
-    /// the request that `isLast`.
-    package func writeImported(_ writes: [RecordWrite], by rules: RecordRules, isLast: Bool) async throws(NodeError)
-        -> [RecordOutcome]
-    {
-        let store: Store = try servingStore
+    /// Call this before each of the requests that write one import. A collection that was empty may then do without its
+    /// indexes until the one that `isLast`.
+    package func prepareImport(ofCount count: Int, into collection: String, isLast: Bool) async {
         // The writes report a fault of the store, and the upkeep builds the indexes that are still missing.
-        if writes.count >= Store.minLoadRowCount { try? await store.noteLoad(of: rules.declaration.name) }
-        let outcomes: [RecordOutcome] = try await writeLocally(each: writes, by: rules)
-        if isLast { try? await store.finishLoad(of: rules.declaration.name) }
-        return outcomes
+        if isLast {
+            try? await servingStore.finishLoad(of: collection)
+        } else if count >= Store.minLoadRowCount {
+            try? await servingStore.noteLoad(of: collection)
+        }
     }
 
     /// What the collection would lose by an import. `notAsked` is the result of `catchUp`.

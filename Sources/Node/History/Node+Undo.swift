@@ -75,20 +75,22 @@ extension Node {
         let page: [PastRecord] = try await past(
             .changed(after: last), rules.declaration, time, in: columns?.map(\.storedName))
         let now: Int64 = try servingStore.wallMilliseconds
-        let due: [(write: RecordWrite, change: UndoChange)] = page.compactMap { past in
-            guard var write = rules.undoing(past, in: columns, to: time, at: now, as: writer)?.write else { return nil }
+        var undone = UndonePage(next: page.last?.key.id)
+        var writes: [RecordWrite] = []
+        for past in page {
+            guard let change = rules.change(of: past, in: columns, at: now) else { continue }
+            undone.changes.append((past.key.id, change))
+            if let present = past.now { undone.replaced.append(present) }
+            guard !isDryRun, var write = rules.undoing(past, in: columns, to: time, at: now, as: writer)?.write else {
+                continue
+            }
             // The present holder of the key may go only with a later page.
             write.uniqueKey = nil
-            guard let then = past.then else { return columns == nil ? (write, .deleted) : nil }
-            guard let present = past.now else { return (write, .created) }
-            return rules.showsSame(then, present, in: columns) ? nil : (write, .updated)
+            writes.append(write)
         }
         if !isDryRun {
-            for case .refused in try await writeLocally(each: due.map(\.write), by: rules) { throw .undoOvertaken }
+            for case .refused in try await writeLocally(each: writes, by: rules) { throw .undoOvertaken }
         }
-        var undone = UndonePage(changes: due.map { ($0.write.key.id, $0.change) }, next: page.last?.key.id)
-        let written = Set<RowKey>(due.map(\.write.key))
-        undone.replaced = page.filter { written.contains($0.key) }.compactMap(\.now)
         if columns == nil, rules.declaration.timeToLive != nil {
             let migration = RecordMigration(to: rules.declaration, at: now)
             undone.shortenedCount = page.count { $0.shortensLife(at: now) && $0.then.map(migration.extends) == true }
@@ -205,6 +207,11 @@ extension Node {
 }
 
 extension PastRecord {
+    /// For a record that is gone.
+    fileprivate func comesBack(in columns: [CollectionLayout.Column]?, at time: Int64) -> Bool {
+        columns == nil && then?.isAlive(at: time) == true
+    }
+
     fileprivate func shortensLife(at time: Int64) -> Bool {
         guard let end = then?.expiresAtMilliseconds, end > time, let now else { return false }
         return end < now.expiresAtMilliseconds ?? .max
@@ -249,6 +256,15 @@ extension RecordRules {
         return declaration.fields.map(\.column).filter { names.contains($0.name) }
     }
 
+    /// What `undoing` does to the record; `nil`: nothing.
+    fileprivate func change(of past: PastRecord, in columns: [CollectionLayout.Column]?, at now: Int64)
+        -> Node.UndoChange?
+    {
+        guard let present = past.now else { return past.comesBack(in: columns, at: now) ? .created : nil }
+        guard let then = past.then else { return columns == nil ? .deleted : nil }
+        return showsSame(then, present, in: columns) ? nil : .updated
+    }
+
     /// A counter without a value shows 0, and such a set is empty. An undo restores no field with `auto: user`.
     fileprivate func showsSame(_ left: UserRecord, _ right: UserRecord, in columns: [CollectionLayout.Column]?) -> Bool
     {
@@ -281,7 +297,7 @@ extension RecordRules {
     )
         -> WritePlan?
     {
-        guard past.now != nil || columns == nil && past.then?.isAlive(at: now) == true else { return nil }
+        guard past.now != nil || past.comesBack(in: columns, at: now) else { return nil }
         var plan = WritePlan(rules: self, draft: RecordWrite(columns == nil ? .delete : .patch, past.key))
         if let then = past.then, let columns {
             plan.draft.changes.values = columns.map { converting(($0.storedName, then[$0.storedName]), over: past.now) }

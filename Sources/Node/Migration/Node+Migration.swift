@@ -16,8 +16,8 @@ extension Node {
         package var next: String?
     }
 
-    /// The memory that the records of a page take.
-    private static let migrationPageBytes: Int = 16 << 20
+    /// The memory that the records of a page take. A small first page lets the command show its progress early.
+    private static let migrationPageBytes: (first: Int, later: Int) = (2 << 20, 16 << 20)
 
     /// Migrates some records after `last`. The page only selects them: the writer judges each one again.
     /// `notAsked` is the result of `catchUp`.
@@ -42,7 +42,8 @@ extension Node {
             to: rules.declaration, keepsExpiries: keepsExpiries, lacksReplicas: !notAsked.isEmpty,
             at: try servingStore.wallMilliseconds)
         let items: [Item] = try await records(
-            of: rules.declaration.name, after: last, maxBytes: Self.migrationPageBytes)
+            of: rules.declaration.name, after: last,
+            maxBytes: last == nil ? Self.migrationPageBytes.first : Self.migrationPageBytes.later)
         var page = MigratedPage(readCount: items.count, next: items.last?.key.id)
         func count(_ steps: [RecordMigration.Step], of key: RowKey, isChanged: Bool) {
             if isChanged { page.changedCount += 1 }

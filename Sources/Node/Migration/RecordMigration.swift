@@ -35,6 +35,9 @@ final class RecordMigration: WriteResolver {
 
     private struct Target: Sendable {
         let field: FieldDeclaration
+        let storedName: ArraySlice<UInt8>
+        /// `nil` for a counter or a set.
+        let plainType: FieldType?
         let schema: Schema
         let isInKey: Bool
         /// `nil` also for a default that a record without a value shows anyway.
@@ -58,7 +61,9 @@ final class RecordMigration: WriteResolver {
             let value: FieldValue? = field.defaultValue.flatMap(field.value)
             let shows: Bool = field.column.content(of: value ?? .null) != field.column.content(of: .null)
             return Target(
-                field: field, schema: field.schema, isInKey: declaration.key.contains(field.column),
+                field: field, storedName: field.column.storedName,
+                plainType: field.column.kind == .plain ? field.column.type : nil, schema: field.schema,
+                isInKey: declaration.key.contains(field.column),
                 defaultValue: shows ? value : nil)
         }
         timeToLive = declaration.timeToLive
@@ -71,6 +76,9 @@ final class RecordMigration: WriteResolver {
     func steps(for record: UserRecord) -> [Step] {
         var steps: [Step] = []
         for index in targets.indices {
+            // Most fields of most records have a value of their type.
+            let type: FieldType? = record.entries.isEmpty ? record[targets[index].storedName].type : nil
+            guard type == nil || type != targets[index].plainType else { continue }
             let step: Step? = conversion(in: record, to: targets[index]) ?? filling(of: record, targets[index])
             guard let step else { continue }
             let isBarred: Bool = targets[index].isInKey && step.result.isChange

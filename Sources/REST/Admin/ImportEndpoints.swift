@@ -107,8 +107,13 @@ final class ImportEndpoints: Sendable {
             created: forecast.created.count, updated: forecast.updated.count, deleted: forecast.deleted.count)
         var size: JSONValue = .integer(Operation.sharedImportBytes)
         if !consent.isDryRun, !writes.isEmpty || body["totals"] == nil {
-            let isLast: Bool = arguments.text(Operation.Parameter.importRun.name)?.hasSuffix(" last") == true
-            (counts, size) = try await write { try await carryOut(writes, rules, isLast: isLast) }
+            (counts, size) = try await write {
+                if let run = arguments.text(Operation.Parameter.importRun.name) {
+                    await node.prepareImport(
+                        ofCount: writes.count, into: declaration.name, isLast: run.hasSuffix(" last"))
+                }
+                return try await carryOut(writes, rules)
+            }
             log.add(counts, to: declaration.name, by: arguments)
         }
         func examples(_ ids: [String]) -> JSONValue? { consent.isDryRun ? ImportForecast.examples(ids) : nil }
@@ -182,9 +187,9 @@ final class ImportEndpoints: Sendable {
         return (counts, .integer(Operation.maximumImportBytes))
     }
 
-    private func carryOut(_ writes: [RecordWrite], _ rules: RecordRules, isLast: Bool) async throws -> ImportCounts {
+    private func carryOut(_ writes: [RecordWrite], _ rules: RecordRules) async throws -> ImportCounts {
         var counts: ImportCounts = ImportCounts()
-        for (index, outcome) in try await node.writeImported(writes, by: rules, isLast: isLast).enumerated() {
+        for (index, outcome) in try await node.writeLocally(each: writes, by: rules).enumerated() {
             switch outcome {
             case .exists(let holder) where writes[index].action == .sync: throw writes[index].takenKey(by: holder.key)
             case .created: counts.created += 1

@@ -106,9 +106,17 @@ package final class UserRecord: Hashable, Sendable {
 
     /// The values that are not null, by name.
     package var values: [RecordWrite.Value] {
-        var names: [ArraySlice<UInt8>] = fields.shown.map(\.name)
-        if !entries.isEmpty { names = Set(names + entryFieldNames).sorted { $0.lexicographicallyPrecedes($1) } }
-        return names.map { ($0, self[$0]) }.filter { $0.value != .null }
+        guard entries.isEmpty else {
+            let names = Set<ArraySlice<UInt8>>(fields.map(\.name) + entryFieldNames)
+            return names.sorted { $0.lexicographicallyPrecedes($1) }.map { ($0, self[$0]) }.filter { $0.value != .null }
+        }
+        var values: [RecordWrite.Value] = []
+        values.reserveCapacity(fields.count)
+        for index in fields.indices where fields[index].value != .null {
+            let isShown: Bool = index == 0 || fields[index - 1].name.order(to: fields[index].name) != 0
+            if isShown { values.append((fields[index].name, fields[index].value)) }
+        }
+        return values
     }
 
     /// Whether no read tells the two versions apart.

@@ -84,8 +84,13 @@ extension FieldValue.Content {
 
     /// Whether the two are one value, however their JSON is spelled.
     package func isSameValue(as other: Self) -> Bool {
-        if FieldValue(self) == FieldValue(other) { return true }
-        guard case .json(let left) = self, case .json(let right) = other else { return false }
-        return JSONText.comparable(left).utf8.elementsEqual(JSONText.comparable(right).utf8)
+        // Texts are compared byte for byte, which `==` does not do.
+        switch (self, other) {
+        case (.string(let left), .string(let right)): left.utf8.elementsEqual(right.utf8)
+        case (.json(let left), .json(let right)):
+            left.utf8.elementsEqual(right.utf8)
+                || JSONText.comparable(left).utf8.elementsEqual(JSONText.comparable(right).utf8)
+        default: self == other
+        }
     }
 }

@@ -14,6 +14,9 @@ final class TableReader {
     /// The fields from this place on are columns that another program has added.
     private let madeCount: Int
     private let select: Statement
+    /// The standard forms of the row's times. SQLite takes longer for them than for the whole row, and few rows need them.
+    private let standardSQL: String
+    private var standard: PreparedQuery?
 
     /// For an altered table, `present` has the names of its columns in lower case, and `declared` its next fields.
     init(
@@ -30,32 +33,47 @@ final class TableReader {
         }
         let fields: [(place: Int, column: CollectionLayout.Column)] =
             (layout.fields + added).enumerated().filter { isPresent($0.element) }.map { ($0.offset, $0.element) }
-        let terms: [String] = ([.createdAt] + fields.map(\.column)).map {
-            isPresent($0) ? "\($0.quoted), \($0.standardized)" : "NULL, NULL"
+        func select(_ term: (CollectionLayout.Column) -> String) -> String {
+            let terms: [String] = ([.createdAt] + fields.map(\.column)).map { isPresent($0) ? term($0) : "NULL" }
+            return "SELECT \(terms.joined(separator: ", ")) FROM \(layout.quoted) WHERE id = ?1"
         }
         (self.fields, madeCount) = (fields, layout.fields.count)
-        select = try Statement(
-            "SELECT \(terms.joined(separator: ", ")) FROM \(layout.quoted) WHERE id = ?1", beside: other)
+        standardSQL = select(\.standardized)
+        self.select = try Statement(select(\.quoted), beside: other)
     }
 
     /// `nil`: the table has no such row. NULL in an added column is no value that anybody has written, and is left out.
     func row(id: String) throws(StoreError) -> Values? {
-        defer { select.reset() }
+        defer {
+            select.reset()
+            standard?.statement.reset()
+        }
         try select.bind(id, at: 1)
         guard try select.step() else { return nil }
-        let values: [(place: Int, column: CollectionLayout.Column, content: FieldValue.Content)] =
-            fields.enumerated().map { ($1.place, $1.column, content($0 + 1, as: $1.column.type)) }
-            .filter { $0.place < madeCount || $0.content != .null }
-        guard case .timestamp(let created) = content(0, as: .timestamp) else {
+        var hasStandard: Bool = false
+        // A time in a form of the API is read by the API's parser. SQLite knows a few more forms.
+        func content(_ index: Int, as type: FieldType) throws(StoreError) -> FieldValue.Content {
+            let written: FieldValue.Content = select.content(Int32(index), as: type)
+            guard type == .timestamp, case .string = written else { return written }
+            let query: PreparedQuery =
+                if let standard { standard } else { try PreparedQuery(standardSQL, beside: select) }
+            standard = query
+            if !hasStandard {
+                try query.statement.bind(id, at: 1)
+                hasStandard = try query.statement.step()
+            }
+            return query.statement.isNull(Int32(index)) ? written : query.statement.content(Int32(index), as: type)
+        }
+        var values: [(place: Int, column: CollectionLayout.Column, content: FieldValue.Content)] = []
+        values.reserveCapacity(fields.count)
+        for index in fields.indices {
+            let value: FieldValue.Content = try content(index + 1, as: fields[index].column.type)
+            if fields[index].place >= madeCount, value == .null { continue }
+            values.append((fields[index].place, fields[index].column, value))
+        }
+        guard case .timestamp(let created) = try content(0, as: .timestamp) else {
             return Values(createdAt: nil, fields: values)
         }
         return Values(createdAt: created, fields: values)
-    }
-
-    /// A time in a form of the API is read by the API's parser. SQLite knows a few more forms.
-    private func content(_ index: Int, as type: FieldType) -> FieldValue.Content {
-        let written: FieldValue.Content = select.content(Int32(2 * index), as: type)
-        guard type == .timestamp, case .string = written, !select.isNull(Int32(2 * index + 1)) else { return written }
-        return select.content(Int32(2 * index + 1), as: type)
     }
 }

@@ -115,7 +115,18 @@ extension Stamp {
 
 extension UserRecord {
     /// Of all writes that have left a trace in the record.
-    var stamps: [Stamp] { [presence.stamp] + marks + (fields + entries).flatMap { [$0.stamp, $0.life] } }
+    var stamps: [Stamp] {
+        var all: [Stamp] = [presence.stamp] + marks
+        // Most registers are of the create.
+        func add(_ stamp: Stamp) { if stamp != presence.stamp, stamp != all.last { all.append(stamp) } }
+        for registers in [fields, entries] {
+            for index in registers.indices {
+                add(registers[index].stamp)
+                add(registers[index].life)
+            }
+        }
+        return all
+    }
 
     /// Whether the tombstone of a sweep, of this record or of one that it has replaced, can have this time.
     fileprivate func mayHaveSweep(at time: HybridTime) -> Bool {
@@ -126,7 +137,8 @@ extension UserRecord {
     fileprivate func lastLife(upTo time: Int64) -> Stamp { lastCreate(upTo: time) ?? since }
 
     private func lastCreate(upTo time: Int64) -> Stamp? {
-        let lives: [Stamp] = [presence.stamp] + livesOfCreates
+        let isOfOneLife: Bool = entries.isEmpty && fields.indices.allSatisfy { fields[$0].life == presence.stamp }
+        let lives: [Stamp] = [presence.stamp] + (isOfOneLife ? [] : livesOfCreates)
         return lives.filter { $0.isUpTo(time) }.max()
     }
 

@@ -45,7 +45,8 @@ package struct PastRecord: Sendable {
 
     /// Whether a newer version has writes up to that time, which arrived after this was read.
     package func lacksWrites(of newer: UserRecord, upTo time: Int64) -> Bool {
-        SeenWrites(now).unseen(SeenWrites(then).unseen(newer.stamps)).contains { $0.isUpTo(time) }
+        let unread: [Stamp] = SeenWrites(now).unseen(newer.stamps)
+        return !unread.isEmpty && SeenWrites(then).unseen(unread).contains { $0.isUpTo(time) }
     }
 }
 
