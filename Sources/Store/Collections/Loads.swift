@@ -44,7 +44,8 @@ struct Loads {
             loads[collection] ?? Load(beganAt: now, lastAt: now, wasNearlyEmpty: rowCount <= Self.minTableRowCount / 2)
         let defers: Bool =
             mayDefer && !load.defersIndexes && rowCount >= Self.minTableRowCount && (isDrop || load.wasNearlyEmpty)
-        load.lastAt = now
+        // Clients may go on writing to a dropped collection.
+        if isDrop || !load.isDrop { load.lastAt = now }
         load.isDrop = load.isDrop || isDrop
         load.defersIndexes = load.defersIndexes || defers
         loads[collection] = load

@@ -6,8 +6,8 @@ internal import ACSRuntime
 extension Transaction {
     /// A part ends at this `Changes.heldBytes`.
     private static let maxHeldBytes: Int = 40 << 20
-    /// With peers, a part ends at this `Changes.storedBytes`. Its rows leave at once, and have to fit the transport's queue.
-    private static let maxBroadcastBytes: Int = 4 << 20
+    /// It also ends at this `Changes.writtenBytes`. Its rows leave at once, and must not overrun peers or readers of events.
+    private static let maxWrittenBytes: Int = 4 << 20
     /// Upkeep and other programs wait this long at most.
     private static let maxPartDuration: Duration = .seconds(1)
 
@@ -29,7 +29,7 @@ extension Transaction {
     /// Whether memory, peers and disk allow the part to grow.
     private var hasRoomForStep: Bool {
         guard changes.heldBytes < Self.maxHeldBytes, changes.touchedBytes <= RecordWrite.maxTouchedBytes,
-            changes.storedBytes < Self.maxBroadcastBytes || state.gc.state.roster.replicas.count <= 1
+            changes.writtenBytes < Self.maxWrittenBytes
         else { return false }
         guard let room else { return true }
         return room.admitsWrites && !options.savesRoom && changes.tree.count < room.rowsPerTransaction / 2

@@ -30,8 +30,9 @@ extension Transaction {
         var touchedBytes = 0
         /// About the memory that the old and new versions of the changed rows take until the commit is published.
         var heldBytes: Int = 0
-        /// The size of the new versions' encodings.
-        var storedBytes: Int = 0
+        /// The size of the rows that local writes have stored, without the runs of new rows of an import. The node advises
+        /// the size of those requests.
+        var writtenBytes: Int = 0
         var outside = OutsideChanges()
         /// See `Options.suspects`.
         var suspendedIndexes: [ForeignSchema.Object] = []

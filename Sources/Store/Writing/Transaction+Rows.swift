@@ -138,6 +138,7 @@ extension Transaction {
             changes.ended.append(old)
         }
         noteWrite(of: row, over: old?.encoded)
+        changes.writtenBytes += row.bytes.count
         if broadcasts {
             let sent: EncodedRow = maySendDelta(of: row) ? row.withDelta(from: old?.encoded) : row
             changes.local.append(changes.packsRows ? sent.packed : sent)
@@ -255,7 +256,6 @@ extension Transaction {
         changes.visible.note(from: before, to: after, origin: origin, bytes: bytes + entryBytes)
         let fieldCount: Int = (before?.record?.fields.count ?? 0) + (after?.record?.fields.count ?? 0)
         changes.heldBytes += 256 + bytes + entryBytes + fieldCount * MemoryLayout<UserRecord.Field>.stride
-        changes.storedBytes += new?.encoded.bytes.count ?? 0
     }
 }
 
