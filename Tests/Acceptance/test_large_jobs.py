@@ -2,6 +2,7 @@
 
 import concurrent.futures
 import contextlib
+import itertools
 import json
 import pathlib
 import random
@@ -33,6 +34,10 @@ def orders(count):
 def sql(node, statement):
     with contextlib.closing(sqlite3.connect(node.database, timeout=PATIENCE_SECONDS)) as database, database:
         return next(iter(database.execute(statement)), [None])[0]
+
+
+def sizes(node, *tables):
+    return [sql(node, f'SELECT count(*) FROM "{table}"') for table in tables]
 
 
 def written(node):
@@ -77,7 +82,7 @@ def test_an_import_and_a_drop_write_a_few_times_the_file_on_each_node():
         print(f"import {imported / size:.2f}, drop {dropped / size:.2f}")
         assert imported <= 4 * size and dropped <= 3 * size
         for node in nodes:
-            assert [sql(node, f'SELECT count(*) FROM "{table}"') for table in ["orders", "acs_history:orders"]] == [0, 0]
+            assert sizes(node, "orders", "acs_history:orders") == [0, 0]
 
 
 def test_an_idle_node_needs_few_commits_for_each_job(tmp_path):
@@ -137,9 +142,45 @@ def test_a_till_keeps_selling_beside_each_job(tmp_path):
         till.result()
         print(counts)
         await_equal(nodes)
-        assert [(sql(each, "SELECT count(*) FROM sales"), sql(each, "SELECT count(*) FROM orders")) for each in nodes] == [
-            (len(sales), 0)] * 2
+        assert [sizes(each, "sales", "orders") for each in nodes] == [[len(sales), 0]] * 2
         assert min(counts) >= 10
+
+
+def test_a_kill_during_an_import_or_a_drop_costs_no_index_and_is_no_damage(tmp_path):
+    with cluster(2, DECLARATIONS) as nodes:
+        client, numbers = Client(nodes[0]), itertools.count()
+
+        def import_more():
+            records = [{"id": f"{next(numbers):06}", "amount": 7, "note": "tea"} for _ in range(500)]
+            client.expect(200, "POST /admin/import/orders", {"records": records, "force": True}, {"Import-Run": "a"})
+
+        def drop_more():
+            client.expect(200, "POST /admin/collections/orders/drop", {})
+
+        for step in [import_more, drop_more]:
+            def lack_indexes(step=step):
+                step()
+                await_equal(nodes)
+                return all(sql(node, INDEXES) == 0 for node in nodes)
+
+            eventually("both nodes do without the indexes", lack_indexes)
+            backup = tmp_path / f"{step.__name__}.db"
+            command(nodes[0], "backup", backup)
+            command(None, "verify", backup)
+            step()
+            for node in nodes:
+                node.kill()
+            for node in nodes:
+                command(None, "check", node.database)
+                node.start()
+            await_settled(nodes)
+            assert [sql(node, INDEXES) for node in nodes] == [2, 2]
+            [count] = sizes(nodes[0], "orders")
+            assert count > 0
+            for node in nodes:
+                for query in ["amount=7", "q=tea"]:
+                    answer = Client(node).get(f"/api/orders?{query}&limit=1&count=true")
+                    assert answer.headers["X-Total-Count"] == str(count)
 
 
 def test_an_undo_checks_all_pages_at_once_only_if_it_can():
