@@ -17,6 +17,7 @@ struct Study: Sendable, CustomStringConvertible {
     var store: StoreKind = .memory
     var hasSmallPages = false
     var delay: ClosedRange<Duration>?
+    var loss = 0.0
     let measure: @Sendable (World) -> Double
 
     var description: String { "\(mechanism): \(cost)" }
@@ -26,6 +27,7 @@ struct Study: Sendable, CustomStringConvertible {
         (options.nodeCount, options.transport, options.setUpCost) = (nodes, transport, setUpCost)
         (options.store, options.faults.smallPages) = (store, hasSmallPages ? 1 : 0)
         options.faults.delay = delay ?? options.faults.delay
+        options.faults.loss = loss
         options.without = isOff ? [mechanism] : []
         return (1...lastSeed).map { measure(World(options, seed: $0)) }.reduce(0, +)
     }
@@ -37,6 +39,13 @@ struct Study: Sendable, CustomStringConvertible {
             world.cut([7])
             world.run(seconds: 8)
             return Double(world.verdicts?.count { $0.hasFailed && $0.member != 7 } ?? 0)
+        },
+        Study(
+            mechanism: .lossProbes, cost: "seconds of 100 writes to all, with 20 ms and 7 % loss", nodes: 3,
+            delay: .milliseconds(10) ... .milliseconds(11), loss: 0.07
+        ) { world in
+            world.found(0..<3)
+            return (0..<100).map { world.seconds(until: .all, haveCreateOf: "key-\($0)") }.reduce(0, +)
         },
         Study(mechanism: .evictedCallBack, cost: "seconds until an evicted node is back", nodes: 8, lastSeed: 3) {
             world in
@@ -186,5 +195,23 @@ extension World {
     fileprivate func form(within limit: Duration, until isDone: (World) -> Bool = { $0.areSynced && $0.isWhole }) {
         for index in nodes.indices { perform(in: .milliseconds(index)) { $0.start(index) } }
         _ = reach(within: limit, every: .milliseconds(100), isDone)
+    }
+}
+
+extension World {
+    /// Creates a todo on the first node. Returns the time from its commit until the replicas of the concern have confirmed it.
+    func seconds(until concern: WriteConcern, haveCreateOf key: String) -> Double {
+        let request = sessions.nextRequest()
+        var start = now
+        var end: EngineInstant?
+        sessions.answers[request] = { world, _ in
+            start = world.now
+            world.awaitNumber(on: 0) { world, head in
+                world.wait(for: .replicas([concern], upTo: head.head), on: 0) { world, _ in end = world.now }
+            }
+        }
+        write(.create(text: "x"), keys: [key], on: 0, timeToLive: nil, request: request)
+        _ = reach(within: .seconds(10), every: .milliseconds(1)) { _ in end != nil }
+        return ((end ?? now) - start) / .seconds(1)
     }
 }

@@ -31,6 +31,7 @@ extension ReplicationEngine {
         guard waits.hasRequests else { return effects }
         let isSynced: Bool = lifecycle.isSynced(table)
         let demand: Waits.Demand = waits.advance(stored, store, ledger, table, isSynced: isSynced, &effects)
+        for probe in demand.probes { if let effect = own.message(for: probe) { effects.append(effect) } }
         if demand.distantHead > 0 {
             effects += sendToDistant(upTo: demand.distantHead)
             effects += waits.askDistant(for: demand, own: own.id, ledger, table)

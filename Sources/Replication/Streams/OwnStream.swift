@@ -64,6 +64,13 @@ struct OwnStream: Sendable {
         return peers.flatMap { peer in messages.flatMap { sender.send($0, to: peer, table) } }
     }
 
+    /// Sends the message of a probe, if it is kept and small.
+    func message(for probe: LossProbes.Probe) -> ReplicationEffect? {
+        let sizes: ClosedRange<Int> = 1...min(LossProbes.maxMessageBytes, sender.maxMessageBytes)
+        guard let message = recent[probe.head], sizes.contains(message.count) else { return nil }
+        return .send(message, to: probe.peer.address)
+    }
+
     /// Sends a peer the messages that it asks for, always whole, as far as they are kept and the budget allows.
     mutating func answer(
         _ pull: ReplicationMessage.Pull, from peer: PeerAddress, _ table: PeerTable, _ stats: inout ReplicationStats,

@@ -60,7 +60,11 @@ struct Confirmations: Sendable {
     func repeatQuestion(upTo head: UInt64, _ own: StreamID, _ ledger: Ledger, _ table: PeerTable) -> [ReplicationEffect]
     {
         let late: [NodeID] = ledger.replicaIDs.filter { confirmed[$0] ?? 0 < head && !table.star.isDistant($0) }
-        return ReplicationEffect.questions([.init(stream: own, head: askedHead)], own, late, table)
+        return repeatQuestion(to: late, own, table)
+    }
+
+    func repeatQuestion(to nodes: [NodeID], _ own: StreamID, _ table: PeerTable) -> [ReplicationEffect] {
+        ReplicationEffect.questions([.init(stream: own, head: askedHead)], own, nodes, table)
     }
 
     /// Asks the replicas of other sites about this very number. With a look ahead, each would confirm the hub's next batches in vain.

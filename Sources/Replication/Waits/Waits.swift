@@ -23,6 +23,8 @@ struct Waits: Sendable {
         var asks: Bool = false
         /// The last of this node's numbers that the replicas of other sites have to confirm; 0: the hub and its own site will do.
         var distantHead: UInt64 = 0
+        /// The messages of this node to send again.
+        var probes: [LossProbes.Probe] = []
         fileprivate var unconfirmed: UInt64 = 0
         fileprivate var wantsConfirmations: Bool = false
     }
@@ -37,6 +39,7 @@ struct Waits: Sendable {
     private var entries: [Entry] = []
     private var latest = LatestWaits()
     private var confirmations = Confirmations()
+    private var probes = LossProbes()
     private(set) var held = HeldHeads()
     /// See `limit`.
     private var deadline: EngineInstant?
@@ -54,8 +57,7 @@ struct Waits: Sendable {
     var needComparisons: Bool { hasLatest || entries.contains { $0.wait.isCatchUp } }
 
     var nextDeadline: EngineInstant? {
-        guard let nextAsk, let look = latest.nextLook else { return nextAsk ?? latest.nextLook }
-        return min(nextAsk, look)
+        EngineInstant.earlier(EngineInstant.earlier(nextAsk, latest.nextLook), probes.nextDeadline)
     }
 
     var occupancy: [Occupancy] {
@@ -141,6 +143,12 @@ struct Waits: Sendable {
             effects += questions
         } else if isRepetition, demand.unconfirmed > 0 {
             effects += confirmations.repeatQuestion(upTo: demand.unconfirmed, stored.own.stream, ledger, table)
+        }
+        guard configuration.uses(.lossProbes) else { return demand }
+        demand.probes = probes.advance(
+            awaiting: demand.unconfirmed, of: ledger.replicaIDs, confirmed: confirmations.heads, table, at: now)
+        for probe in demand.probes {
+            effects += confirmations.repeatQuestion(to: [probe.peer.nodeID], stored.own.stream, table)
         }
         return demand
     }
@@ -284,6 +292,7 @@ struct Waits: Sendable {
 
     mutating func handle(_ change: PeerTable.Change) {
         confirmations.handle(change)
+        probes.handle(change)
         for node in change.gone { held.forget(node) }
     }
 

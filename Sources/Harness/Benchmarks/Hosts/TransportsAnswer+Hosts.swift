@@ -10,7 +10,7 @@ extension TransportsAnswer {
 
     /// A smaller gain in the round trip disappears beside the commits of a write.
     private static let noticeableMilliseconds: Double = 2
-    /// Below this loss in percent, the repetitions of broadcasts hide it.
+    /// Below this loss in percent, retransmissions hide it.
     private static let noticeableLoss: Double = 10
     /// Nodes commit about this many writes a second, so a higher message rate gains nothing.
     private static let sufficientRate: Double = 5_000

@@ -186,6 +186,8 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case confirmations
     /// A complete walk confirms the writes from before its start, and a request whose messages are lost starts one.
     case confirmingWalks
+    /// A waiting write goes again to a replica whose confirmation takes longer than usual.
+    case lossProbes
     /// Expired records become tombstones.
     case sweep
     /// A sweep waits for a comparison with every replica.
