@@ -23,12 +23,15 @@ package struct Moment: Hashable, Sendable {
     package var nextExpiry: Int64?
     /// Which of the store's records get a longer life.
     package var lifeExtension: LifeExtension
+    /// A number for the commit whose rows are sent before the store has them; `nil`: there is none.
+    package var openCommit: Int?
 
     /// Creates a moment from its parts.
     package init(
         time: EngineInstant, clockMilliseconds: Int64, summary: TreeSummary, cluster: ClusterIdentity,
         gc: GCState = GCState(), tombstoneCount: Int = 0, rescuedCount: Int = 0,
-        damageCount: Int = 0, nextExpiry: Int64? = nil, lifeExtension: LifeExtension = .ofNoRecords
+        damageCount: Int = 0, nextExpiry: Int64? = nil, lifeExtension: LifeExtension = .ofNoRecords,
+        openCommit: Int? = nil
     ) {
         self.time = time
         self.clockMilliseconds = clockMilliseconds
@@ -40,5 +43,6 @@ package struct Moment: Hashable, Sendable {
         self.damageCount = damageCount
         self.nextExpiry = nextExpiry
         self.lifeExtension = lifeExtension
+        self.openCommit = openCommit
     }
 }

@@ -54,6 +54,8 @@ package final class SteppedStore {
     package var cluster: ClusterIdentity { opened.rows.shared.cluster }
     /// See `Store.gc`.
     package var gc: (state: GCState, tombstoneCount: Int) { opened.rows.shared.gc }
+    /// See `Store.ReplicaState`.
+    package var openCommit: Int? { opened.rows.shared.replicaState.openCommit }
     /// See `Store.committed`.
     package var committed: BatchQueue<EncodedRow> { opened.committed }
 
@@ -67,7 +69,9 @@ package final class SteppedStore {
 
     /// A row as the database has it, which may be a tombstone. Not to be called while a transaction is being made.
     package func row(_ key: RowKey) throws(StoreError) -> EncodedRow? {
-        try opened.core.database.rows.load(key)?.encoded
+        // The writer's connection would show the rows of its open commit.
+        let rows: RowTables = opened.core.hasSent ? try RowTables(on: reader.connection) : opened.core.database.rows
+        return try rows.load(key)?.encoded
     }
 
     /// See `Store.rebuild`.
@@ -220,7 +224,7 @@ package final class SteppedStore {
         opened.queue.submit(request)
     }
 
-    // MARK: Upkeep. Not to be called while a transaction is being made.
+    // MARK: Upkeep. Not to be called while a transaction is being made, or is an `openCommit`.
 
     /// See `Store.upkeepStatus`. A simulation lasts minutes, so its scrub never rests.
     package var upkeepStatus: UpkeepSchedule.Status {
@@ -288,10 +292,16 @@ package final class SteppedStore {
     }
 
     /// Makes the transaction under way durable. Its requests are answered within this call.
-    package func commitTransaction() {
+    ///
+    /// With `pausesAfterSending`, one that sends its rows early stays the `openCommit`, and needs a second call.
+    package func commitTransaction(pausesAfterSending: Bool = false) {
         let work = batch
+        if !work.isEmpty, !opened.core.hasSent {
+            opened.core.processUntilSent(work)
+            if pausesAfterSending, opened.core.hasSent { return }
+        }
         batch = []
-        if !work.isEmpty { opened.core.process(work) }
+        opened.core.commitSent(work)
         opened.queue.noteFinished()
     }
 

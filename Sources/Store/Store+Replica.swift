@@ -20,6 +20,8 @@ extension Store {
         package let nextSweep: Int64?
         /// See `Store.extendLives`.
         package let lifeExtension: LifeExtension
+        /// A number for the commit whose rows have entered `Store.committed`, and are not stored yet: see `EarlySending`.
+        package let openCommit: Int?
     }
 
     /// Read from memory in one step. An older root with a newer `damageCount` would pass for the repair of the damage.

@@ -71,6 +71,8 @@ package struct StoreConfiguration: Sendable {
     package var hasAudit = true
     /// Whether a write first takes over a waiting edit of its record. Only the simulator turns this off.
     package var takesEditFirst: Bool = true
+    /// Only the simulator changes this.
+    package var earlySending = EarlySending()
     /// The file system that holds the file.
     package var files: any FileSystem = SystemFiles()
     /// Makes the id of a new database.

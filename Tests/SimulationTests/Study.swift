@@ -47,6 +47,14 @@ struct Study: Sendable, CustomStringConvertible {
             world.found(0..<3)
             return (0..<100).map { world.seconds(until: .all, haveCreateOf: "key-\($0)") }.reduce(0, +)
         },
+        Study(
+            mechanism: .earlySending, cost: "seconds that 30 writes on slow disks wait for a majority after their sync",
+            nodes: 3, store: .sqlite
+        ) { world in
+            world.found(0..<3)
+            for node in world.nodes { node.disk.slowUntil = world.now + .seconds(600) }
+            return (0..<30).map { world.seconds(until: .majority, haveCreateOf: "key-\($0)") }.reduce(0, +)
+        },
         Study(mechanism: .evictedCallBack, cost: "seconds until an evicted node is back", nodes: 8, lastSeed: 3) {
             world in
             world.found(0..<8)

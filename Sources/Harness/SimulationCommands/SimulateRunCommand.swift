@@ -161,6 +161,7 @@ struct SimulateRunCommand: AsyncParsableCommand {
             (stats.rescued, "rescued"), (stats.disputes, "disputes"), (stats.rebuiltDeltas, "deltas"),
             (stats.mismatchedDeltas, "mismatches"),
         ]
+        if stats.earlyCommits > 0 { counts.append((stats.earlyCommits, "early commits")) }
         if stats.attachments > 0 { counts.append((stats.attachments, "attachments")) }
         let list = counts.map { "\($0.count) \($0.noun)" }.joined(separator: ", ")
         let padding = String(repeating: "0", count: 16 - trace.count)

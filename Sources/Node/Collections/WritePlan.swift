@@ -66,6 +66,14 @@ package struct WritePlan: WriteResolver {
         return write
     }
 
+    /// See `WriteResolver`.
+    package var writesEachRepeat: Bool {
+        switch update {
+        case .asNew, .merge: precondition == nil
+        case .replace, .imported, .converted, .differing: false
+        }
+    }
+
     /// Leaves the expiry of an existing record as it is.
     package mutating func keepExpiry() {
         draft.renewal = .never

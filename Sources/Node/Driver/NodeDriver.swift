@@ -176,7 +176,8 @@ package actor NodeDriver {
         return Moment(
             time: time, clockMilliseconds: wall, summary: state.summary, cluster: state.cluster,
             gc: state.gc, tombstoneCount: state.tombstoneCount, rescuedCount: state.rescuedCount,
-            damageCount: state.damageCount, nextExpiry: state.nextSweep, lifeExtension: state.lifeExtension)
+            damageCount: state.damageCount, nextExpiry: state.nextSweep, lifeExtension: state.lifeExtension,
+            openCommit: state.openCommit)
     }
 
     /// Hands one input to the core, and awaits the merges that it asks for.

@@ -3,6 +3,13 @@
 package protocol WriteResolver: Sendable {
     /// Gives the write its final values, or throws its refusal. `living` is `nil` if there is no such record.
     func resolve(_ write: inout RecordWrite, over living: EncodedRow?) throws
+    /// Whether the write also stamps its values over a record that it has written before.
+    var writesEachRepeat: Bool { get }
+}
+
+extension WriteResolver {
+    /// The safe answer: the write then leaves only after its sync.
+    package var writesEachRepeat: Bool { false }
 }
 
 /// The error of a `WriteResolver`, on its way back to the caller. Each equals only itself.

@@ -117,7 +117,7 @@ package struct ReplicationConfiguration: Hashable, Sendable {
         case turns, savedVisits, offlineStarts
         case deltas, recentRoots, startLimit, quietReceivers, wholeBatches, copyHold, lifeHold
         case floorDoubt, copyWatch, firstPeer, emptyStart, bulkLoad, resume, loneLoad
-        case backfill, storeBackoff, secondPass, lossProbes
+        case backfill, storeBackoff, secondPass, lossProbes, storedHead
         case tokenWait, tokenWalks, catchUp, confirmations, sweep, sweepProof, clockHold, comparedUntil
         case knownCluster, wholeLoad, firstMeeting, earlierStarts, fragments, confirmingWalks
         case hubForwarding, hubDoubts, hubFallback, hubBypass, batchCommits, repeatedHeads, overdueBatches

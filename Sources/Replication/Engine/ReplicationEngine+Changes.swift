@@ -8,6 +8,15 @@ extension ReplicationEngine {
 
     // MARK: Own commits
 
+    /// Call this before each input. `commit`: a number for the one whose rows `committed` may get before the store has
+    /// them; `nil`: there is none.
+    package mutating func noteOpenCommit(_ commit: Int?, at now: EngineInstant) {
+        guard own.note(openCommit: configuration.uses(.storedHead) ? commit : nil) else { return }
+        ledger.unshared.noteOwnSync(at: now)
+        // The heartbeat after the burst may have gone out during a slow sync, with the earlier head.
+        own.heartbeats.hasten(to: now + configuration.tailHeartbeatDelay)
+    }
+
     /// Clients have committed these rows here: sends them to all peers.
     package mutating func committed(_ rows: [EncodedRow], at now: EngineInstant) -> [Effect] {
         guard !rows.isEmpty else { return [] }
@@ -23,7 +32,8 @@ extension ReplicationEngine {
         if !rows.allSatisfy(\.isResent) {
             // A receipt belongs to the write beside it.
             let count: Int = rows.count { !$0.isResent && !Receipt.isKey($0.key) }
-            ledger.unshared.noteCommit(rowCount: max(1, count), head: own.head, at: now)
+            ledger.unshared.noteCommit(
+                rowCount: max(1, count), head: own.head, isStored: own.storedHead == own.head, at: now)
         }
         // A heartbeat tells the head soon, in case the last message of a burst is lost.
         own.heartbeats.hasten(to: now + configuration.tailHeartbeatDelay)

@@ -63,7 +63,8 @@ extension ReplicationEngine {
         -> ReplicationMessage.Heartbeat
     {
         ReplicationMessage.Heartbeat(
-            stream: own.id, head: own.head, summary: store.summary, isReady: lifecycle.isActive, isSynced: isSynced,
+            stream: own.id, head: own.storedHead, summary: store.summary, isReady: lifecycle.isActive,
+            isSynced: isSynced,
             isBlank: lifecycle.isBlank, missesNodes: !lifecycle.isProved && ledger.misses(.unreached),
             replicaSum: toldReplicaSum, witness: isWitness(at: now) ? table.membersSum : nil,
             cluster: own.cluster.unfounded, others: others, gcDigest: store.gc.shortDigest, report: hubReport(at: now))

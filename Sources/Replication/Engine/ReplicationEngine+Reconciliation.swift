@@ -14,7 +14,7 @@ extension ReplicationEngine {
                 backfill.begin(with: node, report)
             }
             var baseline = ActiveReconciliation.Baseline(
-                stream: streams[node]?.extent, edits: store.edits, ownHead: own.head)
+                stream: streams[node]?.extent, edits: store.edits, ownHead: own.storedHead)
             guard isWanted || waits.needComparisons else { return baseline }
             baseline.isComparison = true
             baseline.offeredMilliseconds = ledger.least(\.wallMilliseconds) { $0 != node }
@@ -181,7 +181,8 @@ extension ReplicationEngine {
     mutating func storedHeads(for node: NodeID, at now: EngineInstant) -> [ReplicationMessage.StreamHead] {
         let getsAll: Bool = table.count <= configuration.maxHeads || !table[report: node].isReady || table.star.isHub
         let origins: [NodeID]? = getsAll ? peers.map(\.nodeID) : nil
-        return [ownHead] + streams.headsToTell(of: origins, ledger, using: &generator, at: now)
+        let stored = ReplicationMessage.StreamHead(stream: own.id, head: own.storedHead)
+        return [stored] + streams.headsToTell(of: origins, ledger, using: &generator, at: now)
     }
 
     // MARK: Ending

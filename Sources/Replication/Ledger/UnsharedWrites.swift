@@ -12,8 +12,9 @@ package struct UnsharedWrites: Sendable {
     package private(set) var hasCompared: Bool = false
     private var written: Int = 0
     private var shared: Int = 0
-    /// The unshared commits, each with the stream's head and with `written` after it.
-    private var commits: Deque<(head: UInt64, written: Int, at: EngineInstant)> = []
+    /// The unshared commits, each with the stream's head and with `written` after it. One that still syncs has no time, since
+    /// no comparison covers it.
+    private var commits: Deque<(head: UInt64, written: Int, at: EngineInstant?)> = []
     private var progressAt: EngineInstant = .zero
     private var uncountedAt: EngineInstant?
 
@@ -28,11 +29,19 @@ package struct UnsharedWrites: Sendable {
         count > 0 && now - progressAt > Self.usualDelay + pause
     }
 
-    mutating func noteCommit(rowCount: Int, head: UInt64, at now: EngineInstant) {
+    mutating func noteCommit(rowCount: Int, head: UInt64, isStored: Bool, at now: EngineInstant) {
         if count == 0 { progressAt = now }
         written += rowCount
         if commits.count == Self.limit { commits.removeFirst() }
-        commits.append((head, written, now))
+        commits.append((head, written, isStored ? now : nil))
+    }
+
+    /// This node's store has all commits so far.
+    mutating func noteOwnSync(at now: EngineInstant) {
+        for index in commits.indices.reversed() {
+            guard commits[index].at == nil else { return }
+            commits[index].at = now
+        }
     }
 
     /// Some commits are missing from `count`.
@@ -60,6 +69,7 @@ package struct UnsharedWrites: Sendable {
     mutating func noteCompared(asOf instant: EngineInstant, at now: EngineInstant) {
         hasCompared = true
         if let uncountedAt, uncountedAt <= instant { self.uncountedAt = nil }
-        if let last = commits.last(where: { $0.at <= instant }) { noteStored(upTo: last.head, at: now) }
+        guard let last = commits.last(where: { $0.at.map { $0 <= instant } == true }) else { return }
+        noteStored(upTo: last.head, at: now)
     }
 }

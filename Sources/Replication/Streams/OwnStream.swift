@@ -9,6 +9,8 @@ struct OwnStream: Sendable {
     var heartbeats = HeartbeatTimer()
     /// The last number given.
     private(set) var head: UInt64 = 0
+    /// The commit whose rows leave before the store has them, and the head before any of them.
+    private var open: (commit: Int, after: UInt64)?
     private var recent: RecentChanges
     /// The bytes sent for pulls in the current second, to all peers together. A forged request of 27 bytes would send its
     /// victim 64 messages.
@@ -23,6 +25,18 @@ struct OwnStream: Sendable {
     }
 
     var recentBytes: Int { recent.bytes }
+
+    /// The number up to which the store has this stream. Only this one may be told beside a root or a reconciliation.
+    /// Otherwise a peer that has missed a message would take it for repaired, and confirm it.
+    var storedHead: UInt64 { open?.after ?? head }
+
+    /// See `ReplicationEngine.noteOpenCommit`. Returns whether the `storedHead` has moved.
+    mutating func note(openCommit commit: Int?) -> Bool {
+        guard commit != open?.commit else { return false }
+        let before: UInt64 = storedHead
+        open = commit.map { ($0, head) }
+        return storedHead != before
+    }
 
     /// Packs the rows into messages with the next numbers, each as full as the transport allows. A larger row gets a
     /// message of its own, and so does a larger batch if that message has at most `maxBatchBytes`. A batch beyond that

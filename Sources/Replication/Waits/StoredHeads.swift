@@ -3,10 +3,12 @@ internal import Transport
 /// How far the store has each stream at one moment. Tokens and write concern ask this, since timestamps could not answer
 /// it: a corrected clock goes back.
 struct StoredHeads {
+    /// The last number that this node has sent.
     let own: ReplicationMessage.StreamHead
     let now: EngineInstant
     /// A node holds nothing before it is open.
     let isOpen: Bool
+    private let ownStored: UInt64
     private let followed: FollowedStreams
     private let firstUnmerged: [StreamID: UInt64]
     private let passedOver: Ledger.PassedOver?
@@ -16,6 +18,7 @@ struct StoredHeads {
         self.own = ReplicationMessage.StreamHead(stream: own.id, head: own.head)
         self.now = now
         self.isOpen = isOpen
+        ownStored = own.storedHead
         followed = streams.followed
         firstUnmerged = streams.merges.firstUnmerged
         passedOver = ledger.passedOver
@@ -25,7 +28,7 @@ struct StoredHeads {
     /// up to the first gap or unfinished merge, and what reconciliations have brought beyond that.
     func head(of stream: StreamID, _ reconciled: HeldHeads) -> UInt64 {
         guard isOpen else { return 0 }
-        if stream == own.stream { return own.head }
+        if stream == own.stream { return ownStored }
         if stream == own.stream.wholeStore { return now.nanoseconds }
         if stream.origin == own.stream.origin { return stream.broadcasts.start < own.stream.start ? .max : 0 }
         guard passedOver?.concerns(stream.origin) != true else { return reconciled[stream] }

@@ -20,6 +20,8 @@ final class SharedIndex: @unchecked Sendable {
     private var earliestExpiry: Int64?
     private var earliestSweep: Int64?
     private var lastBulkKey: RowKey?
+    /// The commits that were sent before their sync, and whether the last one is still open.
+    private var early: (count: Int, isOpen: Bool) = (0, false)
     /// The end of the bulk load was asked for. No other one begins.
     let isBulkLoadOver: AtomicFlag = AtomicFlag()
     /// No batch of a backfill has come since that was last asked for.
@@ -96,9 +98,16 @@ final class SharedIndex: @unchecked Sendable {
             Store.ReplicaState(
                 summary: index.tree.summary, cluster: ownCluster, gc: replicaGC.state, tombstoneCount: tombstoneCount,
                 rescuedCount: rescued, damageCount: damage.last - damage.first,
-                nextSweep: earliestSweep, lifeExtension: lives.update { $0.lifeExtension })
+                nextSweep: earliestSweep, lifeExtension: lives.update { $0.lifeExtension },
+                openCommit: early.isOpen ? early.count : nil)
         }
     }
+
+    /// See `Store.ReplicaState.openCommit`. `apply` ends it together with the change of the root.
+    func beginEarlyCommit() { lock.withLock { early = (early.count + 1, true) } }
+
+    /// That commit has failed.
+    func endEarlyCommit() { lock.withLock { early.isOpen = false } }
 
     var topSums: TopSums {
         lock.withLock {
@@ -118,6 +127,7 @@ final class SharedIndex: @unchecked Sendable {
     func apply(_ changes: [RowChange], _ replicaGC: ReplicaGC, rescuedCount: Int?, spoiltCount: Int) {
         lock.withLock {
             self.replicaGC = replicaGC
+            early.isOpen = false
             spoilt = spoiltCount
             rescued = rescuedCount ?? rescued
             for change in changes { index.apply(change) }

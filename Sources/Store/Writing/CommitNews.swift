@@ -43,6 +43,19 @@ struct CommitNews {
         if isOnlyRows, shared.tableWork.value.editCount > 0 { unreported.value = all } else { onOutsideChanges(all) }
     }
 
+    /// Queues the local rows of a transaction that is not committed yet, and takes them out of its news.
+    func sendEarly(_ item: inout Item) {
+        // In this order, whoever takes the rows also finds their commit open.
+        shared.beginEarlyCommit()
+        send(exchange(&item.changes.local, with: []))
+    }
+
+    private func send(_ rows: [EncodedRow]) {
+        guard !rows.isEmpty else { return }
+        committed.append(rows)
+        shared.committedRows.add(rows.count)
+    }
+
     func publish(_ item: Item) {
         shared.tableWork.value = item.tableWork
         if item.changes.reloaded != nil || item.cluster != shared.cluster {
@@ -62,10 +75,7 @@ struct CommitNews {
         if !item.changes.tree.isEmpty {
             onCommit(CommitReport(rowCount: item.changes.tree.count, duration: item.duration))
         }
-        if !item.changes.local.isEmpty {
-            committed.append(item.changes.local)
-            shared.committedRows.add(item.changes.local.count)
-        }
+        send(item.changes.local)
         var visible: ItemChanges = item.changes.visible
         if item.changes.reloaded != nil { for kind in [RowKey.Kind.todo, .record] { visible.reset(kind) } }
         if !visible.isEmpty { onChanges(visible) }

@@ -6,6 +6,8 @@ extension Transaction {
         var tree: [RowChange] = []
         /// Rows that local writes changed, in order.
         var local: [EncodedRow] = []
+        /// Those of them whose requests allow `EarlySending`.
+        var earlyCount: Int = 0
         /// The rows whose lives local writes have ended.
         var ended: [RowHeader] = []
         /// See `WriterContext.compactions`.

@@ -20,6 +20,8 @@ struct Transaction {
         var rebuilt: [DerivedPart] = []
         /// Whether the transaction repairs damage. Further damage then starts no other repair.
         var isRepair: Bool = false
+        /// Whether the caller can do without a second try, and calls `WriterCore.commitSent`.
+        var allowsEarlySending: Bool = false
     }
 
     /// The file as the transaction has found it.
@@ -83,32 +85,38 @@ struct Transaction {
         state.tableWork.hasBuilds = hasBuilds
     }
 
-    /// Stores what differs from the `committed` state, and makes the transaction durable.
-    mutating func commit(over committed: WriterState, _ shared: SharedIndex) throws(StoreError) -> CommitNews.Item {
+    /// Stores what differs from the `committed` state. Only `commit` remains.
+    mutating func prepareCommit(over committed: WriterState, _ shared: SharedIndex) throws(StoreError)
+        -> CommitNews.Item
+    {
         try state.tree.note(changes.tree, of: state.cluster, database)
         try GCRecord.write(state.gc.state, over: committed.gc.state, database.connection)
-        var news: CommitNews.Item = try news(shared)
+        let news: CommitNews.Item = try news(shared)
         _ = context.clock.reserve()
         let bound: HybridTime = context.clock.bound
         if bound != database.clockBound.durable || options.readsAllRows { try database.clockBound.store(bound) }
         try database.checkLogLength()
         if let room { try database.checkRoomForCommit(after: room, logBytes: start.logBytes) }
+        return news
+    }
+
+    /// Makes the transaction durable, and completes its `news`.
+    func commit(_ news: inout CommitNews.Item, over committed: WriterState, _ shared: SharedIndex) throws(StoreError) {
         changes.conflicts?.forEach { if $1 { shared.conflictIndex.insert($0) } }
         try database.commit.run()
         changes.conflicts?.forEach { if !$1 { shared.conflictIndex.remove($0) } }
         if changes.reloaded != nil { shared.conflictIndex.readAnew() }
         if context.configuration.needsSyncOfPromises, makesPromise(over: committed) { database.syncLog() }
-        database.clockBound.durable = bound
+        database.clockBound.durable = context.clock.bound
         database.dataVersion.known = start.dataVersion
         context.compactions.note(changes.compactions)
         if state.receiptCount != committed.receiptCount { shared.receiptCount.value = state.receiptCount }
         news.nextCompaction = context.compactions.earliest
         news.duration = .now - start.time
-        return news
     }
 
     /// Whether peers will rely on more than the rows: that no stamp is given again, or on what a round was told.
-    private func makesPromise(over committed: WriterState) -> Bool {
+    func makesPromise(over committed: WriterState) -> Bool {
         context.clock.bound != database.clockBound.durable || state.cluster != committed.cluster
             || GCState.Part.allCases.contains {
                 // That part goes back together with the deletes that it stands for.

@@ -20,7 +20,9 @@ struct WriteRequest<Value: Sendable>: Sendable {
 
     static func todo(_ write: TodoWrite) throws(StoreError) -> Self where Value == TodoOutcome {
         Self(bytes: try bytes(of: write), needsRoom: write.action != .delete) { (transaction) throws(StoreError) in
-            try transaction.write(write)
+            let start: Int = transaction.changes.local.count
+            defer { transaction.noteRows(from: start, of: write) }
+            return try transaction.write(write)
         }
     }
 
@@ -37,7 +39,9 @@ struct WriteRequest<Value: Sendable>: Sendable {
         let needsRoom: Bool = mode != .dryRun && writes.indices.contains { writes[$0].action != .delete }
         return Self(bytes: writes.indices.reduce(0) { $0 + writes[$1].bytes }, needsRoom: needsRoom) {
             (transaction) throws(StoreError) in
+            let start: Int = transaction.changes.local.count
             let outcomes: [RecordOutcome] = try transaction.write(writes, mode: mode, key: key)
+            transaction.noteRows(from: start, of: writes, mode: mode, key: key)
             return transaction.changes.packsRows ? outcomes.map { $0.packed } : outcomes
         }
     }

@@ -36,7 +36,9 @@ extension WriterCore {
                     return value
                 }
                 options.readsAllRows = true
+                options.allowsEarlySending = false
             } catch {
+                options.allowsEarlySending = false
                 if error.isDamage, !hasMetDamage {
                     guard !options.isRepair, damageReadings.isDue() else { throw error.lasting }
                     hasMetDamage = true

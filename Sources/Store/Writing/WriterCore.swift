@@ -16,6 +16,8 @@ final class WriterCore {
     var damageReadings = DamageReadings()
     /// Another program has written, and the rows could not be read since. No request can be carried out.
     private(set) var isUnreadable = false
+    /// The open transaction whose rows have gone to the peers, until `commitSent`.
+    private var sent: (transaction: Transaction, news: CommitNews.Item)?
     private var recovery: FileRecovery
     /// SQLite's count of changed rows, and the disk space, at the disk's last fault; `nil`: that fault is over.
     private var atFailure: (changeCount: Int32, level: DiskSpace.Level)?
@@ -32,9 +34,12 @@ final class WriterCore {
     }
 
     var path: String { database.files.path }
+    /// Whether `commitSent` is due.
+    var hasSent: Bool { sent != nil }
 
     /// The stages of each transaction. Returns `nil` if it has to run again, and read all rows. Unless it returns a value,
-    /// nothing has changed, except the clock after a disk error. Only `transact` calls this.
+    /// nothing has changed, except the clock after a disk error. Only `transact` calls this. It leaves a transaction
+    /// open whose rows it has sent early.
     func attempt<Value>(_ options: Transaction.Options, _ body: (inout Transaction) throws(StoreError) -> Value)
         throws(StoreError) -> Value?
     {
@@ -59,11 +64,13 @@ final class WriterCore {
             let value: Value = try body(&transaction)
             try transaction.finishDerivedData(news.shared)
             try transaction.restoreForeignIndexes()
-            let item: CommitNews.Item = try transaction.commit(over: committed, news.shared)
-            // An assignment would copy the state once more.
-            swap(&state, &transaction.state)
-            news.publish(item)
-            database.checkpointAfterCommit()
+            var item: CommitNews.Item = try transaction.prepareCommit(over: committed, news.shared)
+            if options.allowsEarlySending, transaction.maySendEarly(over: committed) {
+                news.sendEarly(&item)
+                sent = (transaction, item)
+            } else {
+                try commit(&transaction, &item)
+            }
             return value
         } catch {
             database.rollBack(after: error)
@@ -71,6 +78,14 @@ final class WriterCore {
             if DiskFault(error) != .failing { context.clock = clock }
             throw error
         }
+    }
+
+    private func commit(_ transaction: inout Transaction, _ item: inout CommitNews.Item) throws(StoreError) {
+        try transaction.commit(&item, over: state, news.shared)
+        // An assignment would copy the state once more.
+        swap(&state, &transaction.state)
+        news.publish(item)
+        database.checkpointAfterCommit()
     }
 
     /// Works until the queue is closed and empty, then leaves a database without a log.
@@ -103,22 +118,23 @@ final class WriterCore {
     /// Writes `work` in one transaction, publishes the changes, and answers. If a part of the work causes a failure,
     /// the work is split into several transactions.
     func process(_ work: [WriteQueue.Work]) {
+        processUntilSent(work)
+        commitSent(work)
+    }
+
+    /// The first step of `process`. It is the only one unless `hasSent`.
+    func processUntilSent(_ work: [WriteQueue.Work]) {
         if case .chore(let chore) = work.first { return chore.run(self) }
         lookForRoom(for: work)
         do throws(StoreError) {
-            try transact { (transaction) throws(StoreError) in for piece in work { try piece.run(&transaction) } }
+            try transact(Transaction.Options(allowsEarlySending: true)) { (transaction) throws(StoreError) in
+                for piece in work { try piece.run(&transaction) }
+            }
             // The commit stands, but it may lie behind a gap in the log.
             if context.configuration.synchronous == .normal, let error = database.vitals.syncFailure.value {
                 throw error
             }
-            if room?.admitsWrites == false { noteFailure(.diskFull(path: path)) } else { noteSuccess() }
-            for piece in work {
-                // The rows are stored whatever happens here, and each repair tries again.
-                if case .merge(let request, _) = piece, request.endsBackfill { try? endBackfillIfDue() }
-                piece.answer()
-            }
-            saveTreeIfDue()
-            database.checkpointAfterAnswers()
+            if !hasSent { answer(work) }
         } catch {
             // One request must not make the others fail, nor cost each of them a transaction.
             if work.count > 1, !error.concernsAllRequests, !isUnreadable {
@@ -130,6 +146,33 @@ final class WriterCore {
                 fail(work, with: error)
             }
         }
+    }
+
+    /// The second step of `process`. Nothing runs again after a failure, since it could get other stamps or be refused. The
+    /// clock keeps the stamps that peers have.
+    func commitSent(_ work: [WriteQueue.Work]) {
+        guard var (transaction, item) = sent.take() else { return }
+        do throws(StoreError) { try commit(&transaction, &item) } catch {
+            database.rollBack(after: error)
+            news.shared.endEarlyCommit()
+            recovery.saveAtOnce(database)
+            noteFailure(error)
+            let told: StoreError = context.configuration.earlySending.error(afterSending: error, path: path)
+            for piece in work { piece.fail(told) }
+            return
+        }
+        answer(work)
+    }
+
+    private func answer(_ work: [WriteQueue.Work]) {
+        if room?.admitsWrites == false { noteFailure(.diskFull(path: path)) } else { noteSuccess() }
+        for piece in work {
+            // The rows are stored whatever happens here, and each repair tries again.
+            if case .merge(let request, _) = piece, request.endsBackfill { try? endBackfillIfDue() }
+            piece.answer()
+        }
+        saveTreeIfDue()
+        database.checkpointAfterAnswers()
     }
 
     /// No write is refused because the disk was full a moment ago.

@@ -91,7 +91,8 @@ protocol NodeDatabase: Replica, AnyObject {
     var isBusy: Bool { get }
     /// Begins a transaction with at most this much work. `false` where none waits.
     func beginTransaction(_ size: TransactionSize) -> Bool
-    /// Makes the transaction under way durable, and gives the result of each piece of its work.
+    /// Makes the transaction under way durable, and gives the result of each piece of its work. One that becomes the
+    /// `SQLiteDatabase.openCommit` gives none, and needs a second call.
     func commitTransaction(at wall: WallReading) -> [DatabaseResult]
 
     /// See `Store.watchDisk`; the transaction under way hangs. Gives the work that has failed for that reason.
@@ -203,6 +204,8 @@ struct ClientWrite: Sendable {
     var request: UInt64?
     /// What the write also does to the counter and the set of each record.
     var tally: Tally?
+    /// See `Faults.plainRecords`.
+    var isPlain: Bool = false
     /// See `RecordWrite.maxContentBytes`.
     var maxContentBytes: Int?
     /// The whole write, in place of `kind`.
@@ -221,19 +224,23 @@ struct ClientWrite: Sendable {
     var recordWrites: [RecordWrite] {
         if let record { return [record] }
         if let keyed { return keyed.writes }
+        let hasGeneratedID: Bool = isPlain && Things.isCreatedOnce(key)
+        // Sessions and stories rely on the 409 of a create.
+        let isUpsert: Bool = tally?.isUpsert ?? (isPlain && !hasGeneratedID && request == nil)
         let action: RecordWrite.Action =
             switch kind {
-            case .create: tally?.isUpsert == true ? .upsert : .create
+            case .create: isUpsert ? .upsert : .create
             case .update: .patch
             case .delete: .delete
             }
         return (batch.isEmpty ? [key] : batch).map { key in
             var write = RecordWrite(action, Things.key(key), Things.values(of: self))
+            write.hasGeneratedID = hasGeneratedID
             write.timeToLive = timeToLive
             write.maxContentBytes = maxContentBytes
             if declaration.hasCompleted { write.defaults = [(Things.completed, FieldValue(.boolean(false)))] }
             tally?.add(to: &write.changes)
-            if tally != nil, Things.isLarge(key) { write.defaults.append(Things.notes) }
+            if tally != nil || isPlain, Things.isLarge(key) { write.defaults.append(Things.notes) }
             return write
         }
     }

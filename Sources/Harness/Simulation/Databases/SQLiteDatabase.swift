@@ -158,6 +158,7 @@ final class SQLiteDatabase: NodeDatabase {
             let keys: [RowKey] = changes[.record]?.compactMap { ($0.new ?? $0.old)?.key }.filter(Conflict.isKey) ?? []
             conflictKeys.update { $0 += keys.map(\.text) }
         }
+        configuration.earlySending.disabled = Set(without.compactMap { EarlySending.Switch(rawValue: $0.rawValue) })
         configuration.hasAudit = !without.contains(.audit)
         configuration.takesEditFirst = !without.contains(.editFirst)
         // The tree is saved often, so that crashes, full disks and flipped bits meet it.
@@ -171,7 +172,11 @@ final class SQLiteDatabase: NodeDatabase {
         if case .after(let changes) = rest { disk.endProcess(after: changes) }
         switch (end, rest) {
         case (.closed, _): store?.close()
-        case (_, .notBegun): break
+        case (_, .notBegun) where openCommit == nil: break
+        case (_, .notBegun):
+            // Peers may have these writes, so the checkers have to learn of them.
+            disk.endProcess(after: 0)
+            store?.commitTransaction()
         case (_, .whole), (_, .after): store?.commitTransaction()
         }
         // The connections must not close first: SQLite would tidy up the files.
@@ -210,6 +215,8 @@ final class SQLiteDatabase: NodeDatabase {
     var nextExpiry: Int64? { store?.nextSweep }
     var lifeExtension: LifeExtension { store?.lifeExtension ?? .ofNoRecords }
     var isBulkLoading: Bool { store?.isBulkLoading == true }
+    /// See `Moment.openCommit`.
+    var openCommit: Int? { store?.openCommit }
     /// See `VirtualDisk.writtenBytes`.
     var writtenBytes: Int { disk.writtenBytes }
 
@@ -291,6 +298,7 @@ final class SQLiteDatabase: NodeDatabase {
     /// Lets the store of the running process do upkeep, which may repair rows.
     func keepUp(at wall: WallReading, _ body: (SteppedStore) throws(StoreError) -> Void) throws(StoreError) {
         guard let store else { return }
+        precondition(openCommit == nil, "upkeep runs within a commit")
         self.wall.value = wall
         let before = store.summary
         defer { if store.summary != before || !contents.isKept { contents.forget() } }
@@ -317,7 +325,8 @@ final class SQLiteDatabase: NodeDatabase {
 
     func commitTransaction(at wall: WallReading) -> [DatabaseResult] {
         self.wall.value = wall
-        store?.commitTransaction()
+        store?.commitTransaction(pausesAfterSending: true)
+        guard openCommit == nil else { return [] }
         // A part of a merge that was given up has no answer that names its rows.
         if hasHung { contents.forget() }
         hasHung = false

@@ -7,7 +7,8 @@ extension Faults {
         "donors": donors, "bridges": bridges,
         "disks": disks, "names": names, "farewells": farewells, "moves": moves, "guests": guests,
         "hangs": hangs, "procedures": procedures, "outside": outside, "records": records,
-        "sessions": sessions, "loads": loads, "repeats": repeats, "unsynced": unsynced, "chaos": chaos,
+        "sessions": sessions, "loads": loads, "repeats": repeats, "unsynced": unsynced, "early": early,
+        "chaos": chaos,
     ]
 
     private static let loss = Faults {
@@ -246,6 +247,29 @@ extension Faults {
         $0.quickGC = 0.7
         $0.splits = 2
         $0.loss = 0.02
+    }
+
+    /// Power cuts and failed syncs take commits that were sent before their sync, and that only some peers have got.
+    private static let early: Faults = Faults {
+        $0.lostSyncs = 0.03
+        $0.plainRecords = 0.7
+        $0.downTime = .milliseconds(100)...(.seconds(4))
+        $0.cutTime = .milliseconds(500)...(.seconds(10))
+        $0.records = 0.6
+        $0.sets = 0.5
+        $0.sessions = 300
+        $0.repeats = 30
+        $0.quickGC = 0.7
+        $0.slowDisks = 6
+        $0.fullDisks = 0.5
+        $0.badDisks = 0.5
+        $0.hangingDisks = 0.3
+        $0.splits = 3
+        $0.oneWayCuts = 2
+        $0.evictions = 0.5
+        $0.clockBoots = 0.3
+        $0.lateChanges = 0.01
+        $0.loss = 0.05
     }
 
     /// Empty nodes get their data by bulk loads, during which they and their donors die.

@@ -94,10 +94,12 @@ package struct Faults: Hashable, Sendable {
     package var hangingDisks = 0.0
     /// A disk is full for a while, so that commits fail.
     package var fullDisks = 0.0
-    /// Some reads, writes and syncs of a disk fail for a while. This and the next four faults need `StoreKind.sqlite`.
+    /// Some reads, writes and syncs of a disk fail for a while. This and the next five faults need `StoreKind.sqlite`.
     package var badDisks = 0.0
     /// Probability for each run that the nodes have `synchronous: normal`, so that a power cut takes their last commits.
     package var unsyncedCommits: Double = 0
+    /// Probability for each commit that is sent before its sync that a power cut takes it.
+    package var lostSyncs: Double = 0
     /// A bit of the stored files is flipped.
     package var bitFlips = 0.0
     /// A bit in the text of a todo is flipped on a disk. SQLite's integrity check does not notice it.
@@ -148,6 +150,8 @@ package struct Faults: Hashable, Sendable {
     package var records = 0.0
     /// Share of the writes of a record's text that also edit a set. Some of them set the counter, or have `?create=true`.
     package var sets: Double = 0
+    /// Share of the records that get neither a counter nor a set. Clients create them as with a generated id, or by a `PATCH`.
+    package var plainRecords: Double = 0
     /// Share of the seeds with `sets` whose records are full after a few elements. Their clients also keep filling one record.
     package var smallLimits: Double = 0.5
     /// A client that carries its token from node to node writes. Some of its writes wait for a majority, and some have a
@@ -223,7 +227,7 @@ package struct Faults: Hashable, Sendable {
         "snapshots": \.snapshots, "silent-seeds": \.silentSeeds, "replacements": \.replacements,
         "key-rotations": \.keyRotations, "records": \.records, "sessions": \.sessions, "repeats": \.repeats,
         "small-pages": \.smallPages, "load-crashes": \.loadCrashes, "sets": \.sets, "small-limits": \.smallLimits,
-        "unsynced-commits": \.unsyncedCommits,
+        "unsynced-commits": \.unsyncedCommits, "lost-syncs": \.lostSyncs, "plain-records": \.plainRecords,
     ]
 
     /// Names of rates that are shares or probabilities. The other rates are per minute and cluster.
@@ -231,7 +235,7 @@ package struct Faults: Hashable, Sendable {
         "loss", "duplication", "corruption", "tails", "donor-deaths", "early-splits", "host-names", "short-memory",
         "gone-seeds", "records", "small-pages", "load-crashes", "sets", "small-limits",
         "closing-times", "wrong-clocks", "any-clock", "quick-collection", "short-retention", "late-changes",
-        "kept-deletes", "unsynced-commits",
+        "kept-deletes", "unsynced-commits", "lost-syncs", "plain-records",
     ]
 
     init(_ set: (inout Faults) -> Void) { set(&self) }

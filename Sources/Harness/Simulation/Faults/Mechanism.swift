@@ -14,6 +14,18 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case sync
     /// With `synchronous: normal`, a start, the bound of the clock and garbage collection still wait for the disk.
     case syncedPromises
+    /// Some commits go to the peers while their own sync runs, with `StoreKind.sqlite`.
+    case earlySending
+    /// Until that sync ends, their node tells the earlier head in heartbeats and walks.
+    case storedHead
+    /// A write whose repeat on a peer would write nothing leaves only after its sync.
+    case lateRefusals
+    /// So does a record with entries of a counter or a set.
+    case lateEntries
+    /// So does a commit that raises the bound of the clock, or has a stamp beyond it.
+    case lateStamps
+    /// A commit that fails after it was sent does not tell its clients that the disk is full.
+    case unknownOutcome
     /// A write is stamped with the time of its arrival, however long it waits for its commit.
     case arrivalStamps
     /// Work that waits for a hanging commit fails after seconds.

@@ -53,6 +53,14 @@ enum Things {
     /// Whether the record gets `notes`: three of ten numbered ones do.
     static func isLarge(_ key: ByteString) -> Bool { key.string.last.map { "147".contains($0) } == true }
 
+    /// Whether the record is among this share of the numbered ones. See `Faults.plainRecords`.
+    static func isPlain(_ key: String, share: Double) -> Bool {
+        key.last?.wholeNumberValue.map { Double($0) < share * 10 } == true
+    }
+
+    /// Whether no second client creates a record with this key.
+    static func isCreatedOnce(_ key: ByteString) -> Bool { key.utf8.starts(with: "\(name)/own-".utf8) }
+
     static func key(_ text: ByteString) -> RowKey {
         RowKey(text.utf8.starts(with: "\(name)/".utf8) || RowKey(.record, text).isBookkeeping ? .record : .todo, text)
     }

@@ -139,6 +139,9 @@ final class SimulatedNode {
         swap(&handOver, &other.handOver)
     }
 
+    /// Whether a commit has sent its rows, and is not durable yet.
+    var isSyncing: Bool { files?.openCommit != nil }
+
     func fillDisk(_ isFull: Bool) {
         disk.isFull = isFull
         setFaults { $0.isFull = isFull }

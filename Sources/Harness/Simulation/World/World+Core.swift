@@ -14,7 +14,8 @@ extension World {
             time: now, clockMilliseconds: node.clock.milliseconds(at: now), summary: node.replica.summary,
             cluster: node.replica.cluster, gc: gc, tombstoneCount: tombstoneCount,
             rescuedCount: node.rescuedCount, damageCount: node.replica.damageCount,
-            nextExpiry: node.replica.nextExpiry, lifeExtension: node.files?.lifeExtension ?? .ofNoRecords)
+            nextExpiry: node.replica.nextExpiry, lifeExtension: node.files?.lifeExtension ?? .ofNoRecords,
+            openCommit: node.files?.openCommit)
     }
 
     /// The node's time: that of its machine's clock, as its core has judged it.

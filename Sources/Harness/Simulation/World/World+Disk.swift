@@ -21,7 +21,8 @@ extension World {
         guard var write = clientWrite(kind, keys: keys, on: index) else { return false }
         write.timeToLive = timeToLive
         write.request = request
-        if Things.key(write.key).kind == .record, write.namesText {
+        write.isPlain = Things.isPlain(keys[0], share: options.faults.plainRecords)
+        if Things.key(write.key).kind == .record, write.namesText, !write.isPlain {
             // Sessions and stories rely on the 409 of a create.
             write.tally = tally(for: keys, on: nodes[index], varying: request == nil ? options.faults.sets : 0)
             if keys[0] == Things.floor { write.maxContentBytes = limits.contentBytes }
@@ -98,8 +99,24 @@ extension World {
         var size = TransactionSize(localRequests: .max, mergeRows: .max)
         if diskChance(0.2) { size = TransactionSize(localRequests: diskPick(1..<8), mergeRows: diskPick(1..<200)) }
         guard node.replica.beginTransaction(size) else { return node.disk.isCommitting = false }
-        let slowest: Duration = now < node.disk.slowUntil ? options.faults.slowCommit : .milliseconds(1)
-        schedule(.commit, on: index, in: generator.duration(in: .microseconds(100)...slowest))
+        schedule(.commit, on: index, in: generator.duration(in: commitTime(on: node)))
+    }
+
+    private func commitTime(on node: SimulatedNode) -> ClosedRange<Duration> {
+        .microseconds(100)...(now < node.disk.slowUntil ? options.faults.slowCommit : .milliseconds(1))
+    }
+
+    /// The commit has sent its rows. Its sync takes further time, in which the node's core and readers go on.
+    private func beginSync(on node: SimulatedNode) {
+        stats.earlyCommits += 1
+        let (index, time): (Int, Duration) = (node.index, diskGenerator.duration(in: commitTime(on: node)))
+        schedule(.tell, on: index, in: step())
+        guard !isMended, diskChance(options.faults.lostSyncs) else { return schedule(.commit, on: index, in: time) }
+        schedule(.commit, on: index, in: time + .microseconds(1))
+        perform(in: time, whileRunning: index) { world in
+            world.end(index, .powerCut, lastCommit: .notBegun)
+            world.perform(in: world.diskGenerator.duration(in: world.options.faults.downTime)) { $0.start(index) }
+        }
     }
 
     func finishCommit(_ index: Int) {
@@ -112,14 +129,18 @@ extension World {
             schedule(.commit, on: index, in: .milliseconds(10))
             return watchDisk(of: node)
         }
+        let wasSent: Bool = node.isSyncing
+        node.replica.compaction = compaction(on: node)
+        let results = node.replica.commitTransaction(at: reading(node))
+        guard !node.isSyncing else { return beginSync(on: node) }
         node.disk.isCommitting = false
         stats.commits += 1
         node.commitCount += 1
-        node.replica.compaction = compaction(on: node)
-        let results = node.replica.commitTransaction(at: reading(node))
         noteOutsideWrites(on: node)
         for result in results where options.hasCheckers {
             noteGC(result, on: node)
+            // A full disk cannot tell the clients of such a commit that nobody has their writes.
+            if wasSent, node.disk.isFull, case .failed(.ioError) = result.outcome { continue }
             noteCommit(result, on: node)
         }
         node.floorBeforeCommit = node.replica.gc.state.watermark
@@ -258,6 +279,8 @@ extension World {
                 askedAt: write.askedAt, answeredAt: now, isTimely: isTimely, horizon: write.horizon)
             ledger.committed(row, span, isAcknowledged: isAcknowledged, record: record, over: before)
         }
+        // A full disk promises that no node has the write.
+        if case .failed(.diskFull) = result.outcome { return }
         for attempt in result.attempts { note(attempt.row.todo, false, false) }
         if case .written(let encoded, let before) = result.outcome {
             noteTrace(of: encoded, over: before, isAcknowledged: isAcknowledged)

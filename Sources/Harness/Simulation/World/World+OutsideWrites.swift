@@ -97,7 +97,7 @@ extension World {
 
     /// See `SteppedStore.takeWaitingEdits`.
     private func stepEdits(on node: SimulatedNode, _ mark: inout Int?) -> Bool? {
-        guard !node.isPausedNow, isMended || now >= node.disk.hangsUntil else { return nil }
+        guard !node.isPausedNow, isMended || now >= node.disk.hangsUntil, !node.isSyncing else { return nil }
         var isDone: Bool? = false
         do throws(StoreError) {
             try node.files?.keepUp(at: reading(node)) { (store) throws(StoreError) in

@@ -6,7 +6,7 @@ extension World {
     /// Runs the jobs that are due, and goes on until the process ends.
     func keepUp(_ node: SimulatedNode) {
         guard let process = node.process, let database = keptDatabase(of: node) else { return }
-        guard !process.isPaused, isMended || now >= node.disk.hangsUntil else {
+        guard !process.isPaused, isMended || now >= node.disk.hangsUntil, !node.isSyncing else {
             return perform(in: .milliseconds(20), whileRunning: node.index) { $0.keepUp(node) }
         }
         var (schedule, scrub) = process.upkeep ?? (UpkeepSchedule(gcInterval: nil), Scrub())
@@ -31,6 +31,9 @@ extension World {
 
     /// Makes a whole pass of the scrub at once.
     func scrub(_ node: SimulatedNode) {
+        guard !node.isSyncing else {
+            return perform(in: .milliseconds(20), whileRunning: node.index) { $0.scrub(node) }
+        }
         do throws(StoreError) {
             try keptDatabase(of: node)?.keepUp(at: reading(node)) { (store) throws(StoreError) in try store.scrub() }
         } catch { noteFailure(error, of: node.index) }

@@ -117,7 +117,7 @@ package final class World {
     /// All faults have ended.
     var isMended = false
     /// Nodes whose wall clocks may be wrong: see `chooseAstray`.
-    private(set) var astray: Set<Int> = []
+    var astray: Set<Int> = []
     /// Until then, tills that were switched off in turn are left to themselves. See `Faults.closingTimes`.
     var closingEnd: EngineInstant = .zero
     /// No further image is taken before then. See `Faults.oldImages`.

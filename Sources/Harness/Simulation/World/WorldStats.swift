@@ -42,6 +42,8 @@ package struct WorldStats: Hashable, Sendable {
     package var repeatedExecutions: Int = 0
     /// Commits of all databases.
     package var commits = 0
+    /// Those that were sent before their sync.
+    package var earlyCommits: Int = 0
     /// Rounds of garbage collection that ended well.
     package var rounds = 0
     /// How often a node took over a floor as a guest.
