@@ -1,3 +1,4 @@
+internal import ACSRuntime
 internal import Foundation
 internal import NIOCore
 internal import NIOPosix
@@ -8,7 +9,7 @@ internal import NIOPosix
 /// The connections of a loop share one queue, so the loop is woken once for all tasks that a commit resumes.
 ///
 /// `@unchecked Sendable`: `waiting` and `isAwake` are accessed only under `lock`, and `running` only on the loop.
-final class LoopExecutor: TaskExecutor, @unchecked Sendable {
+final class LoopExecutor: TaskExecutor, LoopTurn.Loop, @unchecked Sendable {
     /// Jobs can cause further jobs without end. The loop's other work gets its turn after so many rounds.
     private static let maximumRounds: Int = 8
     private static let ofThread: ThreadSpecificVariable<LoopExecutor> = ThreadSpecificVariable()
@@ -42,7 +43,7 @@ final class LoopExecutor: TaskExecutor, @unchecked Sendable {
         if mustDrain { drain() }
     }
 
-    /// See `LoopTurn`. An endpoint that runs on the pool has no turn to wait for.
+    /// An endpoint that runs on the pool has no turn to wait for.
     func postpone(_ action: @escaping @Sendable () -> Void) {
         if loop.inEventLoop { loop.execute(action) } else { action() }
     }

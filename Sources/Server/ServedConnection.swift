@@ -26,7 +26,7 @@ final class ServedConnection: ServerChildChannelValue {
     /// Answers requests until the connection has ended. A cancellation closes the connection.
     func serve(_ respond: Respond) async {
         await withTaskCancellationHandler {
-            await LoopTurn.$postpone.withValue(executor.postpone) {
+            await LoopTurn.$loop.withValue(executor) {
                 await withTaskExecutorPreference(executor) { await answerAll(respond) }
             }
         } onCancel: {

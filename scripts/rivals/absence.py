@@ -80,7 +80,7 @@ class Absence:
 def _add_ratios(row: Row, costs: dict[str, list[Cost]], bases: dict[str, list[Cost]]) -> None:
     """Divides the written bytes, round by round."""
     for system, rounds in bases.items():
-        for cost, base in zip(costs[system], rounds):
+        for cost, base in zip(costs[system], rounds, strict=True):
             # A tmpfs counts no bytes.
             if base.written_megabytes:
                 row.add(system, cost.written_megabytes / base.written_megabytes)
