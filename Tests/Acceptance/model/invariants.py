@@ -51,6 +51,8 @@ class Request:
     add: int = 0
     # The elements that it adds to the set or removes from it by name.
     elements: frozenset[str] = frozenset()
+    # It repeats a request that has found no record, and has left none.
+    repeats_idle: bool = False
 
     @property
     def is_of_user(self) -> bool:

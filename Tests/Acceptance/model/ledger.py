@@ -121,7 +121,7 @@ def standing(requests: frozenset[Request]) -> list[Value]:
 
 def is_first(request: Request, requests: frozenset[Request]) -> bool:
     """A request counts once, so a repeat has no values of its own."""
-    return request.number == min(one.number for one in executions_of(request, requests))
+    return not request.repeats_idle and request.number == min(one.number for one in executions_of(request, requests))
 
 
 def executions_of(request: Request, requests: frozenset[Request]) -> set[Request]:

@@ -100,6 +100,8 @@ class World:
         self.ledger = Ledger(tally.fates)
         # The collections and keys whose last drop or compaction may have missed a replica, with its time.
         self.ended: dict[str, str] = {}
+        # The keyed requests that have found no record, and have left none.
+        self.idle_executions: set[tuple[tuple[str, str], Key]] = set()
         self.counted: set[tuple[Row | RareCase, object]] = set()
         # The key, field and time of those that a node has listed, and their lost values.
         self.conflicts: set[tuple[str, ...]] = set()
@@ -165,6 +167,8 @@ class World:
             named = {name for name in change.values if name != "expires_at" or change.pins}
             restores = change.by in ["undo", "compact"]
             self.note_request(host, caller, key, write.before, write.after, named, restores, change)
+        elif change.receipt:
+            self.idle_executions.add((change.receipt, key))
         for other in self.hosts:
             other.has_seen_all &= other.ideal is ideal
 
@@ -179,7 +183,7 @@ class World:
         declared = frozenset(host.settings["collections"][collection_of(key)]["fields"])
         request = Request(
             next(self.numbers), caller, key, before, after, named, restores, seen, change.receipt, declared, change.add,
-            frozenset(change.elements),
+            frozenset(change.elements), (change.receipt, key) in self.idle_executions,
         )
         self.audit.judge_request(request)
         host.ideal.requests[key] |= {request}
