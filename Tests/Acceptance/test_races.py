@@ -75,3 +75,16 @@ def test_a_repeat_takes_no_chosen_life_back(nodes):
     Client(nodes[0]).expect(201, f"PUT {path}", {})
     apart((nodes[0], pay), (nodes[1], pay))
     assert [Client(node).get(path).json["expires_at"] for node in nodes] == ends * 2
+
+
+def test_a_restored_element_that_a_new_record_removes_is_a_conflict(nodes):
+    path = "/api/orders/restored"
+    Client(nodes[0]).expect(201, f"PUT {path}", {"tags": ["c", "d"]})
+    before = moment()
+    Client(nodes[0]).expect(204, f"DELETE {path}")
+    apart(
+        (nodes[0], lambda node: Client(node).expect(200, f"POST {path}/undo", {"to": before})),
+        (nodes[1], lambda node: Client(node).expect(201, f"PATCH {path}?create=true", {"tags": {"$remove": ["d"]}})),
+    )
+    listed = Client(nodes[1]).get("/api/_conflicts?collection=orders&id=restored").json
+    assert [(one["lost"], one["kept"]) for one in listed] == [(["c", "d"], ["c"])]

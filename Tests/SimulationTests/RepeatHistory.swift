@@ -91,11 +91,16 @@ struct RepeatHistory {
                 write.changes.values.append((ArraySlice("f\(kind)".utf8), FieldValue(.integer(number))))
                 text += " f\(kind)=\(number)"
             } else if kind == 2, pick(2) == 0 {
-                write.changes.values.append((Self.count, FieldValue(.integer(number * 1_000_000))))
-                text += " count=\(number * 1_000_000)"
+                let value = pick(4) == 0 ? FieldValue.null : FieldValue(.integer(number * 1_000_000))
+                write.changes.values.append((Self.count, value))
+                text += " count=\(value.count)"
             } else if kind == 2 {
                 write.changes.operations.append((Self.count, .add(1 << number, within: .min ... .max)))
                 text += " count+\(1 << number)"
+            } else if kind == 4, pick(4) == 0 {
+                let whole = StringSet([["a"], ["b"], ["a", "b"]][pick(3)]).value
+                write.changes.values.append((Self.tags, whole))
+                text += " tags=\(Self.text(whole))"
             } else if kind == 4 {
                 let (element, isAdded) = (StringSet([["a", "b"][pick(2)]]), pick(2) == 0)
                 let (adding, removing) = isAdded ? (element, StringSet()) : (StringSet(), element)
@@ -195,13 +200,15 @@ struct RepeatHistory {
         let lacking = (theirs?[Self.count].count ?? 0) - (ours?[Self.count].count ?? 0)
         let isAbsorbed =
             lacking > 0 && lacking & ~seenByRepeats == 0
-            && found.replacing(/count=\d+/, with: "") == expected.replacing(/count=\d+/, with: "")
+            && Self.withoutCount(found) == Self.withoutCount(expected)
         guard found == expected || isAbsorbed else { return "\(found) is shown, and not \(expected)" }
         let (listed, due) = (Self.lostValues(on: nodes[0]), Self.lostValues(on: twins[0]))
         hasSurplusConflict = !listed.allSatisfy(due.contains) || Set(listed).count < listed.count
         return due.allSatisfy { listed.contains($0) || replaced.contains($0) }
             ? nil : "\(listed) are listed, and not \(due)"
     }
+
+    private static func withoutCount(_ shown: String) -> String { shown.replacing(/"count=\d+"(, )?/, with: "") }
 
     private static func conflicts(on node: MemoryReplica) -> [Conflict] {
         node.rows.values.compactMap { $0.record.flatMap(Conflict.init) }

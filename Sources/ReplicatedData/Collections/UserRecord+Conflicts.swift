@@ -87,6 +87,7 @@ extension UserRecord {
         where winner.entries.shown(element.name)?.stamp != element.stamp {
             note(element, among: [])
         }
+        for base in winner.entries.isEmpty ? [] : wholeSets(reducedBy: winner, in: merged) { note(base, among: []) }
         guard !latest.isEmpty, key.hasConflicts else { return [] }
         return latest.sorted { $0.key.lexicographicallyPrecedes($1.key) }.compactMap { name, stamp in
             let (lost, kept): (FieldValue, FieldValue) = (self[name], merged.isDeleted ? .null : merged[name])
@@ -105,6 +106,22 @@ extension UserRecord {
             return entries.shown(.element, of: name).filter {
                 own <= $0.stamp && $0.stamp < base && merged.entries.shown($0.name)?.stamp == $0.stamp
             }
+        }
+    }
+
+    /// The values of whole sets that `other` lacks, and from which it removes an element. A part of a large record proves nothing
+    /// by what it lacks.
+    private func wholeSets(reducedBy other: UserRecord, in merged: UserRecord) -> [Field] {
+        other.entryFieldNames.compactMap { (name: ArraySlice<UInt8>) -> Field? in
+            guard let base = fields.shown(name), base.value.type == .json, base == merged.fields.shown(name),
+                base.stamp > other.fields.shown(name)?.stamp ?? .least, let set = StringSet(base.value),
+                merged.maxBodyBytes <= EncodedRow.maxPartBytes
+            else { return nil }
+            let isReduced: Bool = merged.entries.shown(.element, of: name).contains {
+                $0.value == .null && $0.stamp > base.stamp && set[$0.suffix]
+                    && entries.shown($0.name)?.stamp ?? .least < base.stamp
+            }
+            return isReduced ? base : nil
         }
     }
 

@@ -126,7 +126,10 @@ def choices_of_repeat(repeat: Write, first: Write, earlier: list[Write]) -> Iter
         yield "does its own part", repeat
     if repeat.creates or repeat.change.deletes:
         yield from (("gives way to a repeat", old) for old in news if old.change.deletes)
-    is_over_life = repeat.change.by == "undo" and any(begins(old) and old.number > first.number for old in repeat.seen)
+    is_update = not repeat.creates and not repeat.change.deletes
+    is_over_life = (is_update or repeat.change.by == "undo") and any(
+        begins(old) and old.number > first.number for old in repeat.seen
+    )
     is_over_delete = repeat.creates and any(old.change.deletes and not first.knows(old) for old in repeat.seen)
     if is_over_life or is_over_delete:
         yield "counts at its own time", repeat

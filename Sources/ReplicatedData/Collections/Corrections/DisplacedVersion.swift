@@ -13,8 +13,11 @@ package struct DisplacedVersion: Sendable {
     /// A first execution may have waited so long for its disk, and so be missing in a node's data of that time.
     private static let graceMilliseconds: Int64 = 60_000
 
+    /// Short values stay, since a conflict names the owner that all versions had.
+    fileprivate static let maxUnchangedBytes: Int = 256
+
     package let id: ID
-    /// The record before the write, without the fields that the write has left alone.
+    /// The record before the write, without the counters, sets and long values that the write has left alone.
     package let row: EncodedRow
 
     /// `nil`: the write has replaced nothing, as an increment or a first create.
@@ -34,7 +37,19 @@ package struct DisplacedVersion: Sendable {
 }
 
 extension UserRecord {
-    /// This version with only those fields of which the next one hides a value or an element, and with the nodes' own registers.
+    /// The values of this displaced version that the write with this stamp still hides in `record`.
+    func conflicts(withWriteAt stamp: Stamp, in record: UserRecord) -> [Conflict] {
+        let written: [Field] = (record.fields + record.entries.filter(\.isElement)).filter { $0.stamp == stamp }
+        return values.compactMap { (name: ArraySlice<UInt8>, lost: FieldValue) -> Conflict? in
+            let own: [Field] = (fields + entries).filter { $0.fieldName == name && $0.stamp != .least }
+            guard name != Self.expiryName, lost != record[name], written.contains(where: { $0.fieldName == name }),
+                let last = own.map(\.stamp).max()
+            else { return nil }
+            return Conflict(key: key, field: name, lost: lost, kept: record[name], stamp: last)
+        }
+    }
+
+    /// The `row` of a displaced version; `nil`: the next version hides no value and no element.
     fileprivate func fields(replacedIn next: UserRecord) -> UserRecord? {
         var names: Set<ArraySlice<UInt8>> = []
         for field in next.fields where field.stamp > latestStamp {
@@ -45,9 +60,13 @@ extension UserRecord {
             names.insert(entry.fieldName)
         }
         guard !names.isEmpty else { return nil }
+        let merging: [ArraySlice<UInt8>] = entryFieldNames
+        func isKept(_ field: Field) -> Bool {
+            names.contains(field.name)
+                || field.value.bytes.count <= DisplacedVersion.maxUnchangedBytes && !merging.contains(field.name)
+        }
         return UserRecord(
-            key: key, presence: presence, since: since,
-            fields: fields.filter { names.contains($0.name) || $0.value == .null || $0.name == Self.expiryName },
+            key: key, presence: presence, since: since, fields: fields.filter(isKept),
             entries: entries.filter { names.contains($0.concernedField) }, marks: marks)
     }
 }

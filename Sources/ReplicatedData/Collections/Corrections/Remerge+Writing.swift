@@ -93,7 +93,9 @@ extension Remerge {
             guard original == register.stamp, original != shown.stamp else { return original < register.stamp }
             return shown.value != register.value && shown.value.type != .timestamp
         }
-        var due: [Field] = ideal.fields.shown.filter { isBehind($0) || hasOtherOffsets(of: $0) }
+        var due: [Field] = ideal.fields.shown.filter {
+            isBehind($0) || hasOtherOffsets(of: $0) || lastEarlierElement(on: $0) != nil
+        }
         if due.contains(where: { $0.name == UserRecord.expiryName }),
             let note = ideal.expiryNote.flatMap({ ideal.fields.shown($0.register.name) }), !due.contains(note)
         {
@@ -109,6 +111,13 @@ extension Remerge {
                 return bases.contains(element.fieldName)
                     || shown.stamp < current.fields.shown(element.fieldName)?.stamp ?? .least
             }
+    }
+
+    /// The stamp of the last element that counts on top of this set, although its original is earlier than the set.
+    private func lastEarlierElement(on base: Field) -> Stamp? {
+        let since: Stamp = current.fields.shown(base.name)?.stamp ?? .least
+        return current.entries.shown(.element, of: base.name).map(\.stamp)
+            .filter { $0 >= since && aliases[$0] < base.stamp }.max()
     }
 
     private func hasOtherOffsets(of base: Field) -> Bool {
@@ -130,7 +139,9 @@ extension Remerge {
     /// For each write among these registers that has to move, its alias. They keep their order.
     private func newStamps(for due: [Field]) -> ([Stamp: Stamp], StampAliases) {
         func rival(of register: Field) -> Stamp {
-            max(current.shown(register)?.stamp ?? .least, current.fields.shown(register.fieldName)?.stamp ?? .least)
+            let element: Stamp? = register.entryKind == nil ? lastEarlierElement(on: register) : nil
+            let base: Stamp? = current.fields.shown(register.fieldName)?.stamp
+            return max(current.shown(register)?.stamp ?? .least, base ?? .least, element ?? .least)
         }
         let hidden: [Field] = due.filter { $0.stamp != .least && rival(of: $0) >= $0.stamp }
         var stamps: [Stamp: Stamp] = [:]

@@ -94,13 +94,31 @@ package struct Remerge {
     }
 
     /// Whether this base or offset is from a repeat, and a better source tells which increments the assignment has seen.
+    /// A part of a large record proves nothing by the offsets that it lacks.
     func isOutdated(_ register: Field) -> Bool {
         let original: Stamp = aliases[register.stamp]
-        guard original != register.stamp, !register.stamp.origin.isOfAliases else { return false }
+        guard original != register.stamp, !register.stamp.origin.isOfAliases,
+            current.maxBodyBytes <= EncodedRow.maxPartBytes
+        else { return false }
         return versions.contains { (version: UserRecord) -> Bool in
             guard let base = version.fields.shown(register.concernedField)?.stamp else { return false }
             return base == original || base.origin.isOfAliases && aliases[base] == original
         }
+    }
+
+    /// After a repeated delete, a writer begins its share anew. If the earlier life comes back, both shares count, so the earlier
+    /// one and its offset need another name.
+    private func ownName(of entry: Field) -> ArraySlice<UInt8> {
+        guard let kind = entry.entryKind, kind != .element, !entry.isNote, !entry.isCorrection else {
+            return entry.name
+        }
+        let (share, life): (ArraySlice<UInt8>, Stamp) = (
+            UserRecord.EntryKind.share.name(entry.fieldName, entry.suffix), aliases.life(entry.life)
+        )
+        guard versions.contains(where: { $0.entries.all(named: share).contains { aliases.life($0.life) > life } })
+        else { return entry.name }
+        let hash: UInt128 = SipHash(key0: life.time.rawValue, key1: life.origin.rawValue).hash(Array(share))
+        return kind.name(entry.fieldName, UInt64(truncatingIfNeeded: hash))
     }
 
     /// The version with original stamps. If its own `since` then ends a life, that comes as a tombstone of its own.
@@ -118,7 +136,7 @@ package struct Remerge {
             let keepsStamp: Bool = field.isNote || field.entryKind == .share
             let stamp: Stamp = keepsStamp ? field.stamp : aliases[field.stamp]
             let value: FieldValue = stamp == field.stamp ? field.value : firstValue(of: field)
-            return Field(name: field.name, value: value, stamp: stamp, life: aliases.life(field.life))
+            return Field(name: ownName(of: field), value: value, stamp: stamp, life: aliases.life(field.life))
         }
         let lives: [Stamp] = version.lives.map(aliases.life).sorted()
         let isWhole: Bool = lives[0] >= since

@@ -38,14 +38,15 @@ struct StampAliases {
         for lives in Dictionary(grouping: creations, by: \.name).values.map({ $0.map(\.life).sorted() }) {
             for life in lives { add(life, for: lives[0]) }
         }
-        let repeats: [(effect: Receipt.Effect, first: Stamp)] = requests.flatMap { effects in
-            effects.dropFirst().map { ($0, $0.date(after: effects[0])) }
+        let repeats: [(effect: Receipt.Effect, first: Receipt.Effect)] = requests.flatMap { effects in
+            effects.dropFirst().map { ($0, effects[0]) }
         }
         for (effect, first) in repeats.sorted(by: { $0.effect.stamp < $1.effect.stamp }) {
+            let date: Stamp = effect.date(after: first)
             if effect.deletes {
-                add(end: effect.stamp, for: first)
-            } else if canDate(effect.stamp, to: first, in: versions) {
-                add(effect.stamp, for: first)
+                add(end: effect.stamp, for: date)
+            } else if canDate(effect.stamp, to: date, in: versions), !meetsSuccessor(effect, of: first, in: versions) {
+                add(effect.stamp, for: date)
             }
         }
         guard !isEmpty else { return }
@@ -109,6 +110,13 @@ struct StampAliases {
             originals.keys.filter(isUsed).map { Self.prefix + $0.digits + self[$0].digits }
             + ends.keys.filter(isUsed).map { Self.endPrefix + $0.digits + end($0).digits }
         return names.map { Field(name: $0[...], value: .null, stamp: .least, life: life) }
+    }
+
+    /// Whether a repeated update has changed a record that was created after the first execution, and after the end of that one's
+    /// record. It then keeps its own time. Otherwise it would lose only some of its fields, and could give the others a new owner.
+    func meetsSuccessor(_ effect: Receipt.Effect, of first: Receipt.Effect, in versions: [UserRecord]) -> Bool {
+        guard !effect.isCreate, !effect.deletes, !first.deletes, first.date < self[effect.life] else { return false }
+        return versions.contains { $0.lives.contains(effect.life) && self[first.life] < end($0.since) }
     }
 
     /// A repeat that has itself ended a life or a delete from after the first execution keeps its own time. Otherwise it

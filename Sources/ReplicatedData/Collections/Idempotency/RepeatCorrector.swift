@@ -98,6 +98,9 @@ package struct RepeatNews: Sendable {
     }
 }
 
+/// A repeat, the first execution of its request, and the row of its `DisplacedVersion`.
+private typealias Displacement = (effect: Receipt.Effect, first: Receipt.Effect, row: EncodedRow)
+
 extension RepeatCorrector {
     /// Call this after the writes and merges of a transaction. A compaction then never precedes a correction that is due.
     package mutating func correct(_ news: RepeatNews) throws(Failure) {
@@ -138,8 +141,10 @@ extension RepeatCorrector {
         var merges: [ContestedMerges.Merge] = contestedMerges.merges(of: record.key).filter { merge in
             merge.milliseconds > oldest && merge.versions.allSatisfy(isIncluded)
         }
-        merges =
-            try displacedVersions(by: requests, besides: merges).filter { $0.versions.allSatisfy(isIncluded) } + merges
+        let displaced: [Displacement] = try displacements(by: requests).filter { isIncluded($0.row.record) }
+        // They are remembered like merges, since conflicts follow from them.
+        let unknown: [EncodedRow] = displaced.map(\.row).filter { row in !merges.contains { $0.has(row) } }
+        merges.insert(contentsOf: unknown.map { ContestedMerges.Merge([$0], listed: [], at: wallReading) }, at: 0)
         // A delete that has seen that version may lie behind a repeated one, so it must bring no life back.
         let before: UserRecord? = replaced?.isDeleted == true || replaced?.since == record.since ? replaced : nil
         let versions: [UserRecord] =
@@ -162,7 +167,10 @@ extension RepeatCorrector {
         let executions: [Stamp: [Receipt.Effect]] = Dictionary(
             requests.flatMap { effects in effects.map { ($0.stamp, effects) } }, uniquingKeysWith: { first, _ in first }
         )
-        let right: [Conflict] = remerge.conflicts.filter { !$0.wasSeen(among: executions[$0.stamp] ?? []) }
+        var right: [Conflict] = remerge.conflicts.filter { !$0.wasSeen(among: executions[$0.stamp] ?? []) }
+        for (effect, first, row) in displaced where aliases.meetsSuccessor(effect, of: first, in: versions) {
+            right += row.record?.conflicts(withWriteAt: effect.stamp, in: record) ?? []
+        }
         func isStanding(_ old: Conflict) -> Bool {
             right.contains { remerge.isSame($0, old) && ($0.lost, $0.kept) == (old.lost, old.kept) }
         }
@@ -193,19 +201,16 @@ extension RepeatCorrector {
         }
     }
 
-    /// What this node's repeats have replaced, the oldest first. It is remembered like a merge, since conflicts follow from it.
-    private func displacedVersions(by requests: [[Receipt.Effect]], besides known: [ContestedMerges.Merge])
-        throws(Failure) -> [ContestedMerges.Merge]
-    {
-        let repeats: [Receipt.Effect] = requests.flatMap { $0.dropFirst() }.filter { $0.receiptStamp.origin == nodeID }
-        var found: [ContestedMerges.Merge] = []
-        for effect in repeats.sorted(by: { $0.date < $1.date }) {
-            guard let row = try displaced(DisplacedVersion.ID(time: effect.receiptStamp.time, record: effect.key)),
-                !known.contains(where: { $0.has(row) })
-            else { continue }
-            found.append(ContestedMerges.Merge([row], listed: [], at: wallReading))
+    /// What this node's repeats have replaced, the oldest first.
+    private func displacements(by requests: [[Receipt.Effect]]) throws(Failure) -> [Displacement] {
+        var found: [Displacement] = []
+        for effects in requests {
+            for effect in effects.dropFirst() where effect.receiptStamp.origin == nodeID {
+                let id = DisplacedVersion.ID(time: effect.receiptStamp.time, record: effect.key)
+                if let row = try displaced(id) { found.append((effect, effects[0], row)) }
+            }
         }
-        return found
+        return found.sorted { $0.effect.date < $1.effect.date }
     }
 
     private mutating func withdraw(_ key: RowKey) throws(Failure) {
