@@ -19,18 +19,21 @@ struct LossProbes: Sendable {
     }
 
     private struct Link: Sendable {
-        /// The usual time until a confirmation, with the peer's commit; `nil`: none has come yet.
-        var usual: Duration?
+        /// The usual time until a confirmation, with the peer's commit; `nil`: none has come yet. It is no `Duration`, whose
+        /// products and quotients would cost each write 10,000 instructions.
+        var usualNanoseconds: Int64?
         var timed: Timed?
 
         var nextProbe: EngineInstant? {
-            guard let usual, let timed, timed.probeCount < LossProbes.maxCount else { return nil }
-            return timed.since + (usual * 3 / 2 + LossProbes.margin) * (timed.probeCount + 1)
+            guard let usual = usualNanoseconds, let timed, timed.probeCount < LossProbes.maxCount else { return nil }
+            let pause: Int64 = usual * 3 / 2 + LossProbes.marginNanoseconds
+            return timed.since + .nanoseconds(pause * Int64(timed.probeCount + 1))
         }
 
         /// A loss makes a sample too long and never too short, so the estimate rises slowly and falls fast.
         mutating func note(sample: Duration) {
-            usual = usual.map { $0 + (sample - $0) / (sample < $0 ? 2 : 16) } ?? sample
+            let taken: Int64 = sample.wholeNanoseconds
+            usualNanoseconds = usualNanoseconds.map { $0 + (taken - $0) / (taken < $0 ? 2 : 16) } ?? taken
         }
     }
 
@@ -38,7 +41,7 @@ struct LossProbes: Sendable {
     static let maxMessageBytes: Int = 1_200
     private static let maxCount: Int = 3
     /// Commits vary by about this much.
-    private static let margin: Duration = .milliseconds(10)
+    private static let marginNanoseconds: Int64 = 10_000_000
 
     private var links: [NodeID: Link] = [:]
     private(set) var nextDeadline: EngineInstant?

@@ -6,6 +6,17 @@ internal import ACSRuntime
 ///
 /// For one thread at a time: `Store.open` makes it, then the writer thread takes it over.
 final class WriterCore {
+    /// An open transaction whose rows have gone to the peers. It is a class, since each look at such a value would copy it.
+    private final class Sent {
+        var transaction: Transaction
+        var news: CommitNews.Item
+
+        init(_ transaction: Transaction, _ news: CommitNews.Item) {
+            self.transaction = transaction
+            self.news = news
+        }
+    }
+
     private(set) var database: WriterConnection
     let context: WriterContext
     let news: CommitNews
@@ -16,8 +27,8 @@ final class WriterCore {
     var damageReadings = DamageReadings()
     /// Another program has written, and the rows could not be read since. No request can be carried out.
     private(set) var isUnreadable = false
-    /// The open transaction whose rows have gone to the peers, until `commitSent`.
-    private var sent: (transaction: Transaction, news: CommitNews.Item)?
+    /// Until `commitSent`.
+    private var sent: Sent?
     private var recovery: FileRecovery
     /// SQLite's count of changed rows, and the disk space, at the disk's last fault; `nil`: that fault is over.
     private var atFailure: (changeCount: Int32, level: DiskSpace.Level)?
@@ -67,7 +78,7 @@ final class WriterCore {
             var item: CommitNews.Item = try transaction.prepareCommit(over: committed, news.shared)
             if options.allowsEarlySending, transaction.maySendEarly(over: committed) {
                 news.sendEarly(&item)
-                sent = (transaction, item)
+                sent = Sent(transaction, item)
             } else {
                 try commit(&transaction, &item)
             }
@@ -151,8 +162,8 @@ final class WriterCore {
     /// The second step of `process`. Nothing runs again after a failure, since it could get other stamps or be refused. The
     /// clock keeps the stamps that peers have.
     func commitSent(_ work: [WriteQueue.Work]) {
-        guard var (transaction, item) = sent.take() else { return }
-        do throws(StoreError) { try commit(&transaction, &item) } catch {
+        guard let open: Sent = sent.take() else { return }
+        do throws(StoreError) { try commit(&open.transaction, &open.news) } catch {
             database.rollBack(after: error)
             news.shared.endEarlyCommit()
             recovery.saveAtOnce(database)
