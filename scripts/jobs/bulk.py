@@ -80,13 +80,16 @@ class Jobs:
     def _price(self, nodes: Nodes) -> None:
         field = self._shape.edited
         place = list(self._shape.fields).index(field) + 1
-        csv_cost = json_cost = Cost()
+        costs: list[tuple[Cost, Cost]] = []
         for row in self._shape.rows[::max(1, self._count // PRICE_COUNT)][:PRICE_COUNT]:
             quoted = str(row[0]).replace('"', '""')
             cell = f'"{quoted}"' if set(quoted) & set('",\n') else quoted
-            csv_cost += self._import_text(nodes, f"id,{field}\n{cell},-7\n")
-            json_cost += self._import_text(nodes, json.dumps({"id": row[0], field: row[place]}) + "\n")
-        self._add(PRICE, csv_cost / PRICE_COUNT, json_cost / PRICE_COUNT)
+            costs.append((self._import_text(nodes, f"id,{field}\n{cell},-7\n"),
+                          self._import_text(nodes, json.dumps({"id": row[0], field: row[place]}) + "\n")))
+        # The medians, since a write may meet a checkpoint that the import has left.
+        csv_cost, json_cost = (sorted(column, key=lambda cost: cost.cpu_seconds)[len(costs) // 2]
+                               for column in zip(*costs, strict=True))
+        self._add(PRICE, csv_cost, json_cost)
 
     @staticmethod
     def _import_text(nodes: Nodes, text: str) -> Cost:

@@ -7,6 +7,7 @@ package struct AlikeIDs: Sendable {
     private static let maxWordBytes: Int = 5
     /// A spreadsheet keeps so many digits of a number.
     private static let maxDigitCount: Int = 15
+    private static let numberSigns: [UInt8] = Array("+-.eE".utf8)
 
     private let hashes: Set<UInt64>
 
@@ -26,28 +27,21 @@ package struct AlikeIDs: Sendable {
 
     /// `nil`: the id itself.
     private static func likeness(of id: UnsafeRawBufferPointer) -> String? {
-        var (isBare, isDigits, isNumeric): (Bool, Bool, Bool) = (true, true, true)
-        for byte in id {
-            switch byte {
-            case UInt8(ascii: "0")...UInt8(ascii: "9"): break
-            case ...UInt8(ascii: " "), UInt8(ascii: "'"): isBare = false
-            case UInt8(ascii: "+"), UInt8(ascii: "-"), UInt8(ascii: "."), UInt8(ascii: "e"), UInt8(ascii: "E"):
-                isDigits = false
-            default: (isDigits, isNumeric) = (false, false)
-            }
-        }
-        guard isBare else {
-            let bare: [UInt8] = id.filter { $0 > UInt8(ascii: " ") && $0 != UInt8(ascii: "'") }
+        func isIgnored(_ byte: UInt8) -> Bool { byte <= UInt8(ascii: " ") || byte == UInt8(ascii: "'") }
+        func isDigit(_ byte: UInt8) -> Bool { byte &- UInt8(ascii: "0") < 10 }
+        guard !id.contains(where: isIgnored) else {
+            let bare: [UInt8] = id.filter { !isIgnored($0) }
             return bare.withUnsafeBytes { likeness(of: $0) } ?? String(decoding: bare, as: UTF8.self)
         }
         var text: String { String(decoding: id, as: UTF8.self) }
-        if isDigits, !id.isEmpty {
+        if !id.isEmpty, id.allSatisfy(isDigit) {
             let digits = UnsafeRawBufferPointer(
                 rebasing: id[(id.dropLast().prefix { $0 == UInt8(ascii: "0") }.count)...])
             if digits.count <= maxDigitCount {
                 return digits.count == id.count ? nil : String(decoding: digits, as: UTF8.self)
             }
         }
+        let isNumeric: Bool = id.allSatisfy { isDigit($0) || numberSigns.contains($0) }
         if isNumeric, let number = Double(text), number.isFinite {
             return String(format: "%.\(maxDigitCount)g", number)
         }

@@ -2,17 +2,14 @@
 /// collections. A check of it takes some hundred microseconds for each collection, so this remembers one that has passed.
 /// For the writer's thread, within its transaction.
 final class CheckedSetup {
-    /// By the table that each reads. They leave out what ordinary writes change.
-    private static let descriptions: [(table: String, select: String)] = [
-        ("acs_tables", "SELECT group_concat(name || ' ' || is_stale || layout) FROM acs_tables"),
-        ("acs_histories", "SELECT count(*) || ' ' || count(complete_since) FROM acs_histories"),
-        ("acs_feeds", "SELECT count(*) FROM acs_feeds JOIN acs_histories USING (name, complete_since)"),
-        (
-            "acs_retention",
-            "SELECT group_concat(name || ' ' || milliseconds || ' ' || bytes || quote(ends_at)) FROM acs_retention"
-        ),
-        ("acs_searches", "SELECT group_concat(name || ' ' || last_id) FROM acs_searches"),
-        ("sqlite_stat1", "SELECT count(*) FROM sqlite_stat1 WHERE \(DerivedStatistics.isOfOwnTable)"),
+    /// Figures that a change of the table moves, and ordinary writes do not. Sums cost a third of the rows as a text.
+    private static let figures: [(table: String, figures: [String], rest: String)] = [
+        ("acs_tables", ["total(length(layout))", "total(is_stale)"], ""),
+        ("acs_histories", ["count(complete_since)"], ""),
+        ("acs_feeds", [], "JOIN acs_histories USING (name, complete_since)"),
+        ("acs_retention", ["total(milliseconds)", "total(bytes)", "total(ends_at)"], ""),
+        ("acs_searches", ["total(length(name))", "total(last_id = \(Int64.max))"], ""),
+        ("sqlite_stat1", [], "WHERE \(DerivedStatistics.isOfOwnTable)"),
     ]
 
     private let schemaVersion: Int64
@@ -22,9 +19,11 @@ final class CheckedSetup {
     /// Call this right after the check.
     init(schemaVersion: Int64, _ connection: borrowing Connection) throws(StoreError) {
         let tables: [String] = try connection.texts("SELECT name FROM sqlite_schema WHERE type = 'table'")
-        let selects: [String] =
-            Self.descriptions.filter { tables.contains($0.table) }.map(\.select)
-            + (try SearchIndexes.collections(connection).map(SearchIndexes.ifEmptied))
+        var selects: [String] = try SearchIndexes.collections(connection).map(SearchIndexes.ifEmptied)
+        for (table, figures, rest) in Self.figures where tables.contains(table) {
+            selects.append(
+                "SELECT json_array(\((["count(*)"] + figures).joined(separator: ", "))) FROM \(table) \(rest)")
+        }
         let select: Statement = try Statement(selects.joined(separator: " UNION ALL "), on: connection)
         description = try Self.texts(of: select)
         self.schemaVersion = schemaVersion

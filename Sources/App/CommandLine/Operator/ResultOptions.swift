@@ -28,9 +28,12 @@ struct ResultOptions: ParsableArguments {
             buffer.writeStaticString("\n")
         }
         // JSON allows the controls from DEL on without an escape, and some terminals obey them.
-        func isControl(_ scalar: Unicode.Scalar) -> Bool { (0x7f...0x9f).contains(scalar.value) }
         let text: String = String(buffer: buffer)
-        guard text.unicodeScalars.contains(where: isControl) else { return try Self.write(text) }
+        // Their UTF-8 begins with one of these bytes.
+        guard strcspn(text, [0x7f, CChar(truncatingIfNeeded: 0xc2), 0]) < text.utf8.count else {
+            return try Self.write(text)
+        }
+        func isControl(_ scalar: Unicode.Scalar) -> Bool { (0x7f...0x9f).contains(scalar.value) }
         try Self.write(
             text.unicodeScalars.map { isControl($0) ? "\\u00" + String($0.value, radix: 16) : String($0) }.joined())
     }

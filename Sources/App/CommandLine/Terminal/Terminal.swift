@@ -13,6 +13,8 @@ struct Terminal: Sendable {
         case warning = 33
     }
 
+    private static let printableASCII: String = String(decoding: UInt8(ascii: " ")...UInt8(ascii: "~"), as: UTF8.self)
+
     static var output: Self { Self(STDOUT_FILENO) }
     static var errors: Self { Self(STDERR_FILENO) }
 
@@ -30,7 +32,7 @@ struct Terminal: Sendable {
     /// One line for this terminal. Texts come from other people, so their control characters are replaced.
     func paint(_ text: String, _ style: Style = .plain) -> String {
         var text: String = text
-        if text.unicodeScalars.contains(where: Self.obeys) {
+        if strspn(text, Self.printableASCII) < text.utf8.count, text.unicodeScalars.contains(where: Self.obeys) {
             let scalars: [Unicode.Scalar] = text.unicodeScalars.map { scalar in
                 guard Self.obeys(scalar) else { return scalar }
                 return scalar.properties.isWhitespace ? " " : "\u{fffd}"
