@@ -88,7 +88,7 @@ OWN_WRITES = {
     "new records before and after the repeat": Race(
         [delete("d")], [delete(), put(), add(5), delete("d"), put(), add(7)], EMPTY | {"stock": 12}),
     "another record before the repeat": Race(
-        [PAID], [delete(), put(status="other"), PAID], EMPTY | {"status": "paid"}, ["paid", "other"]),
+        [PAID], [delete(), put(status="other"), PAID], EMPTY | {"status": "paid"}, ["other"]),
     "an edit before the repeated delete": Race([delete("d")], [patch(note="late"), delete("d")], None, ["late"]),
     "a queue in reverse": Race(QUEUE[1:], QUEUE[:0:-1], {"status": "refunded"}),
     "a count and a sale in reverse": Race(
