@@ -73,7 +73,9 @@ def declared(folder, name="node"):
 @functools.cache
 def sound_file(todo_count):
     with tempfile.TemporaryDirectory(prefix="acs-derived-") as name, declared(pathlib.Path(name)).running() as node:
-        Client(node).load("notes", [{"id": key, **note} for key, note in NOTES.items()])
+        # One commit, so the statistics count all notes. A busy node commits an import in parts.
+        puts = [{"method": "PUT", "url": f"/api/notes/{key}", "body": note} for key, note in NOTES.items()]
+        node.ask("POST", "/api/_batch", {"requests": puts})
         for tag in ["earlier", "tag0200"]:
             node.ask("PATCH", "/api/notes/n0200", {"tag": tag})
         for start in range(0, todo_count, 400):

@@ -174,7 +174,8 @@ def test_a_kill_during_an_import_or_a_drop_costs_no_index_and_is_no_damage(tmp_p
                 command(None, "check", node.database)
                 node.start()
             await_settled(nodes)
-            assert [sql(node, INDEXES) for node in nodes] == [2, 2]
+            # The peer may have caught up on a part of the job since its start.
+            eventually("the indexes are back", lambda: all(sql(node, INDEXES) == 2 for node in nodes))
             [count] = sizes(nodes[0], "orders")
             assert count > 0
             for node in nodes:
