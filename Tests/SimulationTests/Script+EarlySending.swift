@@ -42,10 +42,11 @@ extension Script {
         Script(.lateStamps, nodes: 2, store: .sqlite, "a forgotten write does not beat a later one of its node") {
             world in
             world.foundAndWrite()
-            world.run(seconds: 10)
+            world.run(seconds: 60)
             world.loseCommit { world.write(.update(text: "forgotten", completed: nil), key: "todo", on: 0) }
             world.astray.insert(0)
-            world.nodes[0].clock.offsetMilliseconds -= 8_000
+            // The clock is still behind the forgotten write when the node has waited for its seeds.
+            world.nodes[0].clock.offsetMilliseconds -= 55_000
             world.restartApart()
             world.write(.update(text: "later", completed: nil), key: "todo", on: 0)
             world.run(seconds: 1)
