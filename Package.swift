@@ -189,7 +189,7 @@ let package = Package(
             "ACSOperations", in: "Operations",
             [
                 "ACSAPIValues", "ACSRuntime", "CACSPages", "CACSSodium", httpTypes, hummingbirdCore, lifecycle, nioCore,
-                tracing,
+                tracing, yams,
             ], exclude: ["README.md"], settings: inlined),
         module(
             "ACSServer", in: "Server",

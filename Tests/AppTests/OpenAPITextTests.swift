@@ -16,7 +16,7 @@ extension OpenAPIDocument {
 @Suite("The text of the OpenAPI document")
 struct OpenAPITextTests {
     /// The smallest pieces of a document with two paths.
-    private func pieces(_ form: OpenAPIText.Form) -> [String] {
+    private func pieces(_ form: OpenAPIText.Form) throws -> [String] {
         let endpoints = ["a", "b"].map { name in
             Endpoint(
                 ACSOperations.Operation(
@@ -27,13 +27,13 @@ struct OpenAPITextTests {
         let api = API(title: "t", version: "1", endpoints: endpoints)
         var text = OpenAPIText(OpenAPIDocument(api, limits: HTTPLimits(), wantsToken: true), form)
         var pieces: [String] = []
-        while !text.isAtEnd { pieces.append(String(buffer: text.next(bytes: 1))) }
+        while !text.isAtEnd { pieces.append(String(buffer: try text.next(bytes: 1))) }
         return pieces
     }
 
     @Test("The pieces of JSON make one document")
     func json() throws {
-        let all = pieces(.json)
+        let all = try pieces(.json)
         guard case .object(let root) = try JSONValue(parsing: Array(all.joined().utf8)) else {
             throw CancellationError()
         }
@@ -49,26 +49,13 @@ struct OpenAPITextTests {
     }
 
     @Test("The pieces of YAML name each object around them once")
-    func yaml() {
+    func yaml() throws {
         let starts = [
             "paths:\n  \"/a\":\n", "  \"/b\":\n", "components:\n  schemas:\n    a:\n", "    Problem:\n", "    Fault:\n",
             "    b:\n", "  securitySchemes:\n",
         ]
-        let all = pieces(.yaml)
+        let all = try pieces(.yaml)
         #expect(all.count == 12)
         for (piece, start) in zip(all.dropFirst(4), starts) { #expect(piece.hasPrefix(start)) }
-    }
-
-    @Test("YAML quotes and escapes what a reader could misread")
-    func yamlValues() {
-        let long = String(repeating: "k", count: 200)
-        var text = ByteBuffer()
-        let list: JSONValue = [["a": 1, "b": [[], [true, "2026-01-02"]]], [:]]
-        text.writeYAML("top", ["on": list, "a: b": "é\u{85}\u{2028}\n\"", long: ["c": .null]], depth: 0)
-        let lines = [
-            "top:", #"  "on":"#, "  - a: 1", "    b:", "    - []", "    - - true", #"      - "2026-01-02""#, "  - {}",
-            #"  "a: b": "é\u0085\u2028\n\"""#, "  ? \(long)", "  :", "    c: null", "",
-        ]
-        #expect(String(buffer: text) == lines.joined(separator: "\n"))
     }
 }

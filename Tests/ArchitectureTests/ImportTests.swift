@@ -55,7 +55,7 @@ struct ImportTests {
         "Operations": [
             "APIValues", "CPages", "CSodium", "Foundation", "Glibc", "HTTPTypes", "HummingbirdCore",
             "NIOCore",
-            "Runtime", "ServiceLifecycle", "Synchronization", "Tracing",
+            "Runtime", "ServiceLifecycle", "Synchronization", "Tracing", "Yams",
         ],
         "Server": [
             "APIValues", "Foundation", "Glibc", "HTTPTypes", "HummingbirdCore", "Logging", "NIOCore", "NIOExtras",

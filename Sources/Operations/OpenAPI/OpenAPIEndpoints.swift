@@ -29,29 +29,29 @@ actor OpenAPIEndpoints {
 
     nonisolated var all: [Endpoint] {
         [
-            Endpoint(.openAPIJSON) { _ in await self.answer(.json, type: "application/openapi+json") },
+            Endpoint(.openAPIJSON) { _ in try await self.answer(.json, type: "application/openapi+json") },
             // The media type of RFC 9512.
-            Endpoint(.openAPIYAML) { _ in await self.answer(.yaml, type: "application/openapi+yaml") },
+            Endpoint(.openAPIYAML) { _ in try await self.answer(.yaml, type: "application/openapi+yaml") },
             Endpoint(.docs) { try await self.page($0) },
         ]
     }
 
-    private func answer(_ form: OpenAPIText.Form, type: String) -> Response {
-        let body: ResponseBody = whole(form).map { ResponseBody(byteBuffer: $0) } ?? pieces(form)
+    private func answer(_ form: OpenAPIText.Form, type: String) throws -> Response {
+        let body: ResponseBody = try whole(form).map { ResponseBody(byteBuffer: $0) } ?? pieces(form)
         return Response(status: .ok, headers: [.contentType: type], body: body)
     }
 
     private func page(_ arguments: Arguments) async throws -> Response {
-        if keptPage == nil { keptPage = whole(.json).map(DocsEndpoint.init) }
+        if keptPage == nil { keptPage = try whole(.json).map(DocsEndpoint.init) }
         if let keptPage { return try await keptPage.endpoint.run(arguments) }
         return Response(status: .ok, headers: DocsEndpoint.page.headers, body: pieces(.json, in: DocsEndpoint.page))
     }
 
     /// `nil` for a long text.
-    private func whole(_ form: OpenAPIText.Form) -> ByteBuffer? {
+    private func whole(_ form: OpenAPIText.Form) throws -> ByteBuffer? {
         if let known = kept[form] { return known }
         var text: OpenAPIText = OpenAPIText(describe(), form)
-        let start: ByteBuffer = text.next(bytes: Self.maxKeptBytes)
+        let start: ByteBuffer = try text.next(bytes: Self.maxKeptBytes)
         kept.updateValue(text.isAtEnd ? start : nil, forKey: form)
         return text.isAtEnd ? start : nil
     }
@@ -62,8 +62,8 @@ actor OpenAPIEndpoints {
             while !text.isAtEnd {
                 let piece: ByteBuffer
                 // The event loop has other connections to serve.
-                (piece, text) = await withTaskExecutorPreference(globalConcurrentExecutor) { [text] in
-                    await self.next(of: text)
+                (piece, text) = try await withTaskExecutorPreference(globalConcurrentExecutor) { [text] in
+                    try await self.next(of: text)
                 }
                 try await writer.write(page?.content(document: piece, isFirst: isFirst, isLast: text.isAtEnd) ?? piece)
                 isFirst = false
@@ -73,8 +73,8 @@ actor OpenAPIEndpoints {
     }
 
     /// On this actor, so that all requests together take one processor.
-    private func next(of text: OpenAPIText) -> (piece: ByteBuffer, rest: OpenAPIText) {
+    private func next(of text: OpenAPIText) throws -> (piece: ByteBuffer, rest: OpenAPIText) {
         var rest: OpenAPIText = text
-        return (rest.next(bytes: Self.pieceBytes), rest)
+        return (try rest.next(bytes: Self.pieceBytes), rest)
     }
 }
