@@ -65,6 +65,9 @@ class Timer:
     def cost(self, action: Callable[[], object]) -> Cost:
         return mean(lambda job: self._nodes.measure(job, leaves_work=False), action)
 
+    def median_cost(self, action: Callable[[], object]) -> Cost:
+        return sorted((self.cost(action) for _ in range(5)), key=lambda cost: cost.cpu_seconds)[2]
+
     def add(self, table: str, name: str, cost: Cost, floor: Cost) -> None:
         self.rows.append(Row(name, table, self._record_count, cost, floor))
 
@@ -217,7 +220,10 @@ def among_collections(program: str, directory: Path) -> list[Row]:
                 connection.execute(f"UPDATE {COLLECTION} SET quantity = quantity + 1 WHERE id = ?", shape.rows[1][:1])
                 patch()
 
-            timer.add(COLLECTIONS, SQL_ROW, timer.cost(write_both), timer.cost(patch))
+            # The first write by SQL makes the node verify its derived data, which then rests for at least ten seconds.
+            write_both()
+            nodes.rest()
+            timer.add(COLLECTIONS, SQL_ROW, timer.median_cost(write_both), timer.median_cost(patch))
         for path in FIXED_ROUTES:
             timer.get(path, table=COLLECTIONS)
         for line in FIXED_COMMANDS:
