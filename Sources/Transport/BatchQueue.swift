@@ -19,20 +19,20 @@ internal import class Foundation.NSLock
 ///
 /// All methods are inlinable, so that other modules get code specialised for their element type.
 ///
-/// `@unchecked Sendable`: `lock` guards all mutable state.
+/// `@unchecked Sendable`: `lock` guards all mutable state. It is not recursive, so the runtime need not check for exclusive access.
 public final class BatchQueue<Element: Sendable>: @unchecked Sendable {
     @usableFromInline let lock = QueueLock()
     @usableFromInline let maxBytes: Int
     @usableFromInline let maxCount: Int
     @usableFromInline let size: @Sendable (Element) -> Int
-    @usableFromInline var elements = Deque<Element>()
-    @usableFromInline var bytes = 0
-    @usableFromInline var dropped = 0
-    @usableFromInline var isFinished = false
+    @usableFromInline @exclusivity(unchecked) var elements = Deque<Element>()
+    @usableFromInline @exclusivity(unchecked) var bytes = 0
+    @usableFromInline @exclusivity(unchecked) var dropped = 0
+    @usableFromInline @exclusivity(unchecked) var isFinished = false
     /// Whether a burst has enlarged the storage of `elements`. Only a small storage is kept for the next batch.
-    @usableFromInline var hasGrown: Bool = false
+    @usableFromInline @exclusivity(unchecked) var hasGrown: Bool = false
     /// Resumed exactly once, since only `takeWaiter` hands it out.
-    @usableFromInline var waiter: UnsafeContinuation<Void, Never>?
+    @usableFromInline @exclusivity(unchecked) var waiter: UnsafeContinuation<Void, Never>?
 
     /// `size` gives the bytes of an element, for `maxBytes`. An element larger than `maxBytes` is dropped at once.
     @inlinable public init(maxBytes: Int = .max, maxCount: Int, size: @escaping @Sendable (Element) -> Int = { _ in 1 })

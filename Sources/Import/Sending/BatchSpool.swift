@@ -11,6 +11,8 @@ internal import NIOCore
 final class BatchSpool {
     /// A small import needs no file.
     private static let memoryBytes: Int = 1 << 20
+    /// Sorted rows are handed over in batches of about this size.
+    private static let sortedBytes: Int = 64 << 10
 
     private var file: Int32?
     private var fileBytes: Int = 0
@@ -19,14 +21,16 @@ final class BatchSpool {
     /// The place of each row with a sort key.
     private var sorter: ScratchSorter?
     /// The place of each batch without sort keys.
-    private var unsorted: [Range<Int>] = []
+    private var unsorted: [(kind: ImportBatch.Kind, place: Range<Int>)] = []
+    /// The bytes that were last read from the file.
+    private var read = ByteBuffer()
 
     deinit { if let file { close(file) } }
 
     /// Keeps the first `count` rows. Blocks.
     func append(first count: Int, of batch: ImportBatch) throws {
         if batch.sortKeys.isEmpty {
-            unsorted.append(append(0..<count, of: batch))
+            unsorted.append((batch.kind, append(0..<count, of: batch)))
         } else {
             let sorter: ScratchSorter = try self.sorter ?? ScratchSorter()
             self.sorter = sorter
@@ -48,28 +52,34 @@ final class BatchSpool {
         return start..<fileBytes + latest.readableBytes
     }
 
-    /// Hands over the sorted rows, each as a batch, and then the other batches in their order. Blocks.
+    /// Hands over the sorted rows, and then the other batches in their order. Blocks.
     func forEach(_ take: (ImportBatch) async throws -> Void) async throws {
-        while let place = try sorter?.next() { try await take(batch(at: place)) }
-        for place in unsorted { try await take(batch(at: place)) }
+        var sorted = ImportBatch()
+        while let place = try sorter?.next() {
+            try append(place, to: &sorted)
+            if sorted.byteCount >= Self.sortedBytes { try await take(exchange(&sorted, with: ImportBatch())) }
+        }
+        if !sorted.indices.isEmpty { try await take(sorted) }
+        for (kind, place) in unsorted {
+            var batch = ImportBatch(kind)
+            try append(place, to: &batch)
+            try await take(batch)
+        }
     }
 
-    private func batch(at place: Range<Int>) throws -> ImportBatch {
-        var bytes: ByteBuffer
-        if let recent = latest.getSlice(at: place.lowerBound - fileBytes, length: place.count) {
-            bytes = recent
-        } else {
-            bytes = ByteBuffer()
-            try bytes.writeWithUnsafeMutableBytes(minimumWritableBytes: place.count) { room in
+    private func append(_ place: Range<Int>, to batch: inout ImportBatch) throws {
+        let recent: ByteBuffer? = latest.getSlice(at: place.lowerBound - fileBytes, length: place.count)
+        if recent == nil {
+            read.clear()
+            try read.writeWithUnsafeMutableBytes(minimumWritableBytes: place.count) { [file] room in
                 guard let file, let address = room.baseAddress,
                     case let count = pread(file, address, place.count, off_t(place.lowerBound)), count >= 0
                 else { throw SystemFailure(cannot: "read the temporary copy of the input") }
                 return count
             }
         }
-        guard let batch = ImportBatch(decoding: bytes) else {
+        guard batch.append(decoding: recent ?? read) else {
             throw CommandFailure("the temporary copy of the input is damaged")
         }
-        return batch
     }
 }

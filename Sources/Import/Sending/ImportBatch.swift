@@ -5,7 +5,7 @@ internal import NIOCore
 
 /// The rows of one request of an import, as JSON. A part of them can be sent alone, if a proxy refuses the whole.
 struct ImportBatch: Sendable {
-    enum Kind: UInt8 {
+    enum Kind {
         case rows
         /// The rows are the ids of records to delete.
         case deletes
@@ -26,6 +26,7 @@ struct ImportBatch: Sendable {
     init(_ kind: Kind = .rows) { self.kind = kind }
 
     var indices: Range<Int> { places.indices }
+    var byteCount: Int { text.readableBytes }
 
     /// Whether a node takes a request with this row alone. A short line always makes such a row.
     static func canSend(_ row: JSONValue, from source: Record) -> Bool {
@@ -53,10 +54,10 @@ struct ImportBatch: Sendable {
         places.append(other.places[index])
     }
 
-    /// Appends these rows in the form that `init(decoding:)` reads. Only this process reads it.
+    /// Appends these rows in the form that `append(decoding:)` reads. Only this process reads it.
     func encode(_ range: Range<Int>, to bytes: inout ByteBuffer) {
         let start: (bytes: Int, values: Int) = ends[range.lowerBound]
-        bytes.writeMultipleIntegers(kind.rawValue, range.count)
+        bytes.writeInteger(range.count)
         for (place, end) in zip(places[range], ends[(range.lowerBound + 1)...]) {
             bytes.writeMultipleIntegers(
                 UInt32(end.bytes - start.bytes), UInt32(end.values - start.values), place.line, place.number ?? 0,
@@ -65,24 +66,21 @@ struct ImportBatch: Sendable {
         bytes.writeBytes(text.readableBytesView[start.bytes..<ends[range.upperBound].bytes])
     }
 
-    /// `nil` for damaged bytes.
-    init?(decoding encoded: ByteBuffer) {
+    /// Appends the rows that `encode` has written. `false`: the bytes are damaged.
+    mutating func append(decoding encoded: ByteBuffer) -> Bool {
         var bytes: ByteBuffer = encoded
-        guard let (tag, count) = bytes.readMultipleIntegers(as: (UInt8, Int).self), let kind = Kind(rawValue: tag)
-        else {
-            return nil
-        }
-        self.kind = kind
+        let start: (bytes: Int, values: Int) = ends[places.count]
+        guard let count = bytes.readInteger(as: Int.self) else { return false }
         for _ in 0..<count {
             guard
                 let (end, values, line, number, isRow) = bytes.readMultipleIntegers(
                     as: (UInt32, UInt32, Int, Int, UInt8).self)
-            else { return nil }
-            ends.append((Int(end), Int(values)))
+            else { return false }
+            ends.append((start.bytes + Int(end), start.values + Int(values)))
             places.append(Record(fields: [], line: line, number: number == 0 ? nil : number, isRow: isRow == 1))
         }
-        text = bytes.slice()
-        guard text.readableBytes == ends[count].bytes else { return nil }
+        text.writeImmutableBuffer(bytes)
+        return text.readableBytes == ends[places.count].bytes
     }
 
     /// Whether all rows can go together. Each part of a record has a request of its own.

@@ -112,7 +112,8 @@ extension UserRecord {
     /// The values of whole sets that `other` lacks, and from which it removes an element. A part of a large record proves nothing
     /// by what it lacks.
     private func wholeSets(reducedBy other: UserRecord, in merged: UserRecord) -> [Field] {
-        other.entryFieldNames.compactMap { (name: ArraySlice<UInt8>) -> Field? in
+        guard fields.indices.contains(where: { fields[$0].value.tag == FieldType.json.rawValue }) else { return [] }
+        return other.entryFieldNames.compactMap { (name: ArraySlice<UInt8>) -> Field? in
             guard let base = fields.shown(name), base.value.type == .json, base == merged.fields.shown(name),
                 base.stamp > other.fields.shown(name)?.stamp ?? .least, let set = StringSet(base.value),
                 merged.maxBodyBytes <= EncodedRow.maxPartBytes

@@ -20,7 +20,10 @@ package final class ScratchSorter {
 
     /// Keys are compared byte for byte. Call this before the first `next`.
     package func insert(_ place: Range<Int>, at key: String) throws(StoreError) {
-        try insertion.run(key, Int64(place.lowerBound), Int64(place.upperBound))
+        try insertion.bind(key, at: 1)
+        try insertion.bind(Int64(place.lowerBound), at: 2)
+        try insertion.bind(Int64(place.upperBound), at: 3)
+        try insertion.run()
     }
 
     /// The place with the next key; `nil` at the end.

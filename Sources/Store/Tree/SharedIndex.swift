@@ -4,24 +4,24 @@ internal import ACSRuntime
 
 /// The tree index and the counters. The writer changes them after each commit, other threads read them.
 ///
-/// `@unchecked Sendable`: all state is used under `lock` only.
+/// `@unchecked Sendable`: all state is used under `lock` only. It is not recursive, so the runtime need not check for exclusive access.
 final class SharedIndex: @unchecked Sendable {
     private let lock = NSLock()
-    private var index: TreeIndex
-    private var ownCluster: ClusterIdentity
-    private var changes: OutsideChanges
-    private var spoilt: Int
+    @exclusivity(unchecked) private var index: TreeIndex
+    @exclusivity(unchecked) private var ownCluster: ClusterIdentity
+    @exclusivity(unchecked) private var changes: OutsideChanges
+    @exclusivity(unchecked) private var spoilt: Int
     /// The damage in `changes` at the opening, and as of the last reading of all rows.
-    private var damage: (first: Int, last: Int)
-    private var replicaGC: ReplicaGC
-    private var rescued: Int
-    private var mistyped: [String: Int] = [:]
-    private var aside: [String] = []
-    private var earliestExpiry: Int64?
-    private var earliestSweep: Int64?
-    private var lastBulkKey: RowKey?
+    @exclusivity(unchecked) private var damage: (first: Int, last: Int)
+    @exclusivity(unchecked) private var replicaGC: ReplicaGC
+    @exclusivity(unchecked) private var rescued: Int
+    @exclusivity(unchecked) private var mistyped: [String: Int] = [:]
+    @exclusivity(unchecked) private var aside: [String] = []
+    @exclusivity(unchecked) private var earliestExpiry: Int64?
+    @exclusivity(unchecked) private var earliestSweep: Int64?
+    @exclusivity(unchecked) private var lastBulkKey: RowKey?
     /// The commits that were sent before their sync, and whether the last one is still open.
-    private var early: (count: Int, isOpen: Bool) = (0, false)
+    @exclusivity(unchecked) private var early: (count: Int, isOpen: Bool) = (0, false)
     /// The end of the bulk load was asked for. No other one begins.
     let isBulkLoadOver: AtomicFlag = AtomicFlag()
     /// No batch of a backfill has come since that was last asked for.

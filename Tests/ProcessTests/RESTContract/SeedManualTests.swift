@@ -157,9 +157,10 @@ private final class Scene {
         let info = try await client.get("/health/info").json
         #expect(name == nil || info?["node_name"]?.text == name, sourceLocation: sourceLocation)
         #expect(info?["cluster_mode"] == .boolean(isCluster), sourceLocation: sourceLocation)
-        #expect(
-            FileManager.default.fileExists(atPath: directory.appendingPathComponent(file).path),
-            sourceLocation: sourceLocation)
+        // The probes answer while the database still opens.
+        try await eventually("the file \(file)", sourceLocation: sourceLocation) {
+            FileManager.default.fileExists(atPath: directory.appendingPathComponent(file).path)
+        }
     }
 
     deinit { try? FileManager.default.removeItem(at: directory) }

@@ -101,8 +101,10 @@ package struct Remerge {
             current.maxBodyBytes <= EncodedRow.maxPartBytes
         else { return false }
         return versions.contains { (version: UserRecord) -> Bool in
-            guard let base = version.fields.shown(register.concernedField)?.stamp else { return false }
-            return base == original || base.origin.isOfAliases && aliases[base] == original
+            guard let base = version.fields.shown(register.concernedField),
+                aliases.life(base.life) >= aliases.end(current.since)
+            else { return false }
+            return base.stamp == original || base.stamp.origin.isOfAliases && aliases[base.stamp] == original
         }
     }
 
