@@ -1,4 +1,4 @@
-import ACSReplicatedData
+@testable import ACSReplicatedData
 @testable import ACSStore
 import Testing
 import Transport
@@ -56,6 +56,17 @@ struct DisplacedVersionTests {
         #expect(try await kept(in: shop) == 1)
         if catchesUp { caughtUp.milliseconds = clock.milliseconds } else { clock.milliseconds += 2 * 86_400_000 }
         #expect(try await kept(in: shop) == 0)
+    }
+
+    @Test("A damaged one is not used", arguments: [false, true])
+    func damage(isDamaged: Bool) async throws {
+        let shop = try await shop()
+        try await rename(in: shop)
+        try await shop.restart(sql: isDamaged ? "UPDATE acs_displaced SET checksum = ~checksum" : "")
+        let time = try #require(try shop.rows("SELECT time FROM acs_displaced").first.flatMap { UInt64($0) })
+        let id = DisplacedVersion.ID(time: HybridTime(rawValue: time), record: productKey("tea"))
+        let row = try DisplacedVersions.row(id, Connection(path: shop.directory.file(), mode: .readOnly))
+        #expect((row == nil) == isDamaged)
     }
 
     @Test("The oldest go beyond the limit")

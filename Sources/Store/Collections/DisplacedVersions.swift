@@ -12,13 +12,14 @@ enum DisplacedVersions {
 
     private static let lastTotal: String = "(SELECT total FROM acs_displaced ORDER BY time DESC, record DESC LIMIT 1)"
 
+    /// `nil` also for a damaged one.
     static func row(_ id: DisplacedVersion.ID, _ connection: borrowing Connection) throws(StoreError) -> EncodedRow? {
         guard try exists(connection) else { return nil }
-        let select = try Statement("SELECT bytes FROM acs_displaced WHERE time = ?1 AND record = ?2", on: connection)
+        let select = try Statement(
+            "SELECT bytes, checksum FROM acs_displaced WHERE time = ?1 AND record = ?2", on: connection)
         try select.bind([id.time.rawValue, id.record.text.string])
-        guard try select.step() else { return nil }
-        var reader = ByteReader(select.withRawBytes(0) { [UInt8]($0) })
-        return try? RowCodec.decode(from: &reader)
+        guard try select.step(), let row = select.decodedRecord(0) else { return nil }
+        return row.key == id.record && RowChecksum.of(row) == select.integer(1) ? row : nil
     }
 
     /// `total` is the running total of the bytes.
@@ -26,12 +27,15 @@ enum DisplacedVersions {
         try connection.execute(
             """
             CREATE TABLE IF NOT EXISTS acs_displaced (time INTEGER, record TEXT, total INTEGER NOT NULL,
-              bytes BLOB NOT NULL, PRIMARY KEY (time, record)) WITHOUT ROWID
+              checksum INTEGER NOT NULL, bytes BLOB NOT NULL, PRIMARY KEY (time, record)) WITHOUT ROWID
             """)
         let insert = try Statement(
-            "REPLACE INTO acs_displaced VALUES (?1, ?2, coalesce(\(lastTotal), 0) + length(?3), ?3)", on: connection)
+            "REPLACE INTO acs_displaced VALUES (?1, ?2, coalesce(\(lastTotal), 0) + length(?4), ?3, ?4)", on: connection
+        )
         for version in versions.sorted(by: { ($0.id.time, $0.id.record) < ($1.id.time, $1.id.record) }) {
-            try insert.run(version.id.time.rawValue, version.id.record.text.string, Blob(bytes: version.row.bytes))
+            try insert.run(
+                version.id.time.rawValue, version.id.record.text.string, RowChecksum.of(version.row),
+                Blob(bytes: version.row.bytes))
         }
     }
 

@@ -43,9 +43,15 @@ extension NodeClient {
         }
         // The table is read first: it may come through a pipe from an export, which has the node's turn until its end.
         guard var stored = try StoredRecords(forRowsOf: &file) else { return nil }
-        let (name, body): (String, ByteBuffer?) = (declaration.name, stored.request)
-        let operation: Operation = body == nil ? .exportRecords(of: name, hidden: .omit) : .exportAlikeRecords(of: name)
-        try await export(operation, text: body) { try stored.add($0) }
+        if let body = stored.request {
+            do {
+                try await export(.exportAlikeRecords(of: declaration.name), text: body) { try stored.add($0) }
+                return stored
+            } catch let refusal as NodeRefusal where refusal.status == 413 {
+                // A proxy may have a lower limit than the node.
+            }
+        }
+        try await export(.exportRecords(of: declaration.name, hidden: .omit)) { try stored.add($0) }
         return stored
     }
 }
