@@ -156,6 +156,7 @@ struct CollectionTests {
         #expect(refusal.contains("line 3: this record alone") && refusal.contains("Nothing is changed"))
         let lengths = Array(repeating: 400, count: 4_000)
         #expect(try run("id,name", lengths, "--collection products").contains("Created 4000 records, skipped 0 "))
+        #expect(try run("id,name", lengths, "--collection products --update").contains("skipped 4000 "))
         #expect(try run("id,name", [1], "--collection products --replace --force").contains("updated 1, deleted 3999,"))
         #expect(try run("extern_id,todo", lengths, "").contains("Created 4000 todos, skipped 0 "))
     }
