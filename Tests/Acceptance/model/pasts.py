@@ -270,8 +270,7 @@ def joined_from_outside(world: World, host: Host, chance: random.Random) -> Iter
     run(executable(), "detach", host.database)
     # `detach` forgets deletes, so a repeat of an earlier write to such a record is executed again.
     ended = [writes for writes in host.ideal.writes.values() if any(write.change.deletes for write in writes)]
-    forgotten = {write.change.receipt for writes in ended for write in writes}
-    world.outputs["keyed"] = [one for one in world.outputs["keyed"] if one.receipt not in forgotten]
+    world.outputs["detached keys"] += {write.change.receipt for writes in ended for write in writes}
     host.identity += 1
     host.settings["cluster"] = settings
     rejoin(world, host)

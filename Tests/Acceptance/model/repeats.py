@@ -160,6 +160,8 @@ def judge_replayed_record(turn: Turn, collection: str, shown: Record | None) -> 
 
 
 def repeat(turn: Turn, keyed: Keyed) -> None:
+    if keyed.receipt in turn.world.outputs["detached keys"]:
+        raise Skipped
     resume(turn, keyed)
     if keyed.receipt not in turn.ideal.receipts:
         execute_as_new(turn, keyed.execute)
