@@ -112,7 +112,11 @@ extension World {
             let cause: Excuse? = excuse(forReceiptOf: entry) ?? (isCollected ? .unknownCreate : nil)
             return fail(key, "is back after its delete", of: part, unless: cause ?? excuse(forDamageTo: record))
         }
-        let shown: Stamp = edits.filter { $0.field?.value == record[Things.text] }.map(\.stamp).max() ?? .least
+        // An edit without an answer may have reached a peer, although its own node has lost it.
+        let showing: [ClientLedger.Version<ByteString>] = todo.text.filter {
+            $0.value.string != entry.request.orderText && FieldValue(.string($0.value.string)) == record[Things.text]
+        }
+        let shown: Stamp = showing.map(\.stamp).max() ?? .least
         for edit in edits where edit.isAcknowledged && edit.stamp > shown {
             guard let field = edit.field, field.life >= todo.ends.possible else { continue }
             // The lost database may have shown a later edit in its place.
