@@ -16,10 +16,10 @@ final class LoopExecutor: TaskExecutor, LoopTurn.Loop, @unchecked Sendable {
 
     private let loop: any EventLoop
     private let lock: NSLock = NSLock()
-    private var waiting: [UnownedJob] = []
+    @exclusivity(unchecked) private var waiting: [UnownedJob] = []
     private var running: [UnownedJob] = []
     /// Whether `drain` is running or due.
-    private var isAwake: Bool = false
+    @exclusivity(unchecked) private var isAwake: Bool = false
 
     private init(_ loop: any EventLoop) { self.loop = loop }
 

@@ -24,22 +24,22 @@ final class DatagramLoop {
     private let labelHeader: [UInt8]
     private var nonce = PacketNonce()
     private var opener: PacketOpener
-    private var gossip: Gossip
+    @exclusivity(unchecked) private var gossip: Gossip
     /// `received` counts the messages taken from the network. `published` is the state last given to `port`.
-    private var received = PerChannel(repeating: TransportStats.Traffic())
-    private var published = PerChannel(repeating: TransportStats.OfChannel())
+    @exclusivity(unchecked) private var received = PerChannel(repeating: TransportStats.Traffic())
+    @exclusivity(unchecked) private var published = PerChannel(repeating: TransportStats.OfChannel())
 
     private let receiveBuffer: UnsafeMutableRawPointer
     private let sendBuffer: UnsafeMutableRawPointer
     private var arriving = [cs_datagram](repeating: cs_datagram(), count: batch)
     /// Packets that the system has not taken yet: those from `firstUnsent` up to `unsentEnd`.
     private var outgoing = [cs_datagram](repeating: cs_datagram(), count: batch)
-    private var firstUnsent = 0
-    private var unsentEnd = 0
+    @exclusivity(unchecked) private var firstUnsent = 0
+    @exclusivity(unchecked) private var unsentEnd = 0
     /// Whether the socket is full, so that the thread waits until it is writable.
-    private var isBlocked = false
+    @exclusivity(unchecked) private var isBlocked = false
     /// When to send again after the system ran out of buffers. The system does not signal when it has buffers again.
-    private var retryAt: EngineInstant?
+    @exclusivity(unchecked) private var retryAt: EngineInstant?
     private let startNanoseconds = monotonicNanoseconds()
 
     init(

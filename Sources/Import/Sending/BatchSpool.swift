@@ -7,7 +7,7 @@ internal import NIOCore
 /// Keeps the checked rows of an import until they may be written. So the input is converted once, and the node gets the rows
 /// that it has checked, even if the file changes meanwhile. All but the last few lie in a temporary file without a name.
 ///
-/// Rows with a sort key come back in the order of these keys. All indexes by id then grow at one place, on every node.
+/// Rows with a sort key come back in the order of these keys, in at most two runs. All indexes by id then grow at one place, on every node.
 final class BatchSpool {
     /// A small import needs no file.
     private static let memoryBytes: Int = 1 << 20
@@ -18,7 +18,10 @@ final class BatchSpool {
     private var fileBytes: Int = 0
     /// The bytes that follow those of the file.
     private var latest = ByteBuffer()
-    /// The place of each row with a sort key.
+    /// The places of the first batches, as long as their keys ascend. Those of an export all do.
+    private var ascending: [Range<Int>] = []
+    private var lastKey: String = ""
+    /// The place of each further row with a sort key.
     private var sorter: ScratchSorter?
     /// The place of each batch without sort keys.
     private var unsorted: [(kind: ImportBatch.Kind, place: Range<Int>)] = []
@@ -31,6 +34,8 @@ final class BatchSpool {
     func append(first count: Int, of batch: ImportBatch) throws {
         if batch.sortKeys.isEmpty {
             unsorted.append((batch.kind, append(0..<count, of: batch)))
+        } else if sorter == nil, isAscending(batch.sortKeys.prefix(count)) {
+            ascending.append(append(0..<count, of: batch))
         } else {
             let sorter: ScratchSorter = try self.sorter ?? ScratchSorter()
             self.sorter = sorter
@@ -46,6 +51,10 @@ final class BatchSpool {
         latest.clear()
     }
 
+    private func isAscending(_ keys: ArraySlice<String>) -> Bool {
+        keys.allSatisfy { key in !key.utf8.lexicographicallyPrecedes(exchange(&lastKey, with: key).utf8) }
+    }
+
     private func append(_ rows: Range<Int>, of batch: ImportBatch) -> Range<Int> {
         let start: Int = fileBytes + latest.readableBytes
         batch.encode(rows, to: &latest)
@@ -54,17 +63,19 @@ final class BatchSpool {
 
     /// Hands over the sorted rows, and then the other batches in their order. Blocks.
     func forEach(_ take: (ImportBatch) async throws -> Void) async throws {
+        func hand(_ place: Range<Int>, as kind: ImportBatch.Kind) async throws {
+            var batch = ImportBatch(kind)
+            try append(place, to: &batch)
+            try await take(batch)
+        }
+        for place in ascending { try await hand(place, as: .rows) }
         var sorted = ImportBatch()
         while let place = try sorter?.next() {
             try append(place, to: &sorted)
             if sorted.byteCount >= Self.sortedBytes { try await take(exchange(&sorted, with: ImportBatch())) }
         }
         if !sorted.indices.isEmpty { try await take(sorted) }
-        for (kind, place) in unsorted {
-            var batch = ImportBatch(kind)
-            try append(place, to: &batch)
-            try await take(batch)
-        }
+        for (kind, place) in unsorted { try await hand(place, as: kind) }
     }
 
     private func append(_ place: Range<Int>, to batch: inout ImportBatch) throws {

@@ -26,12 +26,13 @@ extension UserRecord {
     /// Whether `merged` drops an element that its compaction may not have seen. This version is stored on `node`.
     func mayLoseElement(in merged: UserRecord, on node: NodeID) -> Bool {
         guard !isDeleted, merged.hasNotes else { return false }
-        let forked: [ArraySlice<UInt8>] = setsCutByCopy(of: node, in: merged)
-        guard !forked.isEmpty || merged.notes.contains(where: { $0.suffix.isEmpty && $0.isCut }) else { return false }
+        // Then a copy of the database has written too, and a cut of this node may go by what the copy had.
+        let isForked: Bool = lacksWrites(of: node, in: merged)
+        guard isForked || merged.notes.contains(where: { $0.suffix.isEmpty && $0.isCut }) else { return false }
         let dropped = DroppedEntries(merged.notes)
         func isInDoubt(_ element: Field) -> Bool {
             guard dropped.cuts(element, of: element.stamp.origin) else { return dropped.cuts(element, of: nil) }
-            return element.stamp.origin == node && forked.contains(element.fieldName)
+            return element.stamp.origin == node && isForked
         }
         return entries.contains {
             $0.isElement && $0.life >= merged.since && merged.entries.shown($0.name) == nil && $0.value != .null

@@ -20,7 +20,8 @@ extension UserRecord {
         }
     }
 
-    private func lacksWrites(of node: NodeID, in merged: UserRecord) -> Bool {
+    /// Whether `merged` has entries of `node` that this version, which that node stores, lacks.
+    func lacksWrites(of node: NodeID, in merged: UserRecord) -> Bool {
         func isLacking(_ entry: Field) -> Bool {
             guard entry.stamp.origin == node, entry.isElement || entry.isTemporaryShare else { return false }
             return !entries.all(named: entry.name).contains { $0.stamp >= entry.stamp }

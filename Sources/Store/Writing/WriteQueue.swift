@@ -68,21 +68,21 @@ final class WriteQueue: @unchecked Sendable {
     private let condition = NSCondition()
     private let maxRequests: Int
     private let maxBytes: Int
-    private var locals = Deque<any LocalRequest>()
+    @exclusivity(unchecked) private var locals = Deque<any LocalRequest>()
     /// Each with the number of local requests that were queued before it, since the start.
-    private var merges = Deque<(request: MergeRequest, localsBefore: Int)>()
+    @exclusivity(unchecked) private var merges = Deque<(request: MergeRequest, localsBefore: Int)>()
     /// The number of local requests that were queued since the start.
-    private var localCount = 0
+    @exclusivity(unchecked) private var localCount = 0
     /// Their callers make one at a time: the scrub, and a backup.
-    private var chores = Deque<Chore>()
+    @exclusivity(unchecked) private var chores = Deque<Chore>()
     /// Chores and writes take turns, since several long jobs may each submit one chore after another.
     private var wasChore: Bool = false
-    private var bytes = 0
+    @exclusivity(unchecked) private var bytes = 0
     private var isClosed = false
-    private var isWriterWaiting = false
+    @exclusivity(unchecked) private var isWriterWaiting = false
     /// What the writer has taken and not finished; `nil`: nothing.
-    private var taken: [Work]?
-    private var stall = StallWatch()
+    @exclusivity(unchecked) private var taken: [Work]?
+    @exclusivity(unchecked) private var stall = StallWatch()
     /// See `Store.refuseClients`.
     let refusesClients: AtomicFlag = AtomicFlag()
     /// Whether the writer has begun a client's write, and has not answered it yet.

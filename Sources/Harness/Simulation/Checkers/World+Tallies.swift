@@ -59,7 +59,8 @@ extension World {
                 !shown.contains(where: { $0.map { $0.stamp >= write.stamp } ?? true })
             else { continue }
             let isOutside: Bool = entry.isOutside || dismissed.contains(write.stamp.origin)
-            let cut: Excuse? = isOutside ? excuse(forCut: write, of: record) : nil
+            let isCopied: Bool = hasCopiedDisks && excuses.unreliable[write.stamp.origin] != nil
+            let cut: Excuse? = isOutside || isCopied ? excuse(forCut: write, of: record) : nil
             if let excuse = graveyard.excuse(for: key, life: write.life) ?? cut {
                 excuses.exempt(.init(key: key, stamp: write.stamp), excuse)
             } else {
@@ -68,7 +69,7 @@ extension World {
         }
     }
 
-    /// A compaction waits for no node outside the cluster. Such a node's addition may go, but only into a rescued copy.
+    /// A compaction waits for no node outside the cluster, or whose copy stands in for it. Such a node's addition may go, but only into a rescued copy.
     private func excuse(forCut write: UserRecord.Field, of record: UserRecord) -> Excuse? {
         guard write.value != .null, record.entries.contains(where: \.isCut) else { return nil }
         let isRescued: Bool = lives.rescued[record.key.text]?.contains { $0.entries.contains(write) } == true
