@@ -235,6 +235,17 @@ def values_elements_and_the_expiry_are_written_in_between(scene: Scene, a: Host,
 
 
 @repeated
+def its_own_node_has_a_later_write(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    scene.write(a, title="t1")
+    cut(scene.world, c)
+    scene.write_with_key(a, title="t2")
+    scene.write(c, title="t3")
+    scene.repeat(c)
+    stop(scene.world, c, kills=True)
+    meet(scene, c, lost=("t2",), title="t3")
+
+
+@repeated
 def a_put_is_edited_in_between(scene: Scene, a: Host, b: Host, c: Host) -> None:
     scene.write(a, title="open", text="by cash")
     cut(scene.world, c)

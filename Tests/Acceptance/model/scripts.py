@@ -107,10 +107,9 @@ def provoke_repeat(scene: Scene, a: Host, b: Host, c: Host) -> None:
     scene.write(a, title="t1")
     cut(scene.world, c)
     scene.write_with_key(a, title="t2")
+    scene.take(c, delete)
     scene.write(c, title="t3")
     scene.repeat(c)
-    # A running node may still send each write by itself.
-    stop(scene.world, c, kills=True)
     rejoin(scene.world, c)
     expect(a, title="t2")
 
