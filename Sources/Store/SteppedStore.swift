@@ -56,6 +56,8 @@ package final class SteppedStore {
     package var gc: (state: GCState, tombstoneCount: Int) { opened.rows.shared.gc }
     /// See `Store.ReplicaState`.
     package var openCommit: Int? { opened.rows.shared.replicaState.openCommit }
+    /// Whether the log cannot be read back after a failed sync, so that only a restart helps.
+    package var isLogLost: Bool { opened.queue.vitals.isLogLost.isSet }
     /// See `Store.committed`.
     package var committed: BatchQueue<EncodedRow> { opened.committed }
 

@@ -215,6 +215,7 @@ final class SQLiteDatabase: NodeDatabase {
     var nextExpiry: Int64? { store?.nextSweep }
     var lifeExtension: LifeExtension { store?.lifeExtension ?? .ofNoRecords }
     var isBulkLoading: Bool { store?.isBulkLoading == true }
+    var isLogLost: Bool { store?.isLogLost == true }
     /// See `Moment.openCommit`.
     var openCommit: Int? { store?.openCommit }
     /// See `VirtualDisk.writtenBytes`.

@@ -334,6 +334,12 @@ extension World {
         case .inUse, .busy, .stampsUsedUp, .tooLarge, .closed, .cancelled, .nameTaken, .tableChanges, .beyondHistory:
             violate(.store, words)
         case .diskFull: if !node.disk.isFull { violate(.store, words) }
+        case .ioError where node.disk.isDamaged && node.files?.isLogLost == true:
+            // A failed sync has met a flipped bit in the log. `/health/live` fails, so the supervisor restarts the node.
+            perform(in: .seconds(1), whileRunning: index) { world in
+                world.kill(index)
+                world.start(index)
+            }
         case .ioError:
             // An error without a process comes from the end of that process.
             if node.process != nil, !node.disk.isFailing { violate(.store, words) }
