@@ -363,6 +363,19 @@ def an_undo_finds_another_past_on_the_second_node(scene: Scene, a: Host, b: Host
     meet(scene, c, title="paid")
 
 
+@repeated
+def an_undo_finds_nothing_to_do_and_its_repeat_deletes(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    scene.write(a, title="old")
+    scene.take(a, delete)
+    gone = scene.world.outputs["times"][-1]
+    cut(scene.world, c)
+    scene.write(c, title="new", add=5)
+    scene.take(a, begin, lambda turn: undo_to(turn, gone))
+    scene.repeat(c)
+    c.client().expect(404, f"GET /api/{KEY}")
+    meet(scene, c, title="new", hits=5)
+
+
 def write_on_three_sides(scene: Scene, a: Host, b: Host, c: Host, *sides: Callable[[Host], object]) -> None:
     """`a`, `b` and `c` write in turn, each alone. `b` and `c` then meet before they hear of `a`."""
     stop(scene.world, b)

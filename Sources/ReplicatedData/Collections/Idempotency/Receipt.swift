@@ -91,7 +91,9 @@ extension Receipt.Effect {
     var date: Stamp { stamp.time == .zero ? receiptStamp : stamp }
 
     /// The stamp that this repeat stands for. An undo may delete on one node and not on another, and the first one counts.
+    /// A delete ends nothing if the first execution has found nothing to do.
     func date(after first: Self) -> Stamp {
+        if deletes, first.stamp.time == .zero { return .least }
         let next: Stamp = deletes ? first.life : first.stamp
         guard deletes != first.deletes, next.time > .zero else { return first.date }
         return next.predecessor
