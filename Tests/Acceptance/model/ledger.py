@@ -1,6 +1,7 @@
 """No acknowledged value goes without a trace.
 
-Each is shown, or was replaced by a write that had seen it, or is listed as a conflict or as rescued, or has expired.
+Each is shown, or was replaced by a write that had seen it or by an equal value, or is listed as a conflict or as
+rescued, or has expired.
 The ledger knows only what clients were told, and which requests had reached each node. A write on a lost disk reaches
 none. Even a forced command leaves conflicts or rescued records of what it ends.
 
@@ -30,6 +31,7 @@ class Fate(enum.Enum):
     CONFLICT = "conflict"
     RESCUED = "rescued"
     EXPIRED = "expired"
+    EQUAL = "replaced by an equal value"
     EMPTY = "deleted with a count that had come back to 0"
     BEFORE_DROP = "written before a drop that lacked its record"
 
@@ -62,7 +64,10 @@ class Value:
         return self.content is None or (self.field in [SET, COUNTER] and not self.content)
 
     def is_in(self, content: object) -> bool:
-        return content == self.content if self.element is None else (self.element in (content or [])) == self.content
+        if self.element is not None:
+            return (self.element in (content or [])) == self.content
+        # `World.observe` reads a null in this field as its default.
+        return (bool(content) if self.field == "banned" else content) == self.content
 
 
 @dataclasses.dataclass
@@ -133,6 +138,25 @@ def follows(request: Request, other: Request, requests: frozenset[Request]) -> b
     return any(not one.seen.isdisjoint(executions_of(other, requests)) for one in executions_of(request, requests))
 
 
+def gives_way_to_equal(value: Value, requests: frozenset[Request]) -> bool:
+    """Whether the value can have lost to a version that shows the same, which is no conflict. A delete shows nothing.
+
+    A node may receive each version of the other side by itself, so that one need not be the last.
+    """
+    own, part = value.request, (value.field, value.element)
+    apart = requests - executions_of(own, requests)
+    apart = {one for one in apart if one not in own.seen and not follows(one, own, requests)}
+
+    def wins(one: Request) -> bool:
+        writes_it = value.element in one.elements if value.element else value.field in one.named
+        writes_it |= any((other.field, other.element) == part and not other.is_increment for other in values_of(one))
+        return not one.after or one.restores or (writes_it and one.number > own.number)
+
+    winners = set(filter(wins, apart))
+    versions = [one.after or EMPTY for one in apart if not winners.isdisjoint({one, *one.seen})]
+    return not value.is_increment and any(value.is_in(version.get(value.field)) for version in versions)
+
+
 def is_total_of(total: int, base: Request | None, values: list[Value], requests: frozenset[Request]) -> bool:
     """Whether the total shows these values, as what `base` has left plus increments that it had not seen."""
     past = {base, *base.seen} if base else set()
@@ -192,10 +216,6 @@ class Ledger:
                 f"The nodes show {found}, and list {listed[-12:]}"
             )
         self.gone |= {value for value in missing if fates[value]}
-        # An absence that has lost to a delete is no conflict, and the next record owes it nothing.
-        for value in [value for value in values if value.is_absence and is_shown(value, found)]:
-            if any(not one.after for one in requests - value.request.seen):
-                self.gone.add(value)
         self.fates.update(filter(None, fates.values()))
         if found:
             self.merges[key].append((requests, found))
@@ -217,6 +237,8 @@ class Ledger:
         last = [one for one in later if not any(one in other.seen for other in later)]
         if value.field == COUNTER and not found and any(one.after[COUNTER] == 0 for one in last):
             return Fate.EMPTY
+        if gives_way_to_equal(value, requests):
+            return Fate.EQUAL
         has_expired = any(one.after and not unexpired(one.after) for one in requests - value.request.seen)
         return Fate.EXPIRED if has_expired else None
 

@@ -8,7 +8,7 @@ from harness.nodes import require
 
 from .hosts import Host
 from .ideal import Change
-from .pasts import cut, rejoin
+from .pasts import cut, rejoin, start, stop
 from .products import compact_one, drop_all, replace_all, write
 from .records import PRODUCT_KEYS
 from .scenes import Scene
@@ -47,6 +47,25 @@ def a_record_is_deleted_or_replaced(scene: Scene, a: Host, b: Host, c: Host) -> 
     result = scene.take(a, replace_all, {MATE: {"title": "third"}})
     rejoin(scene.world, c)
     require(result.is_forced, "the import was not refused")
+
+
+@loss
+def a_null_meets_an_equal_one_that_is_overwritten(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    scene.take(a, write, TEA, "PATCH", Change({"title": "first"}))
+    cut(scene.world, c)
+    scene.take(c, write, TEA, "PATCH", Change({"title": None}))
+    scene.take(a, write, TEA, "PATCH", Change({"title": None}))
+    stop(scene.world, b)
+    rejoin(scene.world, c)
+    stop(scene.world, a)
+    stop(scene.world, c)
+    cut(scene.world, b)
+    start(scene.world, b)
+    scene.take(b, write, TEA, "PATCH", Change({"title": "second"}))
+    b.set_cut(False)
+    rejoin(scene.world, a)
+    rejoin(scene.world, c)
+    same(b.client().get("/api/_conflicts").json, [], "the conflicts")
 
 
 @loss

@@ -3,6 +3,7 @@
 import collections
 import itertools
 import random
+import shutil
 import time
 import traceback
 from collections.abc import Iterator
@@ -70,6 +71,7 @@ class Run:
             while cue := next(self.cues, None):
                 self.take(cue)
         except Exception as error:
+            self.cues.close()
             raise pytest.fail.Exception(self.report(error), pytrace=False) from None
         finally:
             self.cues.close()
@@ -82,7 +84,7 @@ class Run:
         story, trace = self.world.story, "".join(traceback.format_exception(error, limit=-4))
         words = [self.kind, self.transport] + [self.retention] * (self.kind != "nothing")
         options = f"--seed {self.seed} -k '{' and '.join(words)}'"
-        head = [f"{type(error).__name__}: {error}", f"{options}; the last steps:"]
+        head = [f"{type(error).__name__}: {error}", f"{options}; the files: {self.world.keep()}; the last steps:"]
         return "\n".join([*head, *story[-LAST_STEPS:], "", "All steps of this cluster:", *story, "", trace])
 
     def draw(self) -> str:
@@ -120,6 +122,8 @@ class Run:
 
     def schedule(self) -> Iterator[Cue]:
         while time.monotonic() < self.deadline or next(self.further) <= FURTHER_CLUSTERS:
+            if self.world:
+                shutil.rmtree(self.world.folder)
             self.world = World(self.transport, self.retention, self.tally)
             try:
                 self.world.open()

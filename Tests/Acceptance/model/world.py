@@ -106,6 +106,8 @@ class World:
         # The key, field and time of those that a node has listed, and their lost values.
         self.conflicts: set[tuple[str, ...]] = set()
         self.lost: dict[tuple[str, ...], object] = {}
+        # Those of the last meeting, as the story tells them.
+        self.listed: set[str] = set()
         # The ids that nodes had in another cluster.
         self.detached: list[str] = []
         self.story: list[str] = []
@@ -124,7 +126,11 @@ class World:
         for host in self.hosts:
             host.kill()
             host.set_cut(False)
-        shutil.rmtree(self.folder)
+
+    def keep(self) -> str:
+        """Copies the story and the files of the closed cluster to a folder that outlasts the test."""
+        (self.folder / "story.txt").write_text("\n".join(self.story) + "\n")
+        return shutil.copytree(self.folder, tempfile.mkdtemp(prefix="acs-model-"), dirs_exist_ok=True)
 
     def tell(self, text: str) -> None:
         self.story.append(f"{now()[11:]} {text}")
@@ -173,7 +179,7 @@ class World:
             other.has_seen_all &= other.ideal is ideal
 
     def note(self, key: Key, record: Record | None) -> None:
-        self.tell(f"    {key} = {record and list(record.values())}")
+        self.tell(f"    {key} = {record and ', '.join(f'{value!s:.24}' for value in record.values())}")
 
     def note_request(
         self, host: Host, caller: str, key: Key, before: Record | None, after: Record | None, named: set[str],
@@ -271,6 +277,10 @@ class World:
         lists = [read(host, "/api/_conflicts").json for host in hosts]
         for conflict in itertools.chain(*lists):
             self.ledger.note_conflict(number, conflict)
+        listed = {" ".join(f"{part!s:.30}" for part in one.values()) for one in itertools.chain(*lists)}
+        for line in sorted(listed ^ self.listed):
+            self.tell(f"    {'conflict' if line in listed else 'no longer listed'}: {line}")
+        self.listed = listed
         for host in hosts:
             copies = rescued_copies(host)
             for key, record in copies:
