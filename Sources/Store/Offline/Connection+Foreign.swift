@@ -74,7 +74,7 @@ extension Connection {
     private static func temporaryCopy(of path: String) throws(StoreError) -> Connection {
         let revision = FileRevision(of: path)
         let source = try Connection(path: path, mode: .inspection(isImmutable: true))
-        let target: Connection = try Connection(path: ScratchSet.temporaryPath, mode: .readWrite)
+        let target: Connection = try Connection(path: Connection.temporaryPath, mode: .readWrite)
         guard let backup = sqlite3_backup_init(target.handle, "main", source.handle, "main") else {
             throw StoreError(code: sqlite3_extended_errcode(target.handle), connection: target.handle)
         }

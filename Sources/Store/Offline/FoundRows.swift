@@ -41,7 +41,7 @@ final class FoundRows {
     let connection: Connection
 
     init(on pages: [Int], of file: PageFile) throws(StoreError) {
-        let connection = try Connection(path: ScratchSet.temporaryPath, mode: .readWrite)
+        let connection = try Connection(path: Connection.temporaryPath, mode: .readWrite)
         try connection.execute("PRAGMA journal_mode = OFF; BEGIN")
         var tables: [Table] = []
         for form in Self.forms { tables.append(try Table(form, on: connection)) }

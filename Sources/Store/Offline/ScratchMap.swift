@@ -5,12 +5,8 @@ package final class ScratchMap {
     private let lookup: Statement
 
     package init() throws(StoreError) {
-        let connection: Connection = try Connection(path: ScratchSet.temporaryPath, mode: .readWrite)
-        try connection.execute(
-            """
-            PRAGMA journal_mode = OFF; PRAGMA cache_size = -4096;
-            CREATE TABLE texts (name TEXT, text TEXT); CREATE INDEX by_name ON texts (name); BEGIN
-            """)
+        let connection: Connection = try Connection.scratch(
+            "CREATE TABLE texts (name TEXT, text TEXT); CREATE INDEX by_name ON texts (name)")
         let insertion: Statement = try Statement("INSERT INTO texts VALUES (?, ?)", on: connection)
         let lookup: Statement = try Statement("SELECT text FROM texts WHERE name = ? ORDER BY rowid", on: connection)
         self.insertion = insertion

@@ -8,17 +8,9 @@ package final class ScratchSet {
     private let insertion: Statement
     private let lookup: Statement
 
-    /// SQLite's name for a temporary database.
-    static let temporaryPath: String = ""
-
     /// An empty set.
     package init() throws(StoreError) {
-        let connection: Connection = try Connection(path: ScratchSet.temporaryPath, mode: .readWrite)
-        try connection.execute(
-            """
-            PRAGMA journal_mode = OFF; PRAGMA cache_size = -4096;
-            CREATE TABLE texts (text TEXT PRIMARY KEY) WITHOUT ROWID; BEGIN
-            """)
+        let connection: Connection = try Connection.scratch("CREATE TABLE texts (text TEXT PRIMARY KEY) WITHOUT ROWID")
         let insertion: Statement = try Statement("INSERT OR IGNORE INTO texts VALUES (?)", on: connection)
         let lookup: Statement = try Statement("SELECT 1 FROM texts WHERE text = ?", on: connection)
         self.insertion = insertion
@@ -37,4 +29,20 @@ package final class ScratchSet {
 
     /// Whether the set has the text.
     package func contains(_ text: String) throws(StoreError) -> Bool { try lookup.run(text) }
+}
+
+extension Connection {
+    /// SQLite's name for a temporary database.
+    static let temporaryPath: String = ""
+
+    /// A temporary database with these tables, in a transaction that never ends. A sort takes `cacheBytes` once more.
+    static func scratch(_ tables: String, cacheBytes: Int = 4 << 20) throws(StoreError) -> Connection {
+        let connection: Connection = try Connection(path: temporaryPath, mode: .readWrite)
+        try connection.execute(
+            """
+            PRAGMA journal_mode = OFF; PRAGMA cache_size = -\(cacheBytes >> 10); PRAGMA temp_store = FILE;
+            \(tables); BEGIN
+            """)
+        return connection
+    }
 }

@@ -5,12 +5,8 @@ package final class ScratchSorter {
     private let sorted: Statement
 
     package init() throws(StoreError) {
-        let connection: Connection = try Connection(path: ScratchSet.temporaryPath, mode: .readWrite)
-        try connection.execute(
-            """
-            PRAGMA journal_mode = OFF; PRAGMA cache_size = -2048; PRAGMA temp_store = FILE;
-            CREATE TABLE places (name TEXT, start INTEGER, end INTEGER); BEGIN
-            """)
+        let connection: Connection = try Connection.scratch(
+            "CREATE TABLE places (name TEXT, start INTEGER, end INTEGER)", cacheBytes: 2 << 20)
         let insertion: Statement = try Statement("INSERT INTO places VALUES (?, ?, ?)", on: connection)
         let sorted: Statement = try Statement("SELECT start, end FROM places ORDER BY name, start", on: connection)
         self.insertion = insertion
