@@ -324,4 +324,4 @@ def test_each_kind_has_a_row(tmp_path):
     file = tmp_path / "sound.db"
     file.write_bytes(sound_file(400))
     [sizes] = re.findall(r"^derived +(.*)$", run(executable(), "check", file), re.MULTILINE)
-    assert {size.split()[0] for size in sizes.split(", ")} == set(KINDS)
+    assert {size.split()[0] for size in sizes.split(", ")} == {*KINDS, "displaced"}

@@ -10,7 +10,8 @@ enum DisplacedVersions {
     /// An idle node removes them so much later, to spare its disk a commit for each.
     fileprivate static let delayMilliseconds: Int64 = 60_000
 
-    private static let lastTotal: String = "(SELECT total FROM acs_displaced ORDER BY time DESC, record DESC LIMIT 1)"
+    private static let ofLast: String = "FROM acs_displaced ORDER BY time DESC, record DESC LIMIT 1"
+    private static let isLater: String = "(time, record) > (?1, ?2)"
 
     /// `nil` also for a damaged one.
     static func row(_ id: DisplacedVersion.ID, _ connection: borrowing Connection) throws(StoreError) -> EncodedRow? {
@@ -22,20 +23,27 @@ enum DisplacedVersions {
         return row.key == id.record && RowChecksum.of(row) == select.integer(1) ? row : nil
     }
 
-    /// `total` is the running total of the bytes.
+    /// `total` is a running total: the last row's exceeds that of any other by at least the bytes that follow that one. A
+    /// version that is not the latest, as after the clock has gone back, keeps this true by raising the last total.
     fileprivate static func add(_ versions: [DisplacedVersion], _ connection: borrowing Connection) throws(StoreError) {
         try connection.execute(
             """
             CREATE TABLE IF NOT EXISTS acs_displaced (time INTEGER, record TEXT, total INTEGER NOT NULL,
               checksum INTEGER NOT NULL, bytes BLOB NOT NULL, PRIMARY KEY (time, record)) WITHOUT ROWID
             """)
-        let insert = try Statement(
-            "REPLACE INTO acs_displaced VALUES (?1, ?2, coalesce(\(lastTotal), 0) + length(?4), ?3, ?4)", on: connection
-        )
+        let insert: Statement = try Statement(
+            """
+            REPLACE INTO acs_displaced VALUES (?1, ?2, coalesce(
+              (SELECT total - length(bytes) FROM acs_displaced WHERE \(isLater) ORDER BY time, record LIMIT 1),
+              (SELECT total \(ofLast)) + length(?4), length(?4)), ?3, ?4)
+            """, on: connection)
+        let raise: Statement = try Statement(
+            "UPDATE acs_displaced SET total = total + ?3 WHERE (time, record) = (SELECT time, record \(ofLast)) AND \(isLater)",
+            on: connection)
         for version in versions.sorted(by: { ($0.id.time, $0.id.record) < ($1.id.time, $1.id.record) }) {
-            try insert.run(
-                version.id.time.rawValue, version.id.record.text.string, RowChecksum.of(version.row),
-                Blob(bytes: version.row.bytes))
+            let (time, record): (UInt64, String) = (version.id.time.rawValue, version.id.record.text.string)
+            try insert.run(time, record, RowChecksum.of(version.row), Blob(bytes: version.row.bytes))
+            try raise.run(time, record, Int64(version.row.bytes.count))
         }
     }
 
@@ -48,7 +56,7 @@ enum DisplacedVersions {
             """
             DELETE FROM acs_displaced WHERE time >= \(end);
             DELETE FROM acs_displaced WHERE time < coalesce((SELECT time FROM acs_displaced
-              WHERE time >= \(start) AND total > \(lastTotal) - \(maxBytes) ORDER BY time LIMIT 1), \(end))
+              WHERE time >= \(start) AND total > (SELECT total \(ofLast)) - \(maxBytes) ORDER BY time LIMIT 1), \(end))
             """)
     }
 
@@ -60,6 +68,22 @@ enum DisplacedVersions {
     fileprivate static func exists(_ connection: borrowing Connection) throws(StoreError) -> Bool {
         try connection.kind(of: table) == "table"
     }
+}
+
+/// No row can tell them, but a node can do without them. So it starts an empty table in place of a damaged one.
+extension DisplacedVersions: DerivedData {
+    static func condition(tables: String) -> String { "name = '\(table)'" }
+
+    /// `PageCheck` finds damaged pages, and `row` a damaged value.
+    static func verify(_ inspection: Inspection) throws(StoreError) -> [DerivedPart] { [] }
+
+    static func rebuild(_ part: DerivedPart, in transaction: inout Transaction) throws(StoreError) {
+        try transaction.database.connection.discard(part)
+        transaction.state.oldestDisplaced = nil
+    }
+
+    /// `keepDisplacedVersions` does that. A node that only may have missed a drop needs its versions most.
+    static func purge(_ collection: String, in transaction: inout Transaction) throws(StoreError) {}
 }
 
 extension WriterContext {

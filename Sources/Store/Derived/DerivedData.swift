@@ -18,7 +18,7 @@ protocol DerivedData {
 
 /// The kinds of derived data. They are verified in this order, since each check reads through the earlier kinds.
 package enum DerivedKind: String, CaseIterable, Sendable {
-    case keys, indexes, tables, search, tree, statistics
+    case keys, indexes, tables, search, tree, statistics, displaced
 
     var data: any DerivedData.Type {
         switch self {
@@ -28,6 +28,7 @@ package enum DerivedKind: String, CaseIterable, Sendable {
         case .search: DerivedSearch.self
         case .tree: DerivedTree.self
         case .statistics: DerivedStatistics.self
+        case .displaced: DisplacedVersions.self
         }
     }
 

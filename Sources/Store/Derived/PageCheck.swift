@@ -63,7 +63,7 @@ extension Connection {
     @discardableResult
     func recreateDamaged() throws(StoreError) -> Int {
         let parts: [DerivedPart] = try PageCheck(self).parts.filter {
-            [.tree, .indexes, .statistics].contains($0.kind)
+            [.tree, .indexes, .statistics, .displaced].contains($0.kind)
         }
         guard !parts.isEmpty else { return 0 }
         try transaction { () throws(StoreError) in for part in parts { try recreate(part) } }
